@@ -3,7 +3,7 @@ import { createRandom, drawBelow } from '../core/kernel/rng.ts';
 import type { Candidate } from '../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../core/schema/parameters.ts';
 import type { Targets } from '../core/requests/breaker.ts';
-import { decide, type Asker } from '../core/requests/decide.ts';
+import { decide, type CallerState } from '../core/requests/decide.ts';
 import { REJECTED_NONE } from '../core/schema/outcomes.ts';
 import type { RequestSpec } from '../core/schema/request-spec.ts';
 import type { Figures } from './main.ts';
@@ -73,9 +73,9 @@ function createCandidate(peer: number, random: ReturnType<typeof createRandom>):
   };
 }
 
-const askers = new Map<number, Asker>();
+const askers = new Map<number, CallerState>();
 
-function askerOf(count: number): Asker {
+function askerOf(count: number): CallerState {
   let asker = askers.get(count);
   if (asker !== undefined) return asker;
   const targets: Targets = new Map();

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { Digest } from '../core/kernel/digest.ts';
 import { SECOND_US } from '../core/kernel/time.ts';
 import { loadScenario } from '../sim/explore/load.ts';
-import { usualEconomy } from '../sim/scenario/resolve-economy.ts';
+import { defaultEconomy } from '../sim/scenario/resolve-economy.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { simulate, Simulation } from '../sim/explore/simulate.ts';
 import { World } from '../sim/world/world.ts';
@@ -52,7 +52,7 @@ function runJudged(scenario: ResolvedScenario): number {
 
 /** The same where everybody has an account, and can pay for whatever it asks. */
 function withAccounts(scenario: ResolvedScenario): ResolvedScenario {
-  const usual = usualEconomy();
+  const usual = defaultEconomy();
   const people = { ...usual.people, incomeMicros: 1e12, worthMicros: 1e12 };
   const clusters = scenario.clusters.map((cluster) => ({ ...cluster, economy: { ...usual, people } }));
   return { ...scenario, clusters };

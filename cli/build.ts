@@ -1,6 +1,6 @@
 /** `npm run build`: compiles into dist/, records the sources used, and bundles the dashboard and the fuzz worker. */
 import { spawnSync } from 'node:child_process';
-import { noteSources } from '../live/base/fresh-build.ts';
+import { recordSources } from '../live/base/fresh-build.ts';
 import { buildPage } from '../viz/build.ts';
 import { bundleSeeds } from './bundle-seeds.ts';
 
@@ -10,6 +10,6 @@ const { status, error } = spawnSync('tsc -b tsconfig.build.json', { shell: true,
 if (error !== undefined) throw error;
 if (status !== 0) process.exit(status ?? 1);
 const dist = new URL('../dist/', import.meta.url);
-noteSources(dist, beganMs);
+recordSources(dist, beganMs);
 bundleSeeds(dist);
 await buildPage();

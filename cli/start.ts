@@ -1,9 +1,9 @@
 /** Entry point: parses the command line and runs the command. */
 import './engine-flags.ts';
 import { CommanderError } from 'commander';
-import { complain, guardConsole } from './terminal/lines.ts';
+import { printError, guardConsole } from './terminal/lines.ts';
 import { program } from './main.ts';
-import { isOutside, USAGE } from './terminal/usage.ts';
+import { isSystemError, USAGE } from './terminal/usage.ts';
 
 /** Commands that run until they are stopped. */
 const SERVERS = ['live', 'view', 'worker'];
@@ -22,8 +22,8 @@ try {
   await program.parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : USAGE;
-  else if (isOutside(error)) {
-    complain(error.message);
+  else if (isSystemError(error)) {
+    printError(error.message);
     process.exitCode = USAGE;
   } else throw error;
 }

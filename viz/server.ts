@@ -69,7 +69,7 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
       decide(null, isOfSite && isHostAllowed(request, names));
     },
   });
-  const stop = typeof source === 'string' ? () => undefined : relayNews(source, sockets);
+  const stop = typeof source === 'string' ? () => undefined : broadcastUpdates(source, sockets);
   try {
     await listen(server, options.port, host);
   } catch (error) {
@@ -112,7 +112,7 @@ function listen(server: Server, port: number, host: string): Promise<void> {
 }
 
 /** Broadcasts a live source's updates to all connected dashboards. Returns a function that stops it. */
-function relayNews(source: FrameSource, sockets: SocketServer): () => void {
+function broadcastUpdates(source: FrameSource, sockets: SocketServer): () => void {
   let bundle: RequestRow[] = [];
   const timer = setInterval(() => {
     if (bundle.length > 0) sockets.emit('requests', bundle);

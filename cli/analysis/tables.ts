@@ -8,7 +8,7 @@ import { nameRun, RunRecord } from '../../sim/tables/record.ts';
 import { timelineOf } from '../../sim/tables/timeline.ts';
 import { writeTables, type LabelledRows, type TableOptions } from '../../sim/study/table-writer.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
-import { complain, counted, say } from '../terminal/lines.ts';
+import { printError, counted, printLine } from '../terminal/lines.ts';
 import { readSummary } from '../simulation/run-folder.ts';
 import { isFreeForTables, reportFailure } from '../experiments/study.ts';
 
@@ -37,7 +37,7 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
     const run = nameRun(scenario, hash, summary?.simulatedUs);
     const earlier = byRun.get(run);
     if (earlier === undefined) byRun.set(run, { name, scenario, hash, summary });
-    else complain(`${name} is the same run as ${earlier.name}, and is written only once`);
+    else printError(`${name} is the same run as ${earlier.name}, and is written only once`);
   }
   const sources = [...byRun.values()];
   const isOwn = names.length === 1 && sources[0].summary !== null;
@@ -48,8 +48,8 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
   } catch (error) {
     return reportFailure(error);
   }
-  say(`${counted(sources.length, 'run')} written to ${folder}/`);
-  say('columns.csv describes each column. Open .timeline.json in Perfetto, and .graphml in Gephi.');
+  printLine(`${counted(sources.length, 'run')} written to ${folder}/`);
+  printLine('columns.csv describes each column. Open .timeline.json in Perfetto, and .graphml in Gephi.');
   return 0;
 }
 
@@ -61,7 +61,7 @@ function* simulateEach(sources: readonly Source[], folder: string): Generator<La
     writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
     if (summary !== null && summary.digest !== digest)
-      complain(
+      printError(
         `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently; the tables show the new result`,
       );
     yield { label: { name, settings: {} }, rows };

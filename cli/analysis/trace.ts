@@ -1,7 +1,7 @@
 import { traceBack, type Traced } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { at } from '../../viz/why/format.ts';
-import { complain, say } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 /** `watershed trace`: prints the chain of messages that caused an event. Returns the exit code. */
@@ -11,7 +11,7 @@ export async function traceEvent(run: string, event: number, options: { json?: b
     chain = await traceBack(run, event);
   } catch (error) {
     if (!(error instanceof ViewError)) throw error;
-    complain(error.message);
+    printError(error.message);
     return USAGE;
   }
   if (options.json === true) {
@@ -19,9 +19,9 @@ export async function traceEvent(run: string, event: number, options: { json?: b
     return 0;
   }
   const [first] = chain;
-  say(`The chain starts at ${first.from}, in event ${first.cause}, which no message caused.`);
+  printLine(`The chain starts at ${first.from}, in event ${first.cause}, which no message caused.`);
   for (const { event: number, timeUs, kind, from, to, account } of chain)
-    say(
+    printLine(
       `  ${at(timeUs)}  event ${number}  ${kind}  ${from} → ${to}${(account ?? null) === null ? '' : `, ${account}`}`,
     );
   return 0;

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError } from '../../viz/data/view.ts';
-import { complain } from '../terminal/lines.ts';
+import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 const RUNS = 'runs';
@@ -18,7 +18,7 @@ export interface ViewRunOptions {
 export async function viewRun(run: string | undefined, options: ViewRunOptions): Promise<number> {
   const folder = run ?? findNewestRun(RUNS);
   if (folder === null) {
-    complain(`there is no run in ${RUNS}/; create one with watershed run <file>`);
+    printError(`there is no run in ${RUNS}/; create one with watershed run <file>`);
     return USAGE;
   }
   let served: ServedView;
@@ -26,7 +26,7 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
     served = await serveView({ source: folder, port: options.port });
   } catch (error) {
     if (!(error instanceof ViewError)) throw error;
-    complain(error.message + (error instanceof PortTaken ? '; use --port 0 to pick a free port' : ''));
+    printError(error.message + (error instanceof PortTaken ? '; use --port 0 to pick a free port' : ''));
     return USAGE;
   }
   console.log(`Dashboard for ${folder}: ${served.url}   (Ctrl-C to stop)`);

@@ -2,7 +2,7 @@ import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { parseDuration } from '../../sim/scenario/units.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why.ts';
-import { complain, say } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 /** Maximum number of names to list when none resembles the typed one. */
@@ -42,11 +42,11 @@ export async function whyRun(
   }
   if ('names' in reasons) return refuse(`${run} has no ${subject} ${name}${suggest(name, reasons.names)}`);
   const [title, ...lines] = reasons.lines;
-  say(`${title}\n`);
-  for (const line of lines) say(line);
+  printLine(`${title}\n`);
+  for (const line of lines) printLine(line);
   const { asked = [] } = reasons;
-  if (asked.length > 0) say('Recent requests (for details, use `why RUN request NAME`):');
-  for (const { id, text } of asked) say(`  ${id}  ${text}`);
+  if (asked.length > 0) printLine('Recent requests (for details, use `why RUN request NAME`):');
+  for (const { id, text } of asked) printLine(`  ${id}  ${text}`);
   return 0;
 }
 
@@ -59,6 +59,6 @@ function suggest(name: string, names: readonly string[]): string {
 }
 
 function refuse(message: string): number {
-  complain(message);
+  printError(message);
   return USAGE;
 }

@@ -7,36 +7,44 @@ import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
 import { findTariff } from '../../core/economy/billing/tariffs.ts';
 import { isRegionAllowed } from '../../core/schema/regions.ts';
-import { KeyFault, LiveIds, passingIdentity, type Identity } from '../../live/base/identity.ts';
-import { fieldsOf, JsonFault, toJson } from '../../live/base/json-shape.ts';
-import { readMonth, sayMonth } from '../../live/base/months.ts';
-import { sayAmount } from '../../live/client/amount-text.ts';
+import { KeyError, LiveIds, ephemeralIdentity, type Identity } from '../../live/base/identity.ts';
+import { fieldsOf, JsonError, toJson } from '../../live/base/json-shape.ts';
+import { readMonth, formatMonth } from '../../live/base/months.ts';
+import { formatAmount } from '../../live/client/amount-text.ts';
 import {
   checkBill,
-  isOfPod,
-  readToldAccount,
+  isStorageUse,
+  readReportedAccount,
   type CheckedBill,
   type Difference,
-  type ToldAccount,
+  type ReportedAccount,
 } from '../../live/client/bill-check.ts';
 import { GatewayCalls, GatewayRefused, type Call, type Gateway } from '../../live/client/gateway-calls.ts';
 import { readReceipt, Receipts } from '../../live/client/receipts.ts';
 import { askStreamed } from '../../live/client/streamed-answer.ts';
-import { currencyOf, readToldMoney, type ToldMoney } from '../../live/client/ledger-client.ts';
+import { currencyOf, readBillingInfo, type BillingInfo } from '../../live/client/ledger-client.ts';
 import { AnswerPrinter } from '../federation/answer-printer.ts';
-import { sayTime } from '../governance/format.ts';
-import { alignColumns, COLUMNS, complain, counted, formatNumber, quoted, say } from '../terminal/lines.ts';
+import { formatTime } from '../governance/format.ts';
+import {
+  alignColumns,
+  COLUMNS,
+  printError,
+  counted,
+  formatNumber,
+  escapeControls,
+  printLine,
+} from '../terminal/lines.ts';
 import { checkOutput, describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
-import { AN_ADDRESS, gatewaysAt, identityFor } from '../federation/owner.ts';
+import { ADDRESS_PATTERN, gatewaysAt, identityFor } from '../federation/owner.ts';
 import { describePrices } from './prices.ts';
-import { DEFAULT_OWNER, Misused, USAGE } from '../terminal/usage.ts';
+import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';
 
-export interface AccountWhere {
+export interface AccountOptions {
   readonly at?: string;
   readonly owner: string;
 }
 
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 const DEADLINE_MS = 30_000;
 const REFUSED = 1;
 /** EX_TEMPFAIL in sysexits.h. */
@@ -51,13 +59,13 @@ export async function runAccountVerb(verb: AccountVerb, ...words: readonly unkno
     return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
   } catch (error) {
     if (error instanceof GatewayRefused) {
-      complain(quoted(`${error.code}: ${error.message}`));
+      printError(escapeControls(`${error.code}: ${error.message}`));
       return error.retryable ? AGAIN : REFUSED;
     }
-    const isMisuse = [Misused, KeyFault, JsonFault, RangeError].some((kind) => error instanceof kind);
+    const isMisuse = [UsageError, KeyError, JsonError, RangeError].some((kind) => error instanceof kind);
     const told = isMisuse ? (error as Error).message : describeFileFault(error);
     if (told === null) throw error;
-    complain(quoted(told));
+    printError(escapeControls(told));
     return USAGE;
   }
 }
@@ -70,20 +78,20 @@ class Subscriber {
   readonly identity: Identity;
   private readonly calls: GatewayCalls;
 
-  constructor({ at, owner }: AccountWhere, identity = identityFor('account', owner)) {
+  constructor({ at, owner }: AccountOptions, identity = identityFor('account', owner)) {
     this.identity = identity;
     this.calls = new GatewayCalls(this.identity, gatewaysAt(at));
   }
 
   async read(path: string, findFault: GatewayFault = () => null): Promise<Record<string, unknown>> {
-    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: PATIENCE_MS, findFault });
+    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: TIMEOUT_MS, findFault });
     return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   }
 
   /** Returns the cluster that holds the user's account, or null if none of these gateways has the account. */
-  async home(): Promise<ToldMoney | null> {
+  async home(): Promise<BillingInfo | null> {
     try {
-      return readToldMoney(await this.read('/v1/account'), this.ids, 'answer');
+      return readBillingInfo(await this.read('/v1/account'), this.ids, 'answer');
     } catch (error) {
       if (error instanceof GatewayRefused && error.code === 'ELSEWHERE') return null;
       throw error;
@@ -91,25 +99,25 @@ class Subscriber {
   }
 
   /** Returns the cluster of the gateway that signed a receipt. */
-  async issuerOf({ gateway }: Use): Promise<ToldMoney> {
+  async issuerOf({ gateway }: Use): Promise<BillingInfo> {
     const told = await this.read('/v1/ledger', ({ id }) =>
       id === this.ids.idOf(gateway) ? null : 'a different gateway signed the receipt',
     );
-    return readToldMoney(told, this.ids, 'answer');
+    return readBillingInfo(told, this.ids, 'answer');
   }
 
   /** A gateway sees the prompt even if it rejects the request, so only gateways that the user allows are contacted. */
   async limitGateways(
-    home: ToldMoney | null,
+    home: BillingInfo | null,
     { at = '', region: regions = [] }: AskOptions,
   ): Promise<GatewayFault> {
     if (home !== null)
       return ({ cluster }) => (cluster === home.cluster ? null : `your account is in ${home.cluster}`);
-    if (AN_ADDRESS.test(at)) return () => null;
+    if (ADDRESS_PATTERN.test(at)) return () => null;
     if (regions.length > 0)
       return ({ region }) =>
         isRegionAllowed(regions, region) ? null : `--region does not allow a gateway in ${region}`;
-    const first = await this.calls.first(PATIENCE_MS);
+    const first = await this.calls.first(TIMEOUT_MS);
     return ({ cluster }) =>
       cluster === first.cluster ? null : `without --region, only gateways of ${first.cluster} are used`;
   }
@@ -131,7 +139,7 @@ class Subscriber {
   }
 }
 
-export interface AskOptions extends AccountWhere {
+export interface AskOptions extends AccountOptions {
   readonly model: string;
   readonly region?: readonly string[];
   readonly maxTokens?: number;
@@ -141,7 +149,7 @@ export interface AskOptions extends AccountWhere {
 async function ask(text: string, options: AskOptions): Promise<number> {
   // A user who has not made a key yet asks anonymously. A mistyped --owner is still an error.
   const isAnonymous = options.owner === DEFAULT_OWNER && !existsSync(DEFAULT_OWNER);
-  const subscriber = new Subscriber(options, isAnonymous ? passingIdentity() : undefined);
+  const subscriber = new Subscriber(options, isAnonymous ? ephemeralIdentity() : undefined);
   const { model, region: regions, maxTokens, json = false } = options;
   const home = await subscriber.home();
   const findFault = await subscriber.limitGateways(home, options);
@@ -153,42 +161,46 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   if (receipt === undefined) {
     const why =
       home === null ? 'you have no account in that cluster' : 'you have no active account or tariff';
-    complain(`Computed in ${quoted(String(cluster))}. There is no receipt: ${why}.`);
+    printError(`Computed in ${escapeControls(String(cluster))}. There is no receipt: ${why}.`);
     return 0;
   }
   const use = readReceipt(receipt, subscriber.ids, 'receipt');
   const { genesis } = home ?? (await subscriber.issuerOf(use));
   new Receipts(options.owner, genesis, subscriber.ids).keep([use]);
-  complain(
-    `${counted(tokensOf(use), 'token')}, computed in ${quoted(String(cluster))}. The receipt is saved with your key.`,
+  printError(
+    `${counted(tokensOf(use), 'token')}, computed in ${escapeControls(String(cluster))}. The receipt is saved with your key.`,
   );
   return 0;
 }
 
-async function showAccount(options: AccountWhere): Promise<number> {
+async function showAccount(options: AccountOptions): Promise<number> {
   const subscriber = new Subscriber(options);
   const told = await subscriber.read('/v1/account');
-  const money = readToldMoney(told, subscriber.ids, 'answer');
+  const money = readBillingInfo(told, subscriber.ids, 'answer');
   const { tariffs, wallUs, cluster } = money;
   const currency = currencyOf(money);
   const { balanceMicros, isInArrears, lifelinesLeft, nextDayWallUs, subscription } = told;
-  say(`${quoted(cluster)} at ${sayTime(wallUs)}, account ${subscriber.identity.id.slice(0, 8)}`);
+  printLine(
+    `${escapeControls(cluster)} at ${formatTime(wallUs)}, account ${subscriber.identity.id.slice(0, 8)}`,
+  );
   const tariff = findTariff(tariffs, wallUs);
   const balance =
-    typeof balanceMicros === 'number' ? sayAmount(balanceMicros, currency) : 'too large to compute';
-  say(`  balance    ${balance}${isInArrears === true ? '; overdue, so others go first until you pay' : ''}`);
-  if (subscription === null) say('  Your account has ended, or has not started yet.');
+    typeof balanceMicros === 'number' ? formatAmount(balanceMicros, currency) : 'too large to compute';
+  printLine(
+    `  balance    ${balance}${isInArrears === true ? '; overdue, so others go first until you pay' : ''}`,
+  );
+  if (subscription === null) printLine('  Your account has ended, or has not started yet.');
   else if (tariff !== null)
-    say(
-      `  free       ${String(lifelinesLeft)} of ${tariff.lifelineRequests} answers left today; resets at ${sayTime(Number(nextDayWallUs), wallUs)}`,
+    printLine(
+      `  free       ${String(lifelinesLeft)} of ${tariff.lifelineRequests} answers left today; resets at ${formatTime(Number(nextDayWallUs), wallUs)}`,
     );
   const prepaid = subscription === null ? 0 : Number(fieldsOf(subscription, 'answer')['prepaidTokens']);
-  if (prepaid > 0) say(`  prepaid    ${counted(prepaid, 'token')} a month`);
+  if (prepaid > 0) printLine(`  prepaid    ${counted(prepaid, 'token')} a month`);
   describePrices(money);
   return 0;
 }
 
-export interface BillOptions extends AccountWhere {
+export interface BillOptions extends AccountOptions {
   readonly receipts?: string;
   readonly tariff?: string;
   readonly lines?: boolean;
@@ -197,26 +209,26 @@ export interface BillOptions extends AccountWhere {
 /** With `--receipts`, the bill is verified offline. */
 async function showBill(word: string | undefined, options: BillOptions): Promise<number> {
   const { receipts: file, tariff } = options;
-  if (file === undefined && tariff !== undefined) throw new Misused('--tariff requires --receipts');
+  if (file === undefined && tariff !== undefined) throw new UsageError('--tariff requires --receipts');
   if (file !== undefined && /receipts-[0-9a-f]{8}\.jsonl$/.test(file))
-    throw new Misused(
+    throw new UsageError(
       `${file} does not contain your account's terms; create a complete file with watershed receipts --export FILE`,
     );
   const ids = new LiveIds([]);
-  let account: ToldAccount;
-  let told: ToldMoney;
+  let account: ReportedAccount;
+  let told: BillingInfo;
   let receipts: readonly Use[];
   if (file === undefined) {
     const subscriber = new Subscriber(options);
     const month = word === undefined ? '' : `?month=${encodeURIComponent(word)}`;
-    account = readToldAccount(await subscriber.read(`/v1/bill${month}`), ids, 'answer');
+    account = readReportedAccount(await subscriber.read(`/v1/bill${month}`), ids, 'answer');
     told = account;
     receipts = new Receipts(options.owner, account.genesis, ids).all();
   } else {
-    account = readToldAccount(readJsonInput(file), ids, file);
-    told = tariff === undefined ? account : readToldMoney(readJsonInput(tariff), ids, tariff);
+    account = readReportedAccount(readJsonInput(file), ids, file);
+    told = tariff === undefined ? account : readBillingInfo(readJsonInput(tariff), ids, tariff);
     if (told.genesis !== account.genesis)
-      throw new Misused(
+      throw new UsageError(
         `${tariff} belongs to cluster ${told.cluster}, but ${file} belongs to ${account.cluster}`,
       );
     receipts = account.receipts;
@@ -224,11 +236,11 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
   const { billing, wallUs } = account;
   const month = word === undefined ? monthOf(billing, wallUs) : readMonth(billing, word);
   if (month === null)
-    throw new Misused(`${word}: expected a month, e.g. ${sayMonth(billing, monthOf(billing, wallUs))}`);
+    throw new UsageError(`${word}: expected a month, e.g. ${formatMonth(billing, monthOf(billing, wallUs))}`);
   const checked = checkBill(ids, account, told.tariffs, receipts, month);
-  if (checked.own === null) throw new Misused('the totals are too large to compute exactly');
-  say(
-    `${quoted(account.cluster)}, ${sayMonth(billing, month)}, account ${ids.idOf(account.subscriber).slice(0, 8)}`,
+  if (checked.own === null) throw new UsageError('the totals are too large to compute exactly');
+  printLine(
+    `${escapeControls(account.cluster)}, ${formatMonth(billing, month)}, account ${ids.idOf(account.subscriber).slice(0, 8)}`,
   );
   describeBill(checked.own, currencyOf(told), options.lines === true);
   return describeCheck(checked, currencyOf(told));
@@ -238,64 +250,68 @@ function describeBill({ lines, fixedMicros, micros }: Bill, currency: string, is
   const sumOf = (part: 'prepaidTokens' | 'meteredTokens' | 'micros'): number =>
     lines.reduce((sum, line) => sum + line[part], 0);
   const free = lines.filter(({ freeTokens }) => freeTokens > 0).length;
-  const stored = lines.filter(({ use }) => isOfPod(use));
+  const stored = lines.filter(({ use }) => isStorageUse(use));
   const mibHours = stored.reduce((sum, { use }) => sum + use.mibHours!, 0);
   const storedMicros = stored.reduce((sum, line) => sum + line.micros, 0);
   if (isWhole) {
     const rows = lines.map(({ use, micros: cost }) => [
-      sayTime(use.wallUs),
+      formatTime(use.wallUs),
       use.mibHours === null ? counted(tokensOf(use), 'token') : counted(use.mibHours, 'MiB-hour'),
-      sayAmount(cost, ''),
+      formatAmount(cost, ''),
     ]);
-    for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
+    for (const line of alignColumns(rows, COLUMNS - 2)) printLine(`  ${line}`);
   }
   const rows = [
-    ['monthly fee', sayAmount(fixedMicros, '')],
-    [`${counted(free, 'free answer')}`, sayAmount(0, '')],
-    [`${counted(sumOf('prepaidTokens'), 'token')} prepaid`, sayAmount(0, '')],
-    [`${counted(sumOf('meteredTokens'), 'token')} more`, sayAmount(sumOf('micros') - storedMicros, '')],
+    ['monthly fee', formatAmount(fixedMicros, '')],
+    [`${counted(free, 'free answer')}`, formatAmount(0, '')],
+    [`${counted(sumOf('prepaidTokens'), 'token')} prepaid`, formatAmount(0, '')],
+    [`${counted(sumOf('meteredTokens'), 'token')} more`, formatAmount(sumOf('micros') - storedMicros, '')],
     ...(mibHours === 0
       ? []
-      : [[`${counted(mibHours, 'MiB-hour')} of pod storage`, sayAmount(storedMicros, '')]]),
-    [currency === '' ? 'all' : `total, in ${currency}`, sayAmount(micros, '')],
+      : [[`${counted(mibHours, 'MiB-hour')} of pod storage`, formatAmount(storedMicros, '')]]),
+    [currency === '' ? 'all' : `total, in ${currency}`, formatAmount(micros, '')],
   ];
-  for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
+  for (const line of alignColumns(rows, COLUMNS - 2)) printLine(`  ${line}`);
 }
 
-const WHAT: Readonly<Record<Difference['what'], (difference: Difference, currency: string) => string>> = {
+const DIFFERENCE_TEXTS: Readonly<
+  Record<Difference['what'], (difference: Difference, currency: string) => string>
+> = {
   'no receipt': ({ told }, currency) =>
-    `${counted(told!.tokens, 'token')} for ${sayAmount(told!.micros, currency)}: you have no receipt`,
+    `${counted(told!.tokens, 'token')} for ${formatAmount(told!.micros, currency)}: you have no receipt`,
   'not billed': ({ own }, currency) =>
-    `${counted(own!.tokens, 'token')} for ${sayAmount(own!.micros, currency)}: not billed`,
+    `${counted(own!.tokens, 'token')} for ${formatAmount(own!.micros, currency)}: not billed`,
   tokens: ({ own, told }) =>
     `${counted(told!.tokens, 'token')} billed, ${formatNumber(own!.tokens)} on your receipt`,
   price: ({ own, told }, currency) =>
-    `billed ${sayAmount(told!.micros, currency)}, but the tariff gives ${sayAmount(own!.micros, currency)}`,
+    `billed ${formatAmount(told!.micros, currency)}, but the tariff gives ${formatAmount(own!.micros, currency)}`,
 };
 
 /** Returns the exit code, which is 1 if the user's receipts disagree with the cluster's bill. */
 function describeCheck({ own, told, differences }: CheckedBill, currency: string): number {
   if (told === null) {
-    say('The cluster has no bill for that month.');
+    printLine('The cluster has no bill for that month.');
     return own!.micros === 0 ? 0 : REFUSED;
   }
   if (differences.length === 0 && own!.micros === told.micros) {
-    say("The cluster's bill matches, item by item.");
+    printLine("The cluster's bill matches, item by item.");
     return 0;
   }
-  say(`The cluster billed ${sayAmount(told.micros, currency)}. Differences:`);
+  printLine(`The cluster billed ${formatAmount(told.micros, currency)}. Differences:`);
   if (own!.fixedMicros !== told.fixedMicros)
-    say(
-      `  monthly fee: billed ${sayAmount(told.fixedMicros, currency)}, but the tariff gives ${sayAmount(own!.fixedMicros, currency)}`,
+    printLine(
+      `  monthly fee: billed ${formatAmount(told.fixedMicros, currency)}, but the tariff gives ${formatAmount(own!.fixedMicros, currency)}`,
     );
   for (const difference of differences)
-    say(`  ${sayTime(difference.wallUs)}  ${WHAT[difference.what](difference, currency)}`);
+    printLine(
+      `  ${formatTime(difference.wallUs)}  ${DIFFERENCE_TEXTS[difference.what](difference, currency)}`,
+    );
   if (differences.some(({ what }) => what === 'no receipt'))
-    say('To fetch receipts from agents, pods and your other devices: watershed receipts --fetch');
+    printLine('To fetch receipts from agents, pods and your other devices: watershed receipts --fetch');
   return REFUSED;
 }
 
-export interface ReceiptsOptions extends AccountWhere {
+export interface ReceiptsOptions extends AccountOptions {
   readonly export?: string;
   readonly take?: boolean;
   readonly force?: boolean;
@@ -307,20 +323,20 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
   const subscriber = new Subscriber(options);
   const { ids } = subscriber;
   const answer = await subscriber.read('/v1/receipts');
-  const told = readToldAccount(answer, ids, 'answer');
+  const told = readReportedAccount(answer, ids, 'answer');
   const receipts = new Receipts(options.owner, told.genesis, ids);
   let own = receipts.all();
-  const answers = told.receipts.filter((one) => !isOfPod(one));
+  const answers = told.receipts.filter((one) => !isStorageUse(one));
   const missing = answers.filter(({ id }) => !own.some((one) => one.id === id));
   if (take === true) {
     receipts.keep(missing);
     own = receipts.all();
   }
-  say(
-    `You have ${counted(own.length, 'receipt')}; ${quoted(told.cluster)} has recorded ${counted(answers.length, 'answer')}.`,
+  printLine(
+    `You have ${counted(own.length, 'receipt')}; ${escapeControls(told.cluster)} has recorded ${counted(answers.length, 'answer')}.`,
   );
   if (missing.length > 0)
-    say(
+    printLine(
       take === true
         ? `Fetched ${counted(missing.length, 'receipt')}.`
         : `Missing on this device: ${counted(missing.length, 'receipt')}. If you sent those requests from elsewhere, use --fetch.`,
@@ -329,10 +345,10 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
   const idOf = (peer: number): string => ids.idOf(peer);
   const json = {
     ...answer,
-    receipts: [...own, ...told.receipts.filter(isOfPod)].map((use) => toJson(useShape, use, idOf)),
+    receipts: [...own, ...told.receipts.filter(isStorageUse)].map((use) => toJson(useShape, use, idOf)),
   };
   writeOutput(file, Buffer.from(`${JSON.stringify(json, null, 1)}\n`), force);
-  say(
+  printLine(
     `Your receipts and the cluster's bills are in ${file}. To verify them: watershed bill --receipts ${file}`,
   );
   return 0;

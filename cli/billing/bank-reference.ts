@@ -1,7 +1,7 @@
 /** Reads the date and bank reference of a payment from the command line. */
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { readDate } from '../../live/client/times.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 export interface BankOptions {
   readonly reference?: string;
@@ -22,7 +22,7 @@ export function readBankLine({ on, reference = '' }: BankOptions, nowUs: number)
   checkLength('--reference', reference);
   const wallUs = on === undefined ? nowUs : readDate(on, nowUs);
   // The books omit future entries. One day of slack allows for time zones ahead of UTC.
-  if (wallUs > nowUs + DAY_US) throw new Misused(`--on ${on}: the date is in the future`);
+  if (wallUs > nowUs + DAY_US) throw new UsageError(`--on ${on}: the date is in the future`);
   return { wallUs, reference };
 }
 
@@ -34,5 +34,5 @@ export function isSameDay(one: BankLine, other: BankLine): boolean {
 export function checkLength(option: string, text: string): void {
   const bytes = Buffer.byteLength(text);
   if (bytes > MAX_TEXT_BYTES)
-    throw new Misused(`${option}: the limit is ${MAX_TEXT_BYTES} bytes, but the text has ${bytes}`);
+    throw new UsageError(`${option}: the limit is ${MAX_TEXT_BYTES} bytes, but the text has ${bytes}`);
 }

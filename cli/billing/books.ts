@@ -1,7 +1,7 @@
 /** `watershed ledger`: prints a cluster's prices and books, or exports them as CSV. */
 import { dirname, join, parse as parsePath } from 'node:path';
 import {
-  keepBooks,
+  deriveBooks,
   reversedTransactions,
   type Books,
   type Transaction,
@@ -10,20 +10,20 @@ import { PURPOSES } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import { LiveIds, type Identity } from '../../live/base/identity.ts';
-import { sayMonth } from '../../live/base/months.ts';
-import { decimalOf, sayAmount } from '../../live/client/amount-text.ts';
+import { formatMonth } from '../../live/base/months.ts';
+import { decimalOf, formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
-import { currencyOf, readLedger, type ToldLedger } from '../../live/client/ledger-client.ts';
+import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { readTransfers, type Transfer } from '../../live/client/settlement-client.ts';
 import { lineOf } from '../../sim/tables/table.ts';
-import { ClusterAt, readerOf, type ClusterWhere } from '../governance/cluster-client.ts';
-import { sayTime } from '../governance/format.ts';
-import { alignColumns, COLUMNS, complain, counted, quoted, say } from '../terminal/lines.ts';
+import { ClusterClient, readerOf, type ClusterOptions } from '../governance/cluster-client.ts';
+import { formatTime } from '../governance/format.ts';
+import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { describePrices } from './prices.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 
-export interface BooksOptions extends ClusterWhere {
+export interface BooksOptions extends ClusterOptions {
   readonly csv?: string;
   readonly excel?: boolean;
   readonly export?: string;
@@ -32,49 +32,50 @@ export interface BooksOptions extends ClusterWhere {
 
 export async function showBooks(options: BooksOptions): Promise<number> {
   const { csv, export: priceFile, force, excel = false } = options;
-  if (excel && csv === undefined) throw new Misused('--excel requires --csv FILE');
+  if (excel && csv === undefined) throw new UsageError('--excel requires --csv FILE');
   const files = csv === undefined ? [] : [csv, accountsFileOf(csv)];
   for (const file of [...files, priceFile ?? []].flat()) checkOutput(file, force);
   const ids = new LiveIds([]);
-  const at = new ClusterAt(options);
+  const at = new ClusterClient(options);
   const { log } = await at.read(ids);
   const reader = readerOf(options, log.genesis.cluster);
   const ledger = await readLedger(at.nodesOf('gateway'), reader, ids);
   const { records, bills, billing, wallUs } = ledger;
   if (priceFile !== undefined) {
     writeOutput(priceFile, Buffer.from(`${JSON.stringify(ledger.prices, null, 1)}\n`), force);
-    say(`Tariffs of ${ledger.cluster} written to ${priceFile}.`);
+    printLine(`Tariffs of ${ledger.cluster} written to ${priceFile}.`);
     if (csv === undefined) return 0;
   }
   if (csv !== undefined && records === null)
-    throw new Misused(
+    throw new UsageError(
       `only operators may read the journal of ${ledger.cluster}; pass an operator's key with --key`,
     );
   // If --node was a URL, query the bridges of that node's whole cluster.
   const whole = at.clusters.includes(ledger.cluster)
-    ? new ClusterAt({ ...options, node: ledger.cluster })
+    ? new ClusterClient({ ...options, node: ledger.cluster })
     : at;
   const transfers = records === null ? [] : await findTransfers(whole, reader, ledger);
   // Only the journal shows reversed entries, each with its counter-entry.
   const reversed = records === null || csv === undefined ? [] : reversedTransactions(ids, records);
   const others = [...bills, ...transfers.map(transactionOf), ...reversed];
-  const books = records && keepBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
+  const books =
+    records && deriveBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
   if (ledger.silent.length > 0)
-    complain(`The books may be incomplete: ${quoted(ledger.silent.join(', '))} did not answer.`);
-  if (books === null && records !== null) throw new Misused('the totals are too large to compute exactly');
+    printError(`The books may be incomplete: ${escapeControls(ledger.silent.join(', '))} did not answer.`);
+  if (books === null && records !== null) throw new UsageError('the totals are too large to compute exactly');
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;
     const texts = textsOf(ledger, records!, transfers, ids);
     writeOutput(journal, toCsv(journalOf(ledger, books!, texts), excel), force);
     writeOutput(accounts, toCsv(accountsOf(ledger, books!), excel), force);
-    say(
+    printLine(
       `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and account balances to ${accounts}`,
     );
     return 0;
   }
-  say(`${ledger.cluster}, as reported by ${quoted(ledger.node)} at ${sayTime(wallUs)}`);
+  printLine(`${ledger.cluster}, as reported by ${escapeControls(ledger.node)} at ${formatTime(wallUs)}`);
   if (ledger.tariffs.length === 0) {
-    say('There is no tariff yet, so use is free. To set prices: watershed ledger tariff');
+    printLine('There is no tariff yet, so use is free. To set prices: watershed ledger tariff');
     return 0;
   }
   describePrices(ledger);
@@ -84,12 +85,12 @@ export async function showBooks(options: BooksOptions): Promise<number> {
 }
 
 /** Reads payments between clusters, which only bridges record. */
-async function findTransfers(at: ClusterAt, reader: Identity, ledger: ToldLedger): Promise<Transfer[]> {
+async function findTransfers(at: ClusterClient, reader: Identity, ledger: LedgerReport): Promise<Transfer[]> {
   try {
     return await readTransfers(at.findNodes('bridge'), reader, currencyOf(ledger));
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
-    complain(`Payments between clusters are omitted: ${quoted(error.message)}`);
+    printError(`Payments between clusters are omitted: ${escapeControls(error.message)}`);
     return [];
   }
 }
@@ -103,11 +104,11 @@ function transactionOf({ cluster, statement, micros, wallUs }: Transfer): Transa
 }
 
 /** Prints the totals that anyone may see, without individual accounts. */
-function describeSums({ balances, tariffs }: ToldLedger): void {
-  const rows = Object.entries(balances ?? {}).map(([account, micros]) => [account, sayAmount(micros, '')]);
+function describeSums({ balances, tariffs }: LedgerReport): void {
+  const rows = Object.entries(balances ?? {}).map(([account, micros]) => [account, formatAmount(micros, '')]);
   if (rows.length === 0) return;
-  say(`\nBooks, in ${currencyOf({ tariffs })}`);
-  for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
+  printLine(`\nBooks, in ${currencyOf({ tariffs })}`);
+  for (const line of alignColumns(rows, COLUMNS - 2)) printLine(`  ${line}`);
 }
 
 interface Sums {
@@ -128,7 +129,7 @@ function sumsOf({ transactions }: Books): Map<string, Sums> {
 
 const OF_SUBSCRIBER = 'subscriber ';
 
-function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: LiveIds): void {
+function describeBooks(ledger: LedgerReport, books: Books, records: Records, ids: LiveIds): void {
   const sums = sumsOf(books);
   const own = [...sums].filter(([account]) => account.startsWith(OF_SUBSCRIBER));
   const others = [...sums].filter(([account]) => !account.startsWith(OF_SUBSCRIBER));
@@ -137,33 +138,38 @@ function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: 
     { debit: 0, credit: 0 },
   );
   const rowOf = ([name, { debit, credit }]: readonly [string, Sums]): string[] => [
-    ...[quoted(name), sayAmount(debit, ''), sayAmount(credit, '')],
-    sayAmount(debit - credit, ''),
+    ...[escapeControls(name), formatAmount(debit, ''), formatAmount(credit, '')],
+    formatAmount(debit - credit, ''),
   ];
   const rows = [...others, ['subscribers', all] as const].map(rowOf);
-  say();
+  printLine();
   for (const line of alignColumns(
     [[`Books, in ${currencyOf(ledger)}`, 'debit', 'credit', 'balance'], ...rows],
     COLUMNS,
   ))
-    say(line);
+    printLine(line);
   if (records.subscriptions.size === 0) {
-    say('\nThere are no accounts yet. To open one: watershed ledger subscribe ID');
+    printLine('\nThere are no accounts yet. To open one: watershed ledger subscribe ID');
     return;
   }
   const people = [...records.subscriptions.keys()].map((subscriber) => {
     const id = ids.idOf(subscriber);
     const { debit, credit } = sums.get(`${OF_SUBSCRIBER}${id}`) ?? { debit: 0, credit: 0 };
-    return [id.slice(0, 8), sayAmount(credit, ''), sayAmount(debit, ''), sayAmount(credit - debit, '')];
+    return [
+      id.slice(0, 8),
+      formatAmount(credit, ''),
+      formatAmount(debit, ''),
+      formatAmount(credit - debit, ''),
+    ];
   });
-  say();
+  printLine();
   for (const line of alignColumns([['Subscriber', 'paid', 'charged', 'balance'], ...people], COLUMNS))
-    say(line);
+    printLine(line);
 }
 
 /** Returns a function that gives the readable description of a transaction. */
 function textsOf(
-  { billing }: ToldLedger,
+  { billing }: LedgerReport,
   { payments, spendings, reversed }: Records,
   transfers: readonly Transfer[],
   ids: LiveIds,
@@ -185,13 +191,13 @@ function textsOf(
   for (const transfer of transfers) texts.set(transactionOf(transfer).about, transfer.reference);
   return (about) => {
     const [, month] = /^bill \S+ (\d+)$/.exec(about) ?? [];
-    return month === undefined ? (texts.get(about) ?? about) : `bill ${sayMonth(billing, Number(month))}`;
+    return month === undefined ? (texts.get(about) ?? about) : `bill ${formatMonth(billing, Number(month))}`;
   };
 }
 
 type Rows = readonly (readonly (string | number)[])[];
 
-function journalOf(ledger: ToldLedger, { transactions }: Books, textOf: (about: string) => string): Rows {
+function journalOf(ledger: LedgerReport, { transactions }: Books, textOf: (about: string) => string): Rows {
   const currency = currencyOf(ledger);
   const rows = transactions.flatMap(({ wallUs, about, entries }: Transaction, i) =>
     entries.map(({ account, micros }) => [
@@ -202,7 +208,7 @@ function journalOf(ledger: ToldLedger, { transactions }: Books, textOf: (about: 
   return [['transaction', 'date', 'text', 'account', 'debit', 'credit', 'currency', 'document'], ...rows];
 }
 
-function accountsOf(ledger: ToldLedger, books: Books): Rows {
+function accountsOf(ledger: LedgerReport, books: Books): Rows {
   const currency = currencyOf(ledger);
   const rows = [...sumsOf(books)].map(([account, { debit, credit }]) => [
     ...[account, amountOf(debit), amountOf(credit), amountOf(debit - credit), currency],

@@ -2,33 +2,33 @@
 import { isSameText } from '../../live/client/name-matching.ts';
 import {
   REMITTANCE,
-  REMITTANCE_TAKEN,
-  type RemittanceTaken,
+  REMITTANCE_RESULT,
+  type RemittanceResult,
 } from '../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Remittance } from '../../core/economy/settlement/documents.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../../live/base/identity.ts';
-import { readAmount, sayAmount } from '../../live/client/amount-text.ts';
+import { readAmount, formatAmount } from '../../live/client/amount-text.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { readSettlements, transfersOf } from '../../live/client/settlement-client.ts';
-import type { ToldSettlement, ToldStatement } from '../../live/http/settlements-http.ts';
-import { ClusterAt, keyFolder, type ClusterWhere } from '../governance/cluster-client.ts';
+import type { SettlementReport, StatementReport } from '../../live/http/settlements-http.ts';
+import { ClusterClient, keyFolder, type ClusterOptions } from '../governance/cluster-client.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
-import { sayTime } from '../governance/format.ts';
-import { quoted, say } from '../terminal/lines.ts';
-import { Misused } from '../terminal/usage.ts';
+import { formatTime } from '../governance/format.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 /** With an amount, records a payment from the other cluster. Without one, prints the debts. */
 export async function settleDebts(
   cluster: string | undefined,
   amount: string | undefined,
-  options: ClusterWhere & BankOptions & { readonly reverse?: boolean },
+  options: ClusterOptions & BankOptions & { readonly reverse?: boolean },
 ): Promise<number> {
   if (amount === undefined && (options.reference ?? options.on ?? options.reverse) !== undefined)
-    throw new Misused('the amount is missing, e.g. watershed ledger settle CLUSTER 12.50EUR');
+    throw new UsageError('the amount is missing, e.g. watershed ledger settle CLUSTER 12.50EUR');
   if (options.reverse === true && options.on !== undefined)
-    throw new Misused('--on cannot be used with --reverse, which keeps the date of the payment');
-  const at = new ClusterAt(options);
+    throw new UsageError('--on cannot be used with --reverse, which keeps the date of the payment');
+  const at = new ClusterClient(options);
   const ids = new LiveIds([]);
   const { log } = await at.read(ids);
   const own = log.genesis.cluster;
@@ -38,10 +38,10 @@ export async function settleDebts(
   const wallUs = told.wallMs * 1_000;
   const settlements = told.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
   if (cluster !== undefined && settlements.length === 0)
-    throw new Misused(`${own} has no account with ${cluster}; only a peering with a price creates one`);
+    throw new UsageError(`${own} has no account with ${cluster}; only a peering with a price creates one`);
   if (amount === undefined) {
-    say(`Debts between ${quoted(own)} and its peers at ${sayTime(wallUs)}`);
-    if (settlements.length === 0) say('There are no debts, because no peering has a price.');
+    printLine(`Debts between ${escapeControls(own)} and its peers at ${formatTime(wallUs)}`);
+    if (settlements.length === 0) printLine('There are no debts, because no peering has a price.');
     for (const one of settlements) describeSettlement(one, wallUs);
     return 0;
   }
@@ -54,8 +54,8 @@ export async function settleDebts(
   const isReversal = options.reverse === true;
   if (!isReversal) checkIsNew(settlement, came, options.on !== undefined);
   const totals = isReversal
-    ? takeBackPayment(settlement, micros, came.reference)
-    : spreadPayment(settlement, micros).map(([number, total]) => {
+    ? reversePayment(settlement, micros, came.reference)
+    : allocatePayment(settlement, micros).map(([number, total]) => {
         const { revision = null } = settlement.statements.find((one) => one.number === number)!;
         return { number, micros: total, revision, ...came };
       });
@@ -65,22 +65,24 @@ export async function settleDebts(
       const terms = { left, right, currency, ...total };
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
-      const { fault } = await caller.ask<RemittanceTaken>(REMITTANCE, remittance, REMITTANCE_TAKEN);
+      const { fault } = await caller.ask<RemittanceResult>(REMITTANCE, remittance, REMITTANCE_RESULT);
       if (fault !== '') throw new CallFailed(`${caller.card.name} rejected the payment: ${fault}`);
     }
   } finally {
     caller.close();
   }
   const what = isReversal ? 'reversed from the payments of' : 'received from';
-  say(`${sayAmount(micros, currency)} ${what} ${quoted(settlement.cluster)}: entered in ${quoted(own)}.`);
+  printLine(
+    `${formatAmount(micros, currency)} ${what} ${escapeControls(settlement.cluster)}: entered in ${escapeControls(own)}.`,
+  );
   return 0;
 }
 
 type Total = Pick<Remittance, 'number' | 'micros' | 'wallUs' | 'reference'> & { readonly revision: number };
 
 /** The lowered totals after taking back an amount, starting with the newest statement. Throws Misused. */
-export function takeBackPayment(
-  { cluster, currency, statements }: ToldSettlement,
+export function reversePayment(
+  { cluster, currency, statements }: SettlementReport,
   micros: number,
   note: string,
 ): Total[] {
@@ -88,13 +90,13 @@ export function takeBackPayment(
   checkLength('--reference', reference);
   const owed = statements.filter((one) => one.givenMicros > one.takenMicros);
   if (owed.some(({ lastPaid }) => isSameText(lastPaid?.reference ?? '', reference)))
-    throw new Misused(
+    throw new UsageError(
       'this reversal is already entered, so nothing has changed. To reverse more, use a different --reference',
     );
   const paid = owed.reduce((sum, one) => sum + one.paidMicros, 0);
   if (micros === 0 || micros > paid)
-    throw new Misused(
-      `only ${sayAmount(paid, currency)} from ${cluster} is entered; the amount to reverse must be positive and no larger`,
+    throw new UsageError(
+      `only ${formatAmount(paid, currency)} from ${cluster} is entered; the amount to reverse must be positive and no larger`,
     );
   let left = micros;
   return owed.toReversed().flatMap(({ number, paidMicros, lastPaid, revision = 0 }) => {
@@ -121,7 +123,7 @@ async function openFirst(
 }
 
 /** Refuses a repeated payment. Throws Misused. */
-export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: boolean): void {
+export function checkIsNew(settlement: SettlementReport, came: BankLine, isDated: boolean): void {
   const known = transfersOf(settlement).find(
     (one) =>
       one.micros > 0 &&
@@ -129,65 +131,66 @@ export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: 
       (isSameDay(one, came) || (came.reference !== '' && !isDated)),
   );
   if (known !== undefined)
-    throw new Misused(
-      `a payment with the same reference is already entered for ${sayTime(known.wallUs)}; for a new payment, use a different --reference`,
+    throw new UsageError(
+      `a payment with the same reference is already entered for ${formatTime(known.wallUs)}; for a new payment, use a different --reference`,
     );
 }
 
 /** Returns the amount that the other cluster still owes. It is negative if this cluster is the debtor. */
-function openOf({ givenMicros, takenMicros, paidMicros }: ToldStatement): number {
+function outstandingOf({ givenMicros, takenMicros, paidMicros }: StatementReport): number {
   const debt = givenMicros - takenMicros;
   return debt - Math.sign(debt) * paidMicros;
 }
 
 /** Allocates a payment to open statements, oldest first. Returns the new total paid for each affected statement. */
-export function spreadPayment(
-  { cluster, currency, statements }: ToldSettlement,
+export function allocatePayment(
+  { cluster, currency, statements }: SettlementReport,
   micros: number,
 ): [number: number, micros: number][] {
-  const owed = statements.filter((one) => openOf(one) > 0);
-  const all = owed.reduce((sum, one) => sum + openOf(one), 0);
+  const owed = statements.filter((one) => outstandingOf(one) > 0);
+  const all = owed.reduce((sum, one) => sum + outstandingOf(one), 0);
   if (micros === 0 || micros > all)
-    throw new Misused(
-      `${cluster} owes ${sayAmount(all, currency)} under jointly signed statements; the payment must be positive and no larger`,
+    throw new UsageError(
+      `${cluster} owes ${formatAmount(all, currency)} under jointly signed statements; the payment must be positive and no larger`,
     );
   let left = micros;
   return owed.flatMap((one): [number, number][] => {
-    const part = Math.min(left, openOf(one));
+    const part = Math.min(left, outstandingOf(one));
     left -= part;
     return part === 0 ? [] : [[one.number, one.paidMicros + part]];
   });
 }
 
-function describeSettlement(told: ToldSettlement, nowUs: number): void {
+function describeSettlement(told: SettlementReport, nowUs: number): void {
   const { cluster, currency, statements, disputed, running, arrears, notice } = told;
-  const amountOf = (micros: number): string => sayAmount(micros, currency);
-  say(`\n${quoted(cluster)}`);
-  const open = statements.filter((one) => openOf(one) !== 0);
+  const amountOf = (micros: number): string => formatAmount(micros, currency);
+  printLine(`\n${escapeControls(cluster)}`);
+  const open = statements.filter((one) => outstandingOf(one) !== 0);
   for (const one of open) {
-    const owed = openOf(one);
+    const owed = outstandingOf(one);
     const who = owed > 0 ? 'owes' : 'is owed';
-    say(`  ${who} ${amountOf(Math.abs(owed))} for the period ending ${sayTime(one.wallUs, nowUs)}`);
+    printLine(`  ${who} ${amountOf(Math.abs(owed))} for the period ending ${formatTime(one.wallUs, nowUs)}`);
   }
-  if (open.length === 0) say('  no open debts');
+  if (open.length === 0) printLine('  no open debts');
   for (const { micros, wallUs, reference } of transfersOf(told).slice(-1)) {
-    const note = reference === '' ? '' : ` (${quoted(reference)})`;
-    say(`  ${micros > 0 ? 'paid' : 'was paid'} last at ${sayTime(wallUs, nowUs)}${note}`);
+    const note = reference === '' ? '' : ` (${escapeControls(reference)})`;
+    printLine(`  ${micros > 0 ? 'paid' : 'was paid'} last at ${formatTime(wallUs, nowUs)}${note}`);
   }
   const { givenMicros, takenMicros } = disputed;
   if (givenMicros > 0)
-    say(`  disputed: it has no record of ${amountOf(givenMicros)} of usage that we served`);
-  if (takenMicros > 0) say(`  disputed: it has not billed ${amountOf(takenMicros)} of usage that it served`);
+    printLine(`  disputed: it has no record of ${amountOf(givenMicros)} of usage that we served`);
+  if (takenMicros > 0)
+    printLine(`  disputed: it has not billed ${amountOf(takenMicros)} of usage that it served`);
   const both = `${amountOf(running.givenMicros)} and served ${amountOf(running.takenMicros)}`;
-  say(`  since the last statement, it used ${both}`);
+  printLine(`  since the last statement, it used ${both}`);
   const limit = ({ limitedWallUs }: { limitedWallUs: number }): string =>
-    limitedWallUs <= nowUs ? 'until the debt is paid' : `from ${sayTime(limitedWallUs, nowUs)}`;
+    limitedWallUs <= nowUs ? 'until the debt is paid' : `from ${formatTime(limitedWallUs, nowUs)}`;
   if (arrears !== null)
-    say(
+    printLine(
       `  It is overdue with ${amountOf(arrears.micros)}, so it gets only lifeline requests served ${limit(arrears)}.`,
     );
   if (notice !== null)
-    say(
+    printLine(
       `  We are overdue with ${amountOf(notice.micros)}, so it serves only our lifeline requests ${limit(notice)}.`,
     );
 }

@@ -8,29 +8,32 @@ import { numberOfChange } from '../../core/governance/rules/changes.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { LiveIds, readIdentity } from '../../live/base/identity.ts';
 import { toJson } from '../../live/base/json-shape.ts';
-import { sayAmount } from '../../live/client/amount-text.ts';
+import { formatAmount } from '../../live/client/amount-text.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { Operator } from '../../live/client/operator.ts';
-import { currencyOf, readLedger, type ToldLedger } from '../../live/client/ledger-client.ts';
-import { statedIn, Treasurer } from '../../live/client/treasurer.ts';
-import { ClusterAt, keyFolder, type ClusterWhere } from '../governance/cluster-client.ts';
+import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { entryOf, Treasurer } from '../../live/client/treasurer.ts';
+import { ClusterClient, keyFolder, type ClusterOptions } from '../governance/cluster-client.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
-import { counted, quoted, say } from '../terminal/lines.ts';
+import { counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 export interface Session {
   readonly log: DecisionLog;
   readonly ids: LiveIds;
   readonly caller: Caller;
-  readonly ledger: ToldLedger;
+  readonly ledger: LedgerReport;
   readonly parameters: Parameters;
   readonly treasurer: Treasurer;
 }
 
-export async function speak(where: ClusterWhere, act: (session: Session) => Promise<void>): Promise<number> {
-  const at = new ClusterAt(where);
+export async function withLedger(
+  where: ClusterOptions,
+  act: (session: Session) => Promise<void>,
+): Promise<number> {
+  const at = new ClusterClient(where);
   const ids = new LiveIds([]);
   const { url, log, told } = await at.read(ids);
   const identity = readIdentity(keyFolder(where, log.genesis.cluster));
@@ -69,20 +72,23 @@ export async function enter(
     await treasurer.bring(document).catch((error: unknown) => {
       throw error instanceof CallFailed ? new CallFailed(inAmounts(session, error.message)) : error;
     });
-    for (const line of describeDocument(session, document)) say(line);
+    for (const line of describeDocument(session, document)) printLine(line);
     if (isProposal) await proposeTariff(session, document);
-    else if (document.reversal) say(`Entered in ${quoted(ledger.cluster)}.`);
-    else say(`Entered in ${quoted(ledger.cluster)}. To undo it: watershed ledger reverse ${entryId(name)}`);
+    else if (document.reversal) printLine(`Entered in ${escapeControls(ledger.cluster)}.`);
+    else
+      printLine(
+        `Entered in ${escapeControls(ledger.cluster)}. To undo it: watershed ledger reverse ${entryId(name)}`,
+      );
     return;
   }
   checkDraft(session, document);
-  if (lacking === treasurer.lacking(drafted)) say('You have already signed this.');
-  const path = out ?? `${statedIn(document)[0]}-${entryId(name)}.json`;
+  if (lacking === treasurer.lacking(drafted)) printLine('You have already signed this.');
+  const path = out ?? `${entryOf(document)[0]}-${entryId(name)}.json`;
   const json = toJson(ledgerDocumentShape, document, (peer) => caller.ids.idOf(peer));
   writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json }, null, 1)}\n`), force);
-  say(`Not entered yet in ${quoted(ledger.cluster)}:`);
-  for (const line of describeDocument(session, document)) say(`  ${line}`);
-  say(`${counted(lacking, 'more operator')} must sign it: watershed ledger sign ${path} --key KEY`);
+  printLine(`Not entered yet in ${escapeControls(ledger.cluster)}:`);
+  for (const line of describeDocument(session, document)) printLine(`  ${line}`);
+  printLine(`${counted(lacking, 'more operator')} must sign it: watershed ledger sign ${path} --key KEY`);
 }
 
 /** Returns true, and says so, if the ledger already has this document. Throws Misused if it has the document but has reversed it. */
@@ -90,30 +96,32 @@ function isKnown(session: Session, name: string, { tariff, reversal }: LedgerDoc
   const { ledger, ids } = session;
   const reversed = ledger.records?.reversed;
   if (reversed?.has(name) === true)
-    throw new Misused(
+    throw new UsageError(
       `this was entered as ${entryId(name)} and then reversed; to enter it again, give it another time or reference`,
     );
   const earlier = reversal && reversed?.get(reversal.entry)?.reversal;
   // A tariff that was not adopted may be proposed again.
   const isEntered =
     tariff === null ? ledger.documents.has(name) : ledger.tariffs.some((one) => one.name === name);
-  if (earlier) sayKnown(session, nameOf(ids, 'reversal', earlier));
-  else if (isEntered) sayKnown(session, name);
+  if (earlier) printKnownEntry(session, nameOf(ids, 'reversal', earlier));
+  else if (isEntered) printKnownEntry(session, name);
   return Boolean(earlier) || isEntered;
 }
 
 /** Answers a repeated command with the entry that it made the first time. */
-export function sayKnown(session: Session, name: string): void {
+export function printKnownEntry(session: Session, name: string): void {
   const { ledger } = session;
-  say(`Already entered in ${quoted(ledger.cluster)} as ${entryId(name)}, so nothing has changed:`);
-  for (const line of describeDocument(session, ledger.documents.get(name)!)) say(`  ${line}`);
+  printLine(
+    `Already entered in ${escapeControls(ledger.cluster)} as ${entryId(name)}, so nothing has changed:`,
+  );
+  for (const line of describeDocument(session, ledger.documents.get(name)!)) printLine(`  ${line}`);
 }
 
 /** Operators must be able to read the entry whose reversal they sign. */
 function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): void {
   if (!reversal) return;
   const entry = ledger.documents.get(reversal.entry);
-  if (entry === undefined) throw new Misused(`${ledger.cluster} has no entry ${entryId(reversal.entry)}`);
+  if (entry === undefined) throw new UsageError(`${ledger.cluster} has no entry ${entryId(reversal.entry)}`);
   if (
     entry.tariff !== null &&
     log.archive !== null &&
@@ -135,7 +143,7 @@ function checkDraft(session: Session, { tariff, spending }: LedgerDocument): voi
 
 /** Replaces amounts in millionths, as nodes report them, with amounts in the currency. */
 function inAmounts({ ledger }: Session, text: string): string {
-  return text.replaceAll(/(\d+) micros/g, (_, micros) => sayAmount(Number(micros), currencyOf(ledger)));
+  return text.replaceAll(/(\d+) micros/g, (_, micros) => formatAmount(Number(micros), currencyOf(ledger)));
 }
 
 async function proposeTariff({ caller, log }: Session, document: LedgerDocument): Promise<void> {
@@ -143,5 +151,5 @@ async function proposeTariff({ caller, log }: Session, document: LedgerDocument)
   const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, teller: null };
   const title = `Tariff from ${new Date(document.tariff!.fromWallUs / 1_000).toISOString().slice(0, 10)}`;
   const proposed = await new Operator(caller, log).propose(title, [change]);
-  say(`Operators must now vote on it: watershed vote ${log.shortNameOf(proposed.name)} yes`);
+  printLine(`Operators must now vote on it: watershed vote ${log.shortNameOf(proposed.name)} yes`);
 }

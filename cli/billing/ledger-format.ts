@@ -3,14 +3,14 @@ import { PURPOSES, type LedgerDocument } from '../../core/economy/ledger/documen
 import { isEnding } from '../../core/economy/ledger/records.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
-import { sayAmount } from '../../live/client/amount-text.ts';
+import { formatAmount } from '../../live/client/amount-text.ts';
 import { describeTariff } from '../../live/client/tariff-text.ts';
-import { sayTime } from '../../live/client/times.ts';
-import { currencyOf, type ToldLedger } from '../../live/client/ledger-client.ts';
-import { counted, quoted } from '../terminal/lines.ts';
+import { formatTime } from '../../live/client/times.ts';
+import { currencyOf, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { counted, escapeControls } from '../terminal/lines.ts';
 
 interface Reader {
-  readonly ledger: ToldLedger;
+  readonly ledger: LedgerReport;
   readonly ids: Ids;
 }
 
@@ -24,12 +24,12 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
   const { tariff, subscription, payment, spending, reversal } = document;
   if (reversal) {
     const entry = ledger.documents.get(reversal.entry);
-    const reason = reversal.reason === '' ? '' : ` (${quoted(reversal.reason)})`;
+    const reason = reversal.reason === '' ? '' : ` (${escapeControls(reversal.reason)})`;
     const lines = entry === undefined ? [] : describeDocument(session, entry);
     return [`Reversal of entry ${entryId(reversal.entry)}${reason}:`, ...lines.map((line) => `  ${line}`)];
   }
   const whom = (peer: Peer): string => ids.idOf(peer).slice(0, 8);
-  const when = (wallUs: number): string => sayTime(wallUs, ledger.wallUs);
+  const when = (wallUs: number): string => formatTime(wallUs, ledger.wallUs);
   if (tariff !== null)
     return [`Tariff from ${when(tariff.fromWallUs)}:`, ...describeTariff(tariff).map((one) => `  ${one}`)];
   if (subscription !== null) {
@@ -41,11 +41,11 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
     ];
   }
   const { micros, reference, wallUs } = (payment ?? spending)!;
-  const amount = sayAmount(micros, currencyOf(ledger));
-  const note = ` at ${when(wallUs)}${reference === '' ? '' : ` (${quoted(reference)})`}`;
+  const amount = formatAmount(micros, currencyOf(ledger));
+  const note = ` at ${when(wallUs)}${reference === '' ? '' : ` (${escapeControls(reference)})`}`;
   if (payment !== null) return [`${amount} received from ${whom(payment.subscriber)}${note}.`];
   const { purpose, payee, subscriber, isImport } = spending!;
-  const to = subscriber === null ? quoted(payee) : whom(subscriber);
+  const to = subscriber === null ? escapeControls(payee) : whom(subscriber);
   const away = isImport ? ', outside the region' : '';
   return [`${amount} paid to ${to} for ${PURPOSES[purpose]}${note}${away}.`];
 }

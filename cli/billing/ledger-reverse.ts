@@ -1,14 +1,14 @@
 /** `watershed ledger reverse`: enters a signed counter-entry for a mistaken ledger entry. */
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { sortOf, subscriberOf } from '../../core/economy/ledger/records.ts';
+import { entryKindOf, subscriberOf } from '../../core/economy/ledger/records.ts';
 import { checkLength } from './bank-reference.ts';
-import type { ClusterWhere } from '../governance/cluster-client.ts';
-import { enter, speak, type OutOptions, type Session } from './ledger-entry.ts';
+import type { ClusterOptions } from '../governance/cluster-client.ts';
+import { enter, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
-import { counted, say } from '../terminal/lines.ts';
-import { Misused } from '../terminal/usage.ts';
+import { counted, printLine } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
 
-export interface ReverseOptions extends ClusterWhere, OutOptions {
+export interface ReverseOptions extends ClusterOptions, OutOptions {
   readonly reason?: string;
   readonly all?: boolean;
 }
@@ -19,12 +19,12 @@ const LEAST_LETTERS = 4;
 export function reverseEntry(id: string | undefined, options: ReverseOptions): Promise<number> {
   const { reason = '' } = options;
   checkLength('--reason', reason);
-  return speak(options, async (session) => {
+  return withLedger(options, async (session) => {
     const entries = [...session.ledger.documents].filter(([, document]) => !document.reversal);
     if (id === undefined) return listEntries(session, entries, options.all === true);
     const found = entries.filter(([name]) => name.startsWith(id.toLowerCase()));
     if (found.length !== 1 || id.length < LEAST_LETTERS)
-      throw new Misused(
+      throw new UsageError(
         found.length === 0
           ? `no entry has the id ${id}; watershed ledger reverse lists the entries`
           : `${id} is too short to identify an entry; type more of the id`,
@@ -33,7 +33,7 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
     const { treasurer, log } = session;
     const terms = {
       entry,
-      sort: sortOf(document),
+      sort: entryKindOf(document),
       subscriber: subscriberOf(document),
       wallUs: log.wallUs,
       reason,
@@ -48,12 +48,14 @@ function listEntries(session: Session, entries: [string, LedgerDocument][], isAl
   for (const [name, document] of shown) {
     const [first, ...more] = describeDocument(session, document);
     const note = session.ledger.records!.reversed?.has(name) === true ? '(reversed) ' : '';
-    say(`${entryId(name)}  ${note}${first}`);
-    for (const line of more) say(`  ${line}`);
+    printLine(`${entryId(name)}  ${note}${first}`);
+    for (const line of more) printLine(`  ${line}`);
   }
   const hidden = entries.length - shown.length;
-  if (hidden > 0) say(`--all also lists ${counted(hidden, 'earlier entry', 'earlier entries')}.`);
-  say(entries.length === 0 ? 'The ledger is empty.' : 'To reverse an entry: watershed ledger reverse ID');
+  if (hidden > 0) printLine(`--all also lists ${counted(hidden, 'earlier entry', 'earlier entries')}.`);
+  printLine(
+    entries.length === 0 ? 'The ledger is empty.' : 'To reverse an entry: watershed ledger reverse ID',
+  );
 }
 
 function dateOf({ tariff, subscription, payment, spending }: LedgerDocument): number {

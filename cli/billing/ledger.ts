@@ -9,44 +9,44 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { MINUTE_US, NEVER_US } from '../../core/kernel/time.ts';
 import { fieldsOf } from '../../live/base/json-shape.ts';
 import { readAmount } from '../../live/client/amount-text.ts';
-import { hintOf, sayDuration } from '../../live/client/change-text.ts';
+import { spellingHint, describeDuration } from '../../live/client/change-text.ts';
 import { readTariffFile } from '../../live/client/tariff-file.ts';
 import {
   isSamePrices,
   MAX_TOKENS,
-  mergeWanted,
+  mergeTariffOptions,
   readFirstPrices,
   readPrices,
   readTerm,
   TERMS,
-  type WantedTariff,
+  type TariffInput,
 } from '../../live/client/tariff-text.ts';
 import { readDate } from '../../live/client/times.ts';
-import { currencyOf, readLedgerDocument, type ToldLedger } from '../../live/client/ledger-client.ts';
-import { statedIn } from '../../live/client/treasurer.ts';
+import { currencyOf, readLedgerDocument, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { entryOf } from '../../live/client/treasurer.ts';
 import { readCount } from '../../sim/scenario/numbers.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
-import type { ClusterWhere } from '../governance/cluster-client.ts';
-import { sayTime } from '../governance/format.ts';
-import { enter, sayKnown, speak, type OutOptions, type Session } from './ledger-entry.ts';
+import type { ClusterOptions } from '../governance/cluster-client.ts';
+import { formatTime } from '../governance/format.ts';
+import { enter, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
-import { counted, say } from '../terminal/lines.ts';
+import { counted, printLine } from '../terminal/lines.ts';
 import { readInput, readJsonInput } from '../terminal/files.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 
-export type TariffOptions = ClusterWhere & WantedTariff & OutOptions;
+export type TariffOptions = ClusterOptions & TariffInput & OutOptions;
 
 /** Prices that are not named keep their values. A first tariff starts from the scenario defaults. */
 export function enterTariff(file: string | undefined, options: TariffOptions): Promise<number> {
   const written = file === undefined ? {} : readTariffFile(readText(file), file);
-  const wanted = mergeWanted(written, options);
+  const wanted = mergeTariffOptions(written, options);
   if (TERMS.every((term) => wanted[term] === undefined))
-    throw new Misused(
+    throw new UsageError(
       'no price given; pass one, e.g. --fixed 3.50EUR. To see the current prices: watershed ledger',
     );
-  return speak(options, async (session) => {
+  return withLedger(options, async (session) => {
     const { ledger, log, treasurer, parameters } = session;
     const last = ledger.tariffs.at(-1)?.tariff;
     const prices = last === undefined ? readFirstPrices(wanted) : readPrices(wanted, last);
@@ -60,15 +60,15 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
     // The suggested time leaves a minute or more to type it.
     const suggestedUs = (Math.ceil(earliestUs / MINUTE_US) + 1) * MINUTE_US;
     if (noticeUs > 0 && fromWallUs < earliestUs)
-      throw new Misused(
-        `from ${from}: subscribers get ${sayDuration(noticeUs)} of notice, so use --from '${sayTime(suggestedUs, log.wallUs)}' or later`,
+      throw new UsageError(
+        `from ${from}: subscribers get ${describeDuration(noticeUs)} of notice, so use --from '${formatTime(suggestedUs, log.wallUs)}' or later`,
       );
     await enter(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
   });
 }
 
 /** Returns true, and says so, if a tariff with the wanted terms has been entered or is being voted on. */
-function isTariffKnown(session: Session, wanted: WantedTariff, fromWallUs: number | null): boolean {
+function isTariffKnown(session: Session, wanted: TariffInput, fromWallUs: number | null): boolean {
   const { ledger, log } = session;
   const isWanted = (tariff: Tariff | null | undefined): boolean =>
     !!tariff &&
@@ -78,7 +78,7 @@ function isTariffKnown(session: Session, wanted: WantedTariff, fromWallUs: numbe
     isSamePrices(readPrices(wanted, tariff), tariff);
   const entered = ledger.tariffs.slice(fromWallUs === null ? -1 : 0).find(({ tariff }) => isWanted(tariff));
   if (entered !== undefined && ledger.documents.has(entered.name)) {
-    sayKnown(session, entered.name);
+    printKnownEntry(session, entered.name);
     return true;
   }
   const [proposed] =
@@ -88,7 +88,7 @@ function isTariffKnown(session: Session, wanted: WantedTariff, fromWallUs: numbe
       ),
     ) ?? [];
   if (proposed === undefined) return false;
-  say(
+  printLine(
     `Already proposed, so nothing has changed. To read it: watershed decisions ${log.shortNameOf(proposed)}`,
   );
   return true;
@@ -96,11 +96,11 @@ function isTariffKnown(session: Session, wanted: WantedTariff, fromWallUs: numbe
 
 function readText(file: string): string {
   const decoded = decodeText(readInput(file));
-  if ('fault' in decoded) throw new Misused(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  if ('fault' in decoded) throw new UsageError(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
   return decoded.text;
 }
 
-export interface SubscribeOptions extends ClusterWhere {
+export interface SubscribeOptions extends ClusterOptions {
   readonly prepaid?: string;
   readonly from?: string;
   readonly until?: string;
@@ -110,8 +110,8 @@ export interface SubscribeOptions extends ClusterWhere {
 export function enterSubscription(who: string, options: SubscribeOptions): Promise<number> {
   const { from, until, end } = options;
   const prepaid = options.prepaid === undefined ? undefined : readCount(options.prepaid, 0, MAX_TOKENS);
-  if (end === true) return speak(options, (session) => endSubscription(session, who, until ?? from));
-  return speak(options, async (session) => {
+  if (end === true) return withLedger(options, (session) => endSubscription(session, who, until ?? from));
+  return withLedger(options, async (session) => {
     const { ledger, log, treasurer } = session;
     const subscriber = findSubscriber(session, who, true);
     const fromWallUs = from === undefined ? log.wallUs : readDate(from);
@@ -119,14 +119,14 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     const before = subscriptionAt(ledger.records!, subscriber, fromWallUs);
     const prepaidTokens = prepaid ?? before?.prepaidTokens ?? PREPAID_TOKENS;
     if (before?.untilWallUs === untilWallUs && before.prepaidTokens === prepaidTokens)
-      return sayKnown(session, nameOf(session.ids, 'subscription', before));
+      return printKnownEntry(session, nameOf(session.ids, 'subscription', before));
     const known = ledger.records!.subscriptions.get(subscriber) ?? [];
     const isRival = (one: Subscription): boolean =>
       one.fromWallUs === fromWallUs &&
       (one.untilWallUs !== untilWallUs || one.prepaidTokens !== prepaidTokens);
     // Between two subscriptions with the same start, the hash decides, so the new one might not win.
     if (known.some(isRival))
-      throw new Misused(
+      throw new UsageError(
         `different terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
       );
     await enter(
@@ -134,15 +134,15 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
       treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens }),
     );
     const next = known.find((one) => one.fromWallUs > fromWallUs && one.fromWallUs < untilWallUs);
-    if (next !== undefined) say(describeSuccessor(next, log.wallUs));
+    if (next !== undefined) printLine(describeSuccessor(next, log.wallUs));
   });
 }
 
 /** Warns about a subscription that starts later. It takes precedence, even though it was entered earlier. */
 function describeSuccessor(next: Subscription, nowUs: number): string {
   const what = isEnding(next)
-    ? `the account ends ${sayTime(next.untilWallUs, nowUs)}`
-    : `the account has ${counted(next.prepaidTokens, 'token')} a month from ${sayTime(next.fromWallUs, nowUs)}`;
+    ? `the account ends ${formatTime(next.untilWallUs, nowUs)}`
+    : `the account has ${counted(next.prepaidTokens, 'token')} a month from ${formatTime(next.fromWallUs, nowUs)}`;
   return `An earlier entry still applies: ${what}. To override it, subscribe with a later --from.`;
 }
 
@@ -151,31 +151,31 @@ async function endSubscription(session: Session, who: string, date: string | und
   const { ledger, log, treasurer } = session;
   const subscriber = findSubscriber(session, who);
   const untilWallUs = date === undefined ? log.wallUs : readDate(date);
-  const when = (wallUs: number): string => sayTime(wallUs, log.wallUs);
+  const when = (wallUs: number): string => formatTime(wallUs, log.wallUs);
   const last = subscriptionAt(ledger.records!, subscriber, untilWallUs - 1);
   if (last === null) {
     const ended = ledger
       .records!.subscriptions.get(subscriber)!
       .findLast((one) => one.untilWallUs <= untilWallUs);
     if (ended !== undefined && date === undefined)
-      return sayKnown(session, nameOf(session.ids, 'subscription', ended));
+      return printKnownEntry(session, nameOf(session.ids, 'subscription', ended));
     const note = ended === undefined ? '' : `: it has already ended ${when(ended.untilWallUs)}`;
-    throw new Misused(`${who} has no account that could end ${when(untilWallUs)}${note}`);
+    throw new UsageError(`${who} has no account that could end ${when(untilWallUs)}${note}`);
   }
   const terms = { subscriber, fromWallUs: untilWallUs - 1, untilWallUs, prepaidTokens: last.prepaidTokens };
   await enter(session, treasurer.draft('subscription', terms));
   const next = ledger
     .records!.subscriptions.get(subscriber)!
     .find((one) => one.fromWallUs >= untilWallUs && !isEnding(one));
-  if (next !== undefined) say(`An earlier entry reopens the account at ${when(next.fromWallUs)}.`);
+  if (next !== undefined) printLine(`An earlier entry reopens the account at ${when(next.fromWallUs)}.`);
 }
 
 export function enterPayment(
   who: string,
   amount: string,
-  options: ClusterWhere & BankOptions,
+  options: ClusterOptions & BankOptions,
 ): Promise<number> {
-  return speak(options, async (session) => {
+  return withLedger(options, async (session) => {
     const { ledger, log, treasurer } = session;
     const terms = {
       ...{ subscriber: findSubscriber(session, who), micros: readPositive(amount, ledger) },
@@ -188,18 +188,18 @@ export function enterPayment(
   });
 }
 
-export interface SpendOptions extends ClusterWhere, BankOptions, OutOptions {
+export interface SpendOptions extends ClusterOptions, BankOptions, OutOptions {
   readonly to?: string;
   readonly import?: boolean;
 }
 
 export function enterSpending(amount: string, purpose: string, options: SpendOptions): Promise<number> {
   const place = (PURPOSES as readonly string[]).indexOf(purpose);
-  if (place < 0) throw new Misused(`unknown purpose ${purpose}${hintOf(purpose, PURPOSES)}`);
+  if (place < 0) throw new UsageError(`unknown purpose ${purpose}${spellingHint(purpose, PURPOSES)}`);
   const { to } = options;
-  if (to === undefined) throw new Misused('--to is required: name the payee');
+  if (to === undefined) throw new UsageError('--to is required: name the payee');
   checkLength('--to', to);
-  return speak(options, async (session) => {
+  return withLedger(options, async (session) => {
     const { ledger, log, treasurer } = session;
     const subscriber = purpose === 'rebate' ? findSubscriber(session, to) : null;
     const terms = {
@@ -231,17 +231,17 @@ function checkIsNew<T extends BankLine>(
     (one) => keys.every((key) => isSame(one[key], terms[key])) && (!isDated || isSameDay(one, terms)),
   );
   if (known !== undefined)
-    throw new Misused(
-      `already entered as ${entryId(nameEntry(known))}, for ${sayTime(known.wallUs)}, so nothing has changed. If it was paid again, give another --reference, or another day with --on`,
+    throw new UsageError(
+      `already entered as ${entryId(nameEntry(known))}, for ${formatTime(known.wallUs)}, so nothing has changed. If it was paid again, give another --reference, or another day with --on`,
     );
 }
 
 /** `ledger sign`: adds this operator's signature to the document in a file. */
-export function signDocument(file: string, options: ClusterWhere): Promise<number> {
+export function signDocument(file: string, options: ClusterOptions): Promise<number> {
   const { document } = fieldsOf(readJsonInput(file), file);
-  return speak(options, async (session) => {
+  return withLedger(options, async (session) => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
-    if (statedIn(read) === undefined) throw new Misused(`${file} contains no entry to sign`);
+    if (entryOf(read) === undefined) throw new UsageError(`${file} contains no entry to sign`);
     const { ids, ledger } = session;
     if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
       checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
@@ -249,16 +249,16 @@ export function signDocument(file: string, options: ClusterWhere): Promise<numbe
   });
 }
 
-function readPositive(amount: string, ledger: ToldLedger): number {
+function readPositive(amount: string, ledger: LedgerReport): number {
   const currency = currencyOf(ledger);
   if (currency === '')
-    throw new Misused('the cluster has no tariff yet; enter one with watershed ledger tariff');
+    throw new UsageError('the cluster has no tariff yet; enter one with watershed ledger tariff');
   if (/^\s*[-−]/.test(amount))
-    throw new Misused(
+    throw new UsageError(
       `${amount}: the amount must be positive; to correct an entry, use watershed ledger reverse`,
     );
   const micros = readAmount(amount, currency);
-  if (micros === 0) throw new Misused(`${amount}: the amount must be greater than zero`);
+  if (micros === 0) throw new UsageError(`${amount}: the amount must be greater than zero`);
   return micros;
 }
 
@@ -272,7 +272,7 @@ function findSubscriber({ ledger, caller }: Session, word: string, isNew = false
   const hint = isNew
     ? 'expected a user id of 64 hexadecimal digits, as printed by watershed pod key'
     : 'no account has this id; watershed ledger lists the accounts';
-  throw new Misused(
+  throw new UsageError(
     `${word}: ${found.length > 1 ? 'several ids start with this prefix; type more of the id' : hint}`,
   );
 }

@@ -1,13 +1,13 @@
 import { describeTariff } from '../../live/client/tariff-text.ts';
-import type { ToldMoney } from '../../live/client/ledger-client.ts';
-import { sayTime } from '../governance/format.ts';
-import { say } from '../terminal/lines.ts';
+import type { BillingInfo } from '../../live/client/ledger-client.ts';
+import { formatTime } from '../governance/format.ts';
+import { printLine } from '../terminal/lines.ts';
 
 /** Prints the current tariff and any announced ones. */
-export function describePrices({ tariffs, wallUs }: ToldMoney): void {
+export function describePrices({ tariffs, wallUs }: BillingInfo): void {
   const now = tariffs.findLastIndex(({ fromWallUs }) => fromWallUs <= wallUs);
   for (const { tariff, fromWallUs } of tariffs.slice(Math.max(0, now))) {
-    say(`\n${fromWallUs <= wallUs ? 'Since' : 'From'} ${sayTime(fromWallUs, wallUs)}`);
-    for (const line of describeTariff(tariff)) say(`  ${line}`);
+    printLine(`\n${fromWallUs <= wallUs ? 'Since' : 'From'} ${formatTime(fromWallUs, wallUs)}`);
+    for (const line of describeTariff(tariff)) printLine(`  ${line}`);
   }
 }

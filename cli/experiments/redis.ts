@@ -1,37 +1,37 @@
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
-import type { Exchange } from '../../sim/queue/submit.ts';
+import type { QueueConnection } from '../../sim/queue/submit.ts';
 import { QueueFault, RunsDiffer } from '../../sim/queue/errors.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
-import { complain } from '../terminal/lines.ts';
+import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 /** Parses `--redis`. Returns null if it is absent. If it is invalid, prints the error and returns the exit code. */
-export function exchangeOf({
+export function parseQueueOption({
   redis,
   jobs,
 }: {
   readonly redis?: string;
   readonly jobs?: number;
-}): Exchange | number | null {
+}): QueueConnection | number | null {
   if (redis === undefined) return null;
   try {
     if (jobs !== undefined)
       throw new QueueFault('--jobs cannot be used with --redis; pass it to each worker instead');
-    return { place: parseRedisUrl(redis), tell };
+    return { place: parseRedisUrl(redis), tell: printNotice };
   } catch (error) {
-    return tellFault(error);
+    return reportQueueError(error);
   }
 }
 
 /** Prints a message above the progress line. */
-function tell(news: string): void {
+function printNotice(news: string): void {
   if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
-  complain(news);
+  printError(news);
 }
 
 /** Prints a queue error and returns the exit code. Rethrows any other error. */
-export function tellFault(error: unknown): number {
+export function reportQueueError(error: unknown): number {
   if (!(error instanceof QueueFault)) throw error;
-  tell(error.message);
+  printNotice(error.message);
   return error instanceof RunsDiffer ? EXIT_CODES.nondeterministic : USAGE;
 }

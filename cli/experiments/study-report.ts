@@ -5,7 +5,7 @@ import type { RunResult } from '../../sim/study/part.ts';
 import { rangeOf, valueOf } from '../../sim/study/measures.ts';
 import { estimate, estimateDifference, isSignificant, type Estimate } from '../../sim/study/statistics.ts';
 import type { Progress, Seeds, Variant } from '../../sim/study/study.ts';
-import { alignColumns, COLUMNS, counted, formatNumber, say } from '../terminal/lines.ts';
+import { alignColumns, COLUMNS, counted, formatNumber, printLine } from '../terminal/lines.ts';
 
 type Parts = Progress['parts'];
 
@@ -75,84 +75,89 @@ export function printStudy(
   const all = namesOf(parts);
   const chosen = all.filter((name) => show.some((word) => name.includes(word)));
   if (show.length > 0 && chosen.length === 0)
-    say(`no metric matches ${show.join(', ')}; the metrics are: ${all.join('; ')}`);
-  const names = chosen.length > 0 ? chosen : variants.length > 2 ? usualOf(all) : all;
-  say();
-  say(`${variants[0].scenario.name}, seeds ${from} to ${to}: means with 95 % confidence intervals`);
-  say();
+    printLine(`no metric matches ${show.join(', ')}; the metrics are: ${all.join('; ')}`);
+  const names = chosen.length > 0 ? chosen : variants.length > 2 ? defaultMetrics(all) : all;
+  printLine();
+  printLine(`${variants[0].scenario.name}, seeds ${from} to ${to}: means with 95 % confidence intervals`);
+  printLine();
   const [tables, note] =
     variants.length === 1
-      ? oneOf(parts, names)
+      ? singleReport(parts, names)
       : variants.length === 2
-        ? twoOf(variants, parts, names)
-        : manyOf(variants, parts, names);
+        ? pairReport(variants, parts, names)
+        : multiReport(variants, parts, names);
   for (const rows of tables) {
     for (const line of alignColumns(rows, COLUMNS)) console.log(line);
-    say();
+    printLine();
   }
-  for (const line of note) say(line);
+  for (const line of note) printLine(line);
   const cells = tables.flat(2);
-  if (cells.some((cell) => cell.includes(ALIKE))) say(ALIKE_NOTE);
-  if (cells.some((cell) => cell.startsWith('['))) say(CLIPPED_NOTE);
-  printTwins(variants, parts);
-  for (const line of new Set(variants.flatMap(({ scenario }) => describeCutMonth(scenario)))) say(line);
+  if (cells.some((cell) => cell.includes(ALIKE))) printLine(ALIKE_NOTE);
+  if (cells.some((cell) => cell.startsWith('['))) printLine(CLIPPED_NOTE);
+  warnOfEqualOutcomes(variants, parts);
+  for (const line of new Set(variants.flatMap(({ scenario }) => describePartialMonth(scenario))))
+    printLine(line);
   printVerdicts(variants, parts);
 }
 
 type Rows = string[][];
-type Told = readonly [tables: readonly Rows[], note: readonly string[]];
+type Report = readonly [tables: readonly Rows[], note: readonly string[]];
 
-function oneOf(parts: Parts, names: readonly string[]): Told {
+function singleReport(parts: Parts, names: readonly string[]): Report {
   const rows = names.map((name) => {
     const told = estimateOf(parts[0], name);
-    if (told?.isAlike === true) return [name, tell(told.mean), '', `all runs ${ALIKE}`];
-    return [name, ...tellEstimate(told), told === null ? '' : `${tell(told.least)} – ${tell(told.most)}`];
+    if (told?.isAlike === true) return [name, formatValue(told.mean), '', `all runs ${ALIKE}`];
+    return [
+      name,
+      ...formatEstimate(told),
+      told === null ? '' : `${formatValue(told.least)} – ${formatValue(told.most)}`,
+    ];
   });
   return [[[['', 'mean', '', 'min – max'], ...rows]], []];
 }
 
-const BY_CHANCE = '* significant at the 5 % level; about 1 in 20 comparisons gets a star by chance';
+const SIGNIFICANCE_NOTE = '* significant at the 5 % level; about 1 in 20 comparisons gets a star by chance';
 
 const ALIKE = 'alike';
 const ALIKE_NOTE = `${ALIKE}: all runs agree, so there is no interval; other seeds may still differ`;
 const CLIPPED_NOTE = '[low, high]: an interval clipped to the possible values; use more seeds';
 
-function twoOf(variants: readonly Variant[], parts: Parts, names: readonly string[]): Told {
+function pairReport(variants: readonly Variant[], parts: Parts, names: readonly string[]): Report {
   const rows = names.map((name) => {
     const means = parts.map((ofVariant) => estimateOf(ofVariant, name));
-    const [difference, margin] = tellEstimate(differenceOf(parts, 1, name), true);
-    return [name, ...means.map((mean) => (mean === null ? '–' : tell(mean.mean))), difference, margin];
+    const [difference, margin] = formatEstimate(differenceOf(parts, 1, name), true);
+    return [name, ...means.map((mean) => (mean === null ? '–' : formatValue(mean.mean))), difference, margin];
   });
   const legend = variants.map(({ name }, i) => `${'AB'[i]}  ${name}`);
-  return [[[['', 'A', 'B', 'B − A', ''], ...rows]], [...legend, BY_CHANCE]];
+  return [[[['', 'A', 'B', 'B − A', ''], ...rows]], [...legend, SIGNIFICANCE_NOTE]];
 }
 
 /** The default metrics when there are more than two variants. The CSV tables have all the others. */
 const FIRST = ['answered, %', 'half answered within, s', '95 % answered within, s'];
 
-function usualOf(names: readonly string[]): readonly string[] {
+function defaultMetrics(names: readonly string[]): readonly string[] {
   const asked = FIRST.filter((name) => names.includes(name));
   return asked.length > 0 ? asked : names.slice(0, 3);
 }
 
 /** Puts as many metrics side by side as fit, and the rest in further tables. */
-function manyOf(variants: readonly Variant[], parts: Parts, names: readonly string[]): Told {
+function multiReport(variants: readonly Variant[], parts: Parts, names: readonly string[]): Report {
   const tables: Rows[] = [];
   let beside: string[] = [];
   for (const name of names) {
-    const rows = besideOneAnother(variants, parts, [...beside, name]);
+    const rows = sideBySide(variants, parts, [...beside, name]);
     const isFitting = alignColumns(rows, COLUMNS).every(({ length }) => length <= COLUMNS);
     if (isFitting && beside.length > 0) tables.pop();
     beside = isFitting ? [...beside, name] : [name];
-    tables.push(isFitting ? rows : besideOneAnother(variants, parts, beside));
+    tables.push(isFitting ? rows : sideBySide(variants, parts, beside));
   }
-  return [tables, [...legendOf(variants), BY_CHANCE]];
+  return [tables, [...legendOf(variants), SIGNIFICANCE_NOTE]];
 }
 
-function besideOneAnother(variants: readonly Variant[], parts: Parts, shown: readonly string[]): Rows {
+function sideBySide(variants: readonly Variant[], parts: Parts, shown: readonly string[]): Rows {
   const row = (name: string, estimates: readonly (Estimate | null)[], isDifference = false): string[] => [
     name,
-    ...estimates.flatMap((one) => tellEstimate(one, isDifference)),
+    ...estimates.flatMap((one) => formatEstimate(one, isDifference)),
   ];
   const heading = ['', ...shown.flatMap((name) => [SHORT[name] ?? name, ''])];
   const means = variants.map((_, i) =>
@@ -206,30 +211,30 @@ const SHORT: Readonly<Record<string, string>> = {
 };
 
 /** Formats a mean and its margin of error. A difference gets a sign, and a star if it is significant. */
-function tellEstimate(told: Estimate | null, isDifference = false): [string, string] {
+function formatEstimate(told: Estimate | null, isDifference = false): [string, string] {
   if (told === null) return ['–', ''];
   const { mean, margin } = told;
   const sign = isDifference && mean > 0 ? '+' : '';
   const isStarred = isDifference && isSignificant(told);
   return [
     // A consistent difference must not be rounded to 0.
-    `${sign}${isDifference && exceedsMargin(told) && tell(mean) === '0' ? mean.toPrecision(1).replace('-', '−') : tell(mean)}`,
-    margin === null ? '' : `${tellSpread(told, margin)}${isStarred ? ' *' : isDifference ? '  ' : ''}`,
+    `${sign}${isDifference && exceedsMargin(told) && formatValue(mean) === '0' ? mean.toPrecision(1).replace('-', '−') : formatValue(mean)}`,
+    margin === null ? '' : `${formatInterval(told, margin)}${isStarred ? ' *' : isDifference ? '  ' : ''}`,
   ];
 }
 
-function tellSpread({ mean, interval }: Estimate, margin: number): string {
+function formatInterval({ mean, interval }: Estimate, margin: number): string {
   if (interval === null) return ALIKE;
   const [low, high] = interval;
-  if (low > mean - margin || high < mean + margin) return `[${tell(low)}, ${tell(high)}]`;
-  return tell(margin) === '0' ? '± <0.01' : `± ${tell(margin)}`;
+  if (low > mean - margin || high < mean + margin) return `[${formatValue(low)}, ${formatValue(high)}]`;
+  return formatValue(margin) === '0' ? '± <0.01' : `± ${formatValue(margin)}`;
 }
 
 function exceedsMargin(difference: Estimate | null): boolean {
   return difference !== null && difference.margin !== null && Math.abs(difference.mean) > difference.margin;
 }
 
-function tell(value: number): string {
+function formatValue(value: number): string {
   const size = Math.abs(value);
   const rounded = size >= 1_000 ? Math.round(value) : Number(value.toFixed(size >= 100 ? 1 : 2));
   return size >= 1_000 ? formatNumber(rounded).replace('-', '−') : String(rounded).replace('-', '−');
@@ -239,7 +244,7 @@ function tell(value: number): string {
  * Warns about variants with identical outcomes, which usually means that the setting had no effect. Message counts
  * change with any hash, so they only need to agree within their margin of error.
  */
-function printTwins(variants: readonly Variant[], parts: Parts): void {
+function warnOfEqualOutcomes(variants: readonly Variant[], parts: Parts): void {
   const isTwin = (i: number): boolean => {
     const pair = [parts[baseOf(variants, i)], parts[i]];
     const isAlike = (name: string): boolean =>
@@ -250,14 +255,14 @@ function printTwins(variants: readonly Variant[], parts: Parts): void {
   };
   const twins = variants.filter((_, i) => isTwin(i));
   if (twins.length > 0)
-    say(
+    printLine(
       `${twins[0].name}${twins.length > 1 ? `, and ${twins.length - 1} more` : ''}: no outcome differs under any seed. ` +
         'The setting may be unused here, or overridden by a cluster or a voting track.',
     );
 }
 
 /** Warns if the run ends mid-month. Users pay early in a month and operators spend late, so that skews money metrics. */
-function describeCutMonth({ clusters, parameters, durationUs }: Variant['scenario']): string[] {
+function describePartialMonth({ clusters, parameters, durationUs }: Variant['scenario']): string[] {
   if (clusters.every(({ economy }) => economy === undefined)) return [];
   const month = monthOf(parameters, WALL_EPOCH_US + durationUs - 1);
   const [fromUs, untilUs] = [month, month + 1].map((one) => startOfMonth(parameters, one) - WALL_EPOCH_US);
@@ -271,16 +276,17 @@ function printVerdicts(variants: readonly Variant[], parts: Parts): void {
   for (const [i, ofVariant] of parts.entries()) {
     const which = variants.length === 1 ? '' : ` of ${variants[i].name}`;
     const vacuous = ofVariant.filter((part) => part?.verdict === 'vacuous');
-    if (vacuous.length > 0) say(`${counted(vacuous.length, 'run')}${which} vacuous: ${vacuous[0]!.reason}`);
+    if (vacuous.length > 0)
+      printLine(`${counted(vacuous.length, 'run')}${which} vacuous: ${vacuous[0]!.reason}`);
     const failed = ofVariant.filter(
       (part) => part !== null && part.verdict !== 'pass' && part.verdict !== 'vacuous',
     );
     if (failed.length === 0) continue;
     const seeds = failed.map((part) => part!.seed);
-    say(
+    printLine(
       `${counted(failed.length, 'run')}${which} did not pass: seeds ${seeds.slice(0, 12).join(', ')}${seeds.length > 12 ? ' …' : ''}`,
     );
-    say(`  ${failed[0]!.verdict}: ${failed[0]!.reason}`);
+    printLine(`  ${failed[0]!.verdict}: ${failed[0]!.reason}`);
   }
 }
 
@@ -293,7 +299,7 @@ export function showProgress(
   if (!process.stderr.isTTY) return;
   const [name] = namesOf(parts).filter((one) => one.endsWith('%'));
   const known = name === undefined ? null : estimateOf(parts[variants.length - 1], name);
-  const told = known === null ? '' : `  ${name} ${tellEstimate(known).join(' ')}`;
+  const told = known === null ? '' : `  ${name} ${formatEstimate(known).join(' ')}`;
   process.stderr.write(
     `\r${done} of ${total} runs, ${(spentMs / 1000).toFixed(0)} s${told}\x1b[K`.slice(0, 84),
   );

@@ -18,12 +18,12 @@ import {
 import { findForeignTable, type TableOptions } from '../../sim/study/table-writer.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
-import { complain, counted, say } from '../terminal/lines.ts';
+import { printError, counted, printLine } from '../terminal/lines.ts';
 import { parseSeeds } from './seed-range.ts';
-import { exchangeOf, tellFault } from './redis.ts';
+import { parseQueueOption, reportQueueError } from './redis.ts';
 import { choicesOf, settingsOf, type TypedSetting } from '../simulation/overrides.ts';
 import { describeStudy, printStudy, showProgress } from './study-report.ts';
-import { isOutside } from '../terminal/usage.ts';
+import { isSystemError } from '../terminal/usage.ts';
 
 export interface StudyOptions extends TableOptions {
   /** A range such as `1..20`. */
@@ -96,7 +96,7 @@ function loadVariants(requests: Iterable<Request>, seeds: Seeds): Variant[] | nu
   const variants: Variant[] = [];
   for (const { file, settings, name } of requests) {
     if (settings.some(({ path }) => path === 'seed')) {
-      complain('--set seed has no effect in a study; use --seeds');
+      printError('--set seed has no effect in a study; use --seeds');
       return null;
     }
     const scenario = loadToRun(file, undefined, settings);
@@ -109,7 +109,7 @@ function loadVariants(requests: Iterable<Request>, seeds: Seeds): Variant[] | nu
   }
   const equal = findEqualVariants(variants, seeds.from);
   if (equal === null) return variants;
-  complain(
+  printError(
     `These two variants resolve to the same scenario:\n  ${equal[0].name}\n  ${equal[1].name}\n` +
       'Remove one of them. If they should differ, check whether the scenario overrides the value elsewhere.',
   );
@@ -130,16 +130,18 @@ function seedable(
 async function study(count: number, requests: Iterable<Request>, options: StudyOptions): Promise<number> {
   const seeds = parseSeeds(options.seeds ?? '1..10');
   if (seeds === null) {
-    complain(`--seeds ${options.seeds}: expected a range, e.g. 1..20`);
+    printError(`--seeds ${options.seeds}: expected a range, e.g. 1..20`);
     return USAGE;
   }
   if (count * (seeds.to - seeds.from + 1) > MAX_RUNS) {
-    complain(`a study has at most ${counted(MAX_RUNS, 'run')} (variants × seeds); use fewer seeds or values`);
+    printError(
+      `a study has at most ${counted(MAX_RUNS, 'run')} (variants × seeds); use fewer seeds or values`,
+    );
     return USAGE;
   }
   const variants = loadVariants(requests, seeds);
   if (variants === null) return USAGE;
-  const exchange = exchangeOf(options);
+  const exchange = parseQueueOption(options);
   if (typeof exchange === 'number') return exchange;
   const folder = options.out ?? folderOf(variants);
   if (!isFreeForTables(folder)) return USAGE;
@@ -171,13 +173,13 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
     console.log(JSON.stringify({ ...describeStudy(variants, seeds, progress), build: runs.build }));
   else printStudy(variants, seeds, progress, wordsOf(options.show));
   // After a disk error, the last run is missing from `parts/`.
-  const isWritten = !isOutside(failure?.error) && writeStudyTables(runs, folder, options);
+  const isWritten = !isSystemError(failure?.error) && writeStudyTables(runs, folder, options);
   const isWhole = progress.done === progress.total;
   if (!isWhole)
-    complain(`stopped after ${progress.done} of ${progress.total} runs; repeat the command to resume`);
+    printError(`stopped after ${progress.done} of ${progress.total} runs; repeat the command to resume`);
   const failureCode = failure === null ? null : reportFailure(failure.error);
   if (!isWritten)
-    complain(
+    printError(
       `No tables were written. Any tables in ${folder}/ are from an earlier command. Fix the cause and repeat the command; stored runs are reused.`,
     );
   if (failureCode !== null || !isWritten) return failureCode ?? USAGE;
@@ -195,7 +197,8 @@ function writeStudyTables(runs: Study, folder: string, options: StudyOptions): b
     return false;
   }
   showStatus('');
-  if (options.json !== true) say(`written  ${folder}/: runs.csv and other tables, described in columns.csv`);
+  if (options.json !== true)
+    printLine(`written  ${folder}/: runs.csv and other tables, described in columns.csv`);
   return true;
 }
 
@@ -208,9 +211,9 @@ function showStatus(text: string): void {
 export function reportFailure(error: unknown): number {
   // V8 limits a string to 512 MiB, and the rows of one run are passed as strings.
   if (error instanceof Error && error.message.endsWith('Invalid string length'))
-    complain('the tables of a single run exceed 512 MiB; shorten its duration and use more seeds instead');
-  else if (isOutside(error) || error instanceof PartLost) complain((error as Error).message);
-  else return tellFault(error);
+    printError('the tables of a single run exceed 512 MiB; shorten its duration and use more seeds instead');
+  else if (isSystemError(error) || error instanceof PartLost) printError((error as Error).message);
+  else return reportQueueError(error);
   return USAGE;
 }
 
@@ -218,7 +221,7 @@ export function reportFailure(error: unknown): number {
 export function isFreeForTables(folder: string): boolean {
   const foreign = findForeignTable(folder);
   if (foreign !== null)
-    complain(`${foreign}: a table would replace this file; name another folder with --out`);
+    printError(`${foreign}: a table would replace this file; name another folder with --out`);
   return foreign === null;
 }
 

@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { serveRuns, type ServeOptions } from '../../sim/queue/serve.ts';
-import { complain } from '../terminal/lines.ts';
-import { tellFault } from './redis.ts';
+import { printError } from '../terminal/lines.ts';
+import { reportQueueError } from './redis.ts';
 
 export interface WorkerOptions extends Partial<ServeOptions> {
   readonly redis: string;
@@ -18,13 +18,13 @@ export async function work({
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
   try {
     const done = await serveRuns(
-      { place: parseRedisUrl(redis), tell: complain },
+      { place: parseRedisUrl(redis), tell: printError },
       { jobs, ...more },
       stop.signal,
     );
-    complain(`stopped after ${done} runs`);
+    printError(`stopped after ${done} runs`);
     return 0;
   } catch (error) {
-    return tellFault(error);
+    return reportQueueError(error);
   }
 }

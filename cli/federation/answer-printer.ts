@@ -1,5 +1,5 @@
 /** Prints a model's answer: generated text as it arrives, and anything else as one line of JSON. */
-import { complain } from '../terminal/lines.ts';
+import { printError } from '../terminal/lines.ts';
 
 /** A model's output must not move the cursor or send commands to a terminal. Tabs and line feeds are kept. */
 const CONTROL_CHARACTERS = /[^\P{Cc}\t\n]/gu;
@@ -31,8 +31,8 @@ export class AnswerPrinter {
     if (this.isJson || typeof text !== 'string') return console.log(JSON.stringify(answer));
     this.write(text.slice(this.printedLength));
     this.endLine();
-    if (finishReason === 'length') complain('The answer reached its token limit; --max-tokens raises it.');
+    if (finishReason === 'length') printError('The answer reached its token limit; --max-tokens raises it.');
     if (finishReason === 'cancelled')
-      complain('The answer is incomplete, because the request was cancelled.');
+      printError('The answer is incomplete, because the request was cancelled.');
   }
 }

@@ -8,9 +8,9 @@ import { locateModel, packModel } from '../../live/models/model-files.ts';
 import { modelsNeedingFiles } from '../../live/pilot/model-locations.ts';
 import type { UpstreamEntry } from '../../live/upstream/config.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { complain } from '../terminal/lines.ts';
+import { printError } from '../terminal/lines.ts';
 import { describeDownload, MAX_TEST_LOAD_BYTES, openSource, testLoad, withCopy } from './models/source.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 export interface LiveModelOptions {
   /** The values of `--model`: NAME=SOURCE. */
@@ -32,13 +32,13 @@ export async function prepareLiveModels(
   const needed = modelsNeedingFiles(scenario, upstreams);
   for (const name of overrides.keys())
     if (!needed.some((model) => model.name === name))
-      complain(`warning: --model ${name} is unused, because no node runs that model from files`);
+      printError(`warning: --model ${name} is unused, because no node runs that model from files`);
   const locations: Record<string, ModelLocation> = {};
   for (const { name, ...written } of needed) {
     const override = overrides.get(name);
     const source = override ?? written.source;
     if (source === undefined && written.file !== undefined)
-      throw new Misused(
+      throw new UsageError(
         `model ${name}: \`file:\` chooses a graph of a \`source:\`. For local files, add --model ${name}=PATH`,
       );
     if (source === undefined) continue;
@@ -80,10 +80,10 @@ function parsePairs(
   for (const pair of pairs) {
     const [, name, source] = /^([^=]+)=(.+)$/s.exec(pair) ?? [];
     if (name === undefined || source === undefined)
-      throw new Misused(`--model ${pair}: expected NAME=SOURCE, e.g. lifeos/sense-maker-v1=model.onnx`);
+      throw new UsageError(`--model ${pair}: expected NAME=SOURCE, e.g. lifeos/sense-maker-v1=model.onnx`);
     if (!models.some((model) => model.name === name)) {
       const known = models.map((model) => model.name).join(', ');
-      throw new Misused(`--model ${pair}: ${scenario} has no model ${name}; its models are ${known}`);
+      throw new UsageError(`--model ${pair}: ${scenario} has no model ${name}; its models are ${known}`);
     }
     // Shells do not expand a tilde after NAME= if the name contains a slash.
     sources.set(
@@ -95,17 +95,17 @@ function parsePairs(
 }
 
 async function confirm(name: string, plan: DownloadPlan, yes: boolean, signal: AbortSignal): Promise<void> {
-  complain(`${name} needs a download:\n${describeDownload(plan)}`);
+  printError(`${name} needs a download:\n${describeDownload(plan)}`);
   if (yes) return;
   if (!process.stdin.isTTY)
-    throw new Misused('There is no terminal to ask for consent. Add --yes to download it.');
+    throw new UsageError('There is no terminal to ask for consent. Add --yes to download it.');
   // With `terminal: false`, Ctrl-C stays an ordinary SIGINT.
   const lines = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
   try {
     const ended = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
     const answer = await Promise.race([lines.question('Download it? [y/N] ', { signal }), ended]);
     if (!/^y(es)?$/i.test(answer.trim()))
-      throw new Misused('The download was declined, so no node was started.');
+      throw new UsageError('The download was declined, so no node was started.');
   } finally {
     lines.close();
   }

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { ClusterWatch } from '../../live/pilot/cluster-watch.ts';
 import { startFederation, type Federation, type FederationOptions } from '../../live/pilot/federation.ts';
-import { findLeftBehind } from '../../live/pilot/orphaned-data.ts';
+import { findOrphanedData } from '../../live/pilot/orphaned-data.ts';
 import type { Provider } from '../../live/devices/accelerator.ts';
-import { JOURNAL_ROOM } from '../../live/devices/journal-ring.ts';
+import { JOURNAL_LIMITS } from '../../live/devices/journal-ring.ts';
 import { ModelFault } from '../../live/models/file-names.ts';
 import { HubFault } from '../../live/models/hub-client.ts';
 import { readUpstreamsFile, UpstreamConfigError } from '../../live/upstream/config.ts';
@@ -12,10 +12,10 @@ import { findSinglePoints } from '../../sim/base/topology.ts';
 import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { loadForCli } from '../terminal/load-scenario.ts';
-import { complain, counted, say } from '../terminal/lines.ts';
+import { printError, counted, printLine } from '../terminal/lines.ts';
 import { prepareLiveModels } from './live-models.ts';
 import { sayCommand } from './models/hints.ts';
-import { Misused, USAGE } from '../terminal/usage.ts';
+import { UsageError, USAGE } from '../terminal/usage.ts';
 
 export interface RunLiveOptions {
   /** Dashboard port. Defaults to 4173, or to a free port if that is in use. */
@@ -52,7 +52,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   if (scenario === null) return USAGE;
   const provider = options.provider ?? 'cpu';
   if (!PROVIDERS.includes(provider)) {
-    complain(`--provider ${provider}: expected one of ${PROVIDERS.join(', ')}`);
+    printError(`--provider ${provider}: expected one of ${PROVIDERS.join(', ')}`);
     return USAGE;
   }
   const folder = options.dir ?? join('runs', `live-${scenario.name}`);
@@ -69,15 +69,15 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   } catch (error) {
     for (const name of STOP_SIGNALS) process.off(name, stop);
     if (signal.aborted) return 0;
-    const isMisuse = [Misused, ModelFault, UpstreamConfigError].some((kind) => error instanceof kind);
+    const isMisuse = [UsageError, ModelFault, UpstreamConfigError].some((kind) => error instanceof kind);
     if (!isMisuse && !(error instanceof HubFault)) throw error;
-    complain((error as Error).message);
+    printError((error as Error).message);
     return isMisuse ? USAGE : UNAVAILABLE;
   }
   // Keep the nodes running if the terminal closes.
   process.on('SIGHUP', () => undefined);
-  for (const line of findLeftBehind(scenario, folder)) complain(`warning: ${line}`);
-  say(`starting ${counted(scenario.nodes.length, 'node')} of ${scenario.name} …`);
+  for (const line of findOrphanedData(scenario, folder)) printError(`warning: ${line}`);
+  printLine(`starting ${counted(scenario.nodes.length, 'node')} of ${scenario.name} …`);
   let federation: Federation;
   try {
     federation = await startFederation(scenario, {
@@ -88,14 +88,14 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       signal,
       ...(options.journals === undefined
         ? {}
-        : { journals: { ...JOURNAL_ROOM, bytes: options.journals * 1_000_000 } }),
-      onLost: (name, reason) => complain(`${name} is down: ${reason}`),
-      onBack: (name) => complain(`${name} is back`),
+        : { journals: { ...JOURNAL_LIMITS, bytes: options.journals * 1_000_000 } }),
+      onLost: (name, reason) => printError(`${name} is down: ${reason}`),
+      onBack: (name) => printError(`${name} is back`),
       ...(options.restart === true ? { restartAfterMs: RESTART_MS } : {}),
     });
   } catch (error) {
     if (stopped.signal.aborted) return 0;
-    complain((error as Error).message);
+    printError((error as Error).message);
     return UNAVAILABLE;
   }
   const page = options.page === false ? null : await openPage(federation, options.port);
@@ -117,7 +117,7 @@ async function openPage(federation: Federation, port?: number): Promise<ServedVi
     // Fall back to a free port, because getting a dashboard later would mean restarting all nodes.
     if (error instanceof PortTaken && port === undefined) return openPage(federation, 0);
     if (!(error instanceof ViewError)) throw error;
-    complain(`the dashboard could not start: ${error.message}`);
+    printError(`the dashboard could not start: ${error.message}`);
     return null;
   }
 }
@@ -125,7 +125,7 @@ async function openPage(federation: Federation, port?: number): Promise<ServedVi
 /** Prints changes in the cluster state that the nodes report. Returns a function that stops watching. */
 function watch(federation: Federation): () => void {
   const clusters = new ClusterWatch();
-  const tell = (): void => clusters.takeNews(federation.nodes).forEach((line) => say(`  ${line}`));
+  const tell = (): void => clusters.takeNews(federation.nodes).forEach((line) => printLine(`  ${line}`));
   const timer = setInterval(tell, WATCH_MS);
   return () => clearInterval(timer);
 }
@@ -173,7 +173,7 @@ function report(
   }
   const singlePoints = findSinglePoints(scenario);
   if (singlePoints.length > 0) console.log('  Single points of failure:');
-  for (const point of singlePoints) say(`    ${point}`);
+  for (const point of singlePoints) printLine(`    ${point}`);
   if (page !== null) console.log(`  Page      ${page.url}   (dashboard)`);
   console.log(`  Journals  ${folder}`);
   if (scenario.workloads.length + scenario.faults.length > 0)

@@ -7,17 +7,17 @@ import {
   readNodes,
   type ListedNode,
 } from '../../live/pilot/federation-file.ts';
-import { hasIdentity, openIdentity, passingIdentity, type Identity } from '../../live/base/identity.ts';
+import { hasIdentity, openIdentity, ephemeralIdentity, type Identity } from '../../live/base/identity.ts';
 import { RECORDS_FILE, type RecordedPod } from '../../live/client/pod-records.ts';
-import { GatewayRefused, PodOwner, type PodPlace } from '../../live/client/pod-owner.ts';
-import { complain } from '../terminal/lines.ts';
-import { Misused } from '../terminal/usage.ts';
+import { GatewayRefused, PodOwner, type ReplicaState } from '../../live/client/pod-owner.ts';
+import { printError } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 const RUNS = 'runs';
 /** Matches a URL or `host:port`, or a comma-separated list of them. */
-export const AN_ADDRESS = /^(https?:|[\w.-]+:\d+(,|$))/;
+export const ADDRESS_PATTERN = /^(https?:|[\w.-]+:\d+(,|$))/;
 /** Subcommands that create a missing key, and subcommands that need no key. */
-const MAKING: readonly string[] = ['key', 'create'];
+const CREATES_KEY: readonly string[] = ['key', 'create'];
 const KEYLESS: readonly string[] = ['pack', 'show', 'carry', 'fetch'];
 /** Pod names must also be valid file names. */
 const NAME = /^[\p{L}\p{N}][\p{L}\p{N}._-]{0,63}$/u;
@@ -25,22 +25,24 @@ const NAME = /^[\p{L}\p{N}][\p{L}\p{N}._-]{0,63}$/u;
 /** Only some commands create a key, so that a mistyped --owner does not silently become a new identity. */
 export function identityFor(verb: string, folder: string): Identity {
   if (hasIdentity(folder)) return openIdentity(folder);
-  if (KEYLESS.includes(verb)) return passingIdentity();
+  if (KEYLESS.includes(verb)) return ephemeralIdentity();
   const hint = `${folder}: no key found`;
   if (existsSync(join(folder, RECORDS_FILE)))
-    throw new Misused(`${hint}, only a pod list; restore the key that owns these pods`);
-  if (!MAKING.includes(verb))
-    throw new Misused(`${hint}; give your key folder with --owner, or create a key with watershed pod key`);
+    throw new UsageError(`${hint}, only a pod list; restore the key that owns these pods`);
+  if (!CREATES_KEY.includes(verb))
+    throw new UsageError(
+      `${hint}; give your key folder with --owner, or create a key with watershed pod key`,
+    );
   const made = openIdentity(folder);
   console.error(`Created your key in ${folder}. Keep it private: anyone who has it can act as you.`);
   return made;
 }
 
 export function gatewaysAt(at: string | undefined): string[] {
-  if (at !== undefined && AN_ADDRESS.test(at)) {
+  if (at !== undefined && ADDRESS_PATTERN.test(at)) {
     const named = at.split(',').map((one) => (/^https?:/.test(one) ? one : `http://${one}`));
     if (named.every((url) => URL.canParse(url))) return named;
-    throw new Misused(`--federation ${at}: expected URLs, e.g. http://10.0.0.1:4000`);
+    throw new UsageError(`--federation ${at}: expected URLs, e.g. http://10.0.0.1:4000`);
   }
   const folder = at ?? findRunningFederation(RUNS);
   const urls = folder === null ? null : readGatewayUrls(folder);
@@ -56,9 +58,9 @@ export function gatewaysAt(at: string | undefined): string[] {
  * Throws GatewayRefused if this cluster does not know the pod. Without this check, its hosts would confirm a deletion
  * or a policy for a pod that is stored in another cluster.
  */
-export function checkIsHere(
+export function checkPodIsKnown(
   { name, isBegun }: RecordedPod,
-  places: readonly PodPlace[],
+  places: readonly ReplicaState[],
   otherwise = '',
 ): void {
   const heard = places.filter(({ isSilent }) => !isSilent);
@@ -69,7 +71,7 @@ export function checkIsHere(
   throw new GatewayRefused({ code: 'UNKNOWN_POD', definite: true, retryable, retryAfterMs: 0, detail });
 }
 
-function isKnownAt({ isDeleted, policyVersion }: PodPlace): boolean {
+function isKnownAt({ isDeleted, policyVersion }: ReplicaState): boolean {
   return isDeleted || policyVersion !== 0;
 }
 
@@ -87,7 +89,7 @@ export async function findGatewaysOf(
   isEnding: boolean,
 ): Promise<string[] | null> {
   const folder = at ?? findRunningFederation(RUNS);
-  const nodes = folder === null || AN_ADDRESS.test(folder) ? [] : (readNodes(folder) ?? []);
+  const nodes = folder === null || ADDRESS_PATTERN.test(folder) ? [] : (readNodes(folder) ?? []);
   const clusterOf = (node: ListedNode): string => node.name.split('/')[0]!;
   const clusters = [...new Set(nodes.filter(({ types }) => types.includes('pod-host')).map(clusterOf))];
   if (clusters.length < 2) return null;
@@ -103,13 +105,15 @@ export async function findGatewaysOf(
   const living = knowing.filter(({ places }) => !places.some(({ isDeleted }) => isDeleted));
   const chosen = (isEnding ? undefined : living[0]) ?? knowing[0];
   for (const { cluster, urls } of living.filter((one) => one !== chosen))
-    complain(`Using ${name} in ${chosen!.cluster}. It is also stored in ${cluster}: --federation ${urls[0]}`);
+    printError(
+      `Using ${name} in ${chosen!.cluster}. It is also stored in ${cluster}: --federation ${urls[0]}`,
+    );
   return chosen?.urls ?? null;
 }
 
 export function checkName(name: string): void {
   if (!NAME.test(name))
-    throw new Misused(
+    throw new UsageError(
       `${JSON.stringify(name)} is not a valid pod name; use up to 64 letters, digits and . _ -, starting with a letter or digit`,
     );
 }

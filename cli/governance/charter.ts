@@ -1,18 +1,18 @@
 /** `watershed charter`: drafts, signs and submits a cluster's voting rules. */
 import { existsSync } from 'node:fs';
-import { LiveIds, passingIdentity, readIdentity } from '../../live/base/identity.ts';
+import { LiveIds, ephemeralIdentity, readIdentity } from '../../live/base/identity.ts';
 import { Caller, type NodeCard } from '../../live/client/caller.ts';
 import { CharterDraft, tracksWith } from '../../live/client/charter-draft.ts';
-import { bringDocument } from '../../live/client/operator.ts';
+import { submitDocument } from '../../live/client/operator.ts';
 import { findShareWarnings } from '../../sim/scenario/vote-shares.ts';
-import { ClusterAt, isReachable, keyFolder, type ClusterWhere } from './cluster-client.ts';
+import { ClusterClient, isReachable, keyFolder, type ClusterOptions } from './cluster-client.ts';
 import { describeTrack } from './format.ts';
-import { quoted, say } from '../terminal/lines.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 import { describeVotesNeeded } from './vote-counts.ts';
 
-export interface CharterOptions extends ClusterWhere {
+export interface CharterOptions extends ClusterOptions {
   readonly ballot?: number;
   readonly rule?: readonly string[];
   readonly teller?: readonly string[];
@@ -31,9 +31,9 @@ export async function signCharter(files: readonly string[], options: CharterOpti
   const isDrafting = [ballot, rule, teller].some((one) => one !== undefined);
   // Otherwise a sole operator who mistypes the file name would put the default rules into force permanently.
   if (isNew && !isDrafting && (options.sign === true || others.length > 0))
-    throw new Misused(`${file}: no such file; to draft a charter, run watershed charter ${file}`);
+    throw new UsageError(`${file}: no such file; to draft a charter, run watershed charter ${file}`);
   if (!isNew && isDrafting)
-    throw new Misused(
+    throw new UsageError(
       `${file} already exists, and changing its rules would invalidate signatures; draft a new file instead`,
     );
   let draft = isNew ? await draftCharter(ids, options) : new CharterDraft(readJsonInput(file), ids, file);
@@ -45,59 +45,64 @@ export async function signCharter(files: readonly string[], options: CharterOpti
   if (isChanged) writeOutput(file, Buffer.from(`${JSON.stringify(draft.toJson(), null, 1)}\n`), true);
   describeCharter(draft, file);
   if (options.sign === true && draft.signers.length === signedBefore)
-    say('You had already signed this charter.');
-  if (draft.isSigned && isReachable(options)) await bring(draft, { node: cluster, ...options });
+    printLine('You had already signed this charter.');
+  if (draft.isSigned && isReachable(options)) await submitCharter(draft, { node: cluster, ...options });
   else if (draft.isSigned)
-    say(`All operators have signed. When the nodes are running, submit it: watershed charter ${file}`);
+    printLine(`All operators have signed. When the nodes are running, submit it: watershed charter ${file}`);
   return 0;
 }
 
 async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<CharterDraft> {
-  const at = new ClusterAt(options);
+  const at = new ClusterClient(options);
   const { log, told } = await at.read(ids);
   const { cluster, operators } = log.genesis;
   if (log.archive !== null)
-    throw new Misused(`${cluster} already has a charter; to change its rules, use watershed propose --rule`);
+    throw new UsageError(
+      `${cluster} already has a charter; to change its rules, use watershed propose --rule`,
+    );
   const tracks = tracksWith(options.ballot, options.rule ?? []);
   const named = options.teller;
   const tellers: NodeCard[] =
     named === undefined ? await at.cards(cluster) : await Promise.all(named.map((one) => at.card(one)));
   if (tellers.length < operators.length)
-    throw new Misused(
+    throw new UsageError(
       `${operators.length} operators need one validator node each, but only ${tellers.length} in ${cluster} ${named === undefined ? 'answer' : 'are named'}`,
     );
   const stranger = tellers.find(
     (one, i) => one.cluster !== cluster || tellers.findIndex(({ id }) => id === one.id) < i,
   );
   if (stranger !== undefined)
-    throw new Misused(`--validator ${stranger.name}: each operator needs a separate node in ${cluster}`);
+    throw new UsageError(`--validator ${stranger.name}: each operator needs a separate node in ${cluster}`);
   return CharterDraft.draft(told, log, tellers, tracks);
 }
 
 function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file: string): void {
-  say(`Voting rules for the operators of ${log.genesis.cluster}:`);
+  printLine(`Voting rules for the operators of ${log.genesis.cluster}:`);
   for (const track of charter.tracks) {
-    say(`  ${track.name}: ${describeTrack(track)}`);
-    say(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
-    for (const warning of findShareWarnings(track)) say(`    warning: ${warning}`);
+    printLine(`  ${track.name}: ${describeTrack(track)}`);
+    printLine(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
+    for (const warning of findShareWarnings(track)) printLine(`    warning: ${warning}`);
   }
   for (const { operator, teller } of charter.tellers)
-    say(
-      `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${quoted(log.callNode(teller))}`,
+    printLine(
+      `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${escapeControls(log.callNode(teller))}`,
     );
   if (!isSigned)
-    say(`Each operator must sign this file or a copy: watershed charter ${file} --sign --key KEY`);
+    printLine(`Each operator must sign this file or a copy: watershed charter ${file} --sign --key KEY`);
 }
 
-async function bring({ charter, log: { ids } }: CharterDraft, options: CharterOptions): Promise<void> {
-  const { url, log } = await new ClusterAt(options).read(ids);
-  const caller = await Caller.open(url, passingIdentity(), ids);
+async function submitCharter(
+  { charter, log: { ids } }: CharterDraft,
+  options: CharterOptions,
+): Promise<void> {
+  const { url, log } = await new ClusterClient(options).read(ids);
+  const caller = await Caller.open(url, ephemeralIdentity(), ids);
   try {
-    const isNew = await bringDocument(caller, { charter });
-    say(
+    const isNew = await submitDocument(caller, { charter });
+    printLine(
       isNew
-        ? `All operators have signed. The charter is in force, and ${quoted(log.node)} is sending it to the other nodes.`
-        : `This charter is already in force at ${quoted(log.node)}.`,
+        ? `All operators have signed. The charter is in force, and ${escapeControls(log.node)} is sending it to the other nodes.`
+        : `This charter is already in force at ${escapeControls(log.node)}.`,
     );
   } finally {
     caller.close();

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import {
   hasIdentity,
-  passingIdentity,
+  ephemeralIdentity,
   readIdentity,
   type Identity,
   type LiveIds,
@@ -15,9 +15,9 @@ import {
   readNodes,
   type ListedNode,
 } from '../../live/pilot/federation-file.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 
-export interface ClusterWhere {
+export interface ClusterOptions {
   readonly dir?: string;
   readonly node?: string;
   readonly key?: string;
@@ -26,13 +26,13 @@ export interface ClusterWhere {
 const RUNS = 'runs';
 const AN_ADDRESS = /^(https?:\/\/|[\w.-]+:\d+$)/;
 
-export class ClusterAt {
+export class ClusterClient {
   private readonly nodes: readonly ListedNode[];
   /** The nodes to try, in order, until one answers. */
   private readonly asked: readonly ListedNode[];
 
   /** Throws Misused if the node or the federation does not exist. */
-  constructor({ dir, node }: ClusterWhere) {
+  constructor({ dir, node }: ClusterOptions) {
     const folder = folderOf(dir);
     const nodes = folder === null ? null : readNodes(folder);
     if (node !== undefined && AN_ADDRESS.test(node)) {
@@ -41,14 +41,14 @@ export class ClusterAt {
       return;
     }
     if (nodes === null)
-      throw new Misused(
+      throw new UsageError(
         `no live federation runs in ${dir ?? `${RUNS}/`}; start one with watershed live <file>, or give a node's URL with --node`,
       );
     const cluster = node ?? clusterOf(nodes[0]!);
     this.nodes = nodes;
     this.asked = nodes.filter((one) => one.name === node || clusterOf(one) === cluster);
     if (this.asked.length === 0)
-      throw new Misused(
+      throw new UsageError(
         `unknown node or cluster ${node}; the nodes are ${nodes.map(({ name }) => name).join(', ')}`,
       );
   }
@@ -85,7 +85,7 @@ export class ClusterAt {
   nodesOf(type: 'gateway' | 'bridge'): readonly string[] {
     const found = this.findNodes(type);
     if (found.length === 0)
-      throw new Misused(`${clusterOf(this.asked[0]!)} has no ${type}, which this command needs`);
+      throw new UsageError(`${clusterOf(this.asked[0]!)} has no ${type}, which this command needs`);
     return found;
   }
 
@@ -101,7 +101,9 @@ export class ClusterAt {
   async card(word: string): Promise<NodeCard> {
     const url = AN_ADDRESS.test(word) ? word : this.nodes.find(({ name }) => name === word)?.url;
     if (url !== undefined) return readCard(url);
-    throw new Misused(`unknown node ${word}; the nodes are ${this.nodes.map(({ name }) => name).join(', ')}`);
+    throw new UsageError(
+      `unknown node ${word}; the nodes are ${this.nodes.map(({ name }) => name).join(', ')}`,
+    );
   }
 }
 
@@ -110,21 +112,21 @@ function folderOf(dir: string | undefined): string | null {
 }
 
 /** Returns true if a local federation is running or --node was given. */
-export function isReachable({ dir, node }: ClusterWhere): boolean {
+export function isReachable({ dir, node }: ClusterOptions): boolean {
   const folder = folderOf(dir);
   return node !== undefined || (folder !== null && readNodes(folder) !== null);
 }
 
 /** Resolves --key to a folder. A number selects an operator's key in the local federation, which need not be running. */
-export function keyFolder(where: ClusterWhere, cluster: string): string {
+export function keyFolder(where: ClusterOptions, cluster: string): string {
   const folder = findKeyFolder(where, cluster);
   if (folder !== null) return folder;
-  throw new Misused(
+  throw new UsageError(
     `--key ${where.key ?? 1}: no such operator key for ${cluster} in ${RUNS}/; give the folder of your key`,
   );
 }
 
-function findKeyFolder({ dir, key = '1' }: ClusterWhere, cluster: string): string | null {
+function findKeyFolder({ dir, key = '1' }: ClusterOptions, cluster: string): string | null {
   if (!/^\d+$/.test(key)) return key;
   const own = join('operators', cluster, key);
   const folder = folderOf(dir) ?? findLast(RUNS, own);
@@ -132,9 +134,9 @@ function findKeyFolder({ dir, key = '1' }: ClusterWhere, cluster: string): strin
 }
 
 /** Public data needs no key, so this falls back to a temporary identity if the operator's key is missing. */
-export function readerOf(where: ClusterWhere, cluster: string): Identity {
+export function readerOf(where: ClusterOptions, cluster: string): Identity {
   const folder = findKeyFolder(where, cluster);
-  return folder !== null && hasIdentity(folder) ? readIdentity(folder) : passingIdentity();
+  return folder !== null && hasIdentity(folder) ? readIdentity(folder) : ephemeralIdentity();
 }
 
 /** Node names have the form `cluster/node`. */

@@ -2,8 +2,8 @@
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
-import { quoted } from '../terminal/lines.ts';
-import { Misused } from '../terminal/usage.ts';
+import { escapeControls } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 type Named = DecisionLog['proposals'][number];
 
@@ -12,15 +12,15 @@ const NO_PREFIX = /^\d{0,3}$/;
 
 /** Returns the open proposal that `word` names. Throws Misused unless exactly one matches. */
 export function findProposal(log: DecisionLog, word: string): Named {
-  const meant = meantBy(log, word);
+  const meant = findMatches(log, word);
   if (meant.open.length === 1) return meant.open[0]!;
   const list = (some: readonly Named[]): string =>
-    some.map(([name, { title }]) => `${log.shortNameOf(name)} (${quoted(title)})`).join(', ');
+    some.map(([name, { title }]) => `${log.shortNameOf(name)} (${escapeControls(title)})`).join(', ');
   if (meant.open.length > 1)
-    throw new Misused(`${word} matches several proposals; choose one by id: ${list(meant.open)}`);
+    throw new UsageError(`${word} matches several proposals; choose one by id: ${list(meant.open)}`);
   if (meant.decided.length > 0)
-    throw new Misused(`${word} has already been decided; see watershed decisions`);
-  throw new Misused(
+    throw new UsageError(`${word} has already been decided; see watershed decisions`);
+  throw new UsageError(
     log.proposals.length === 0
       ? 'there are no open proposals'
       : `${word || 'an empty word'} matches no open proposal: ${list(log.proposals)}`,
@@ -31,15 +31,15 @@ export function findProposal(log: DecisionLog, word: string): Named {
 export function findDecision(log: DecisionLog, word: string): DecidedStep | undefined {
   const numbered = log.steps.find(({ height }) => String(height) === word);
   if (numbered !== undefined) return numbered;
-  const { open, decided } = meantBy(log, word);
+  const { open, decided } = findMatches(log, word);
   if (open.length > 0) return undefined;
   if (decided.length < 2) return decided[0];
   const numbers = decided.map(({ height }) => height).join(', ');
-  throw new Misused(`${word} matches several decisions; choose one by number: ${numbers}`);
+  throw new UsageError(`${word} matches several decisions; choose one by number: ${numbers}`);
 }
 
 /** Titles take precedence over id prefixes, because a title such as "add" or "2027" is also valid hexadecimal. */
-function meantBy(log: DecisionLog, word: string): { open: Named[]; decided: DecidedStep[] } {
+function findMatches(log: DecisionLog, word: string): { open: Named[]; decided: DecidedStep[] } {
   const select = (isMeant: (one: Named) => boolean) => ({
     open: log.proposals.filter(isMeant),
     decided: log.steps.filter(({ decision }) => {

@@ -17,45 +17,45 @@ import {
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Track } from '../../core/governance/rules/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
-import { sayChange, sayDuration, sayNumber } from '../../live/client/change-text.ts';
+import { describeChange, describeDuration, formatNumber } from '../../live/client/change-text.ts';
 import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';
-import { sayTime } from '../../live/client/times.ts';
+import { formatTime } from '../../live/client/times.ts';
 import { SHARE_NAMES } from '../../viz/words/shares.ts';
-import { quoted } from '../terminal/lines.ts';
+import { escapeControls } from '../terminal/lines.ts';
 import { describeProposedTariff } from './tariff-proposal.ts';
 
-export { sayTime };
+export { formatTime };
 
 /** Formats a relative time in whole units, e.g. `in 12s` or `3min ago`. */
-function sayDistance(wallUs: number, nowUs: number): string {
+function formatRelativeTime(wallUs: number, nowUs: number): string {
   const us = Math.abs(wallUs - nowUs);
   const unit =
     us >= 48 * HOUR_US ? 24 * HOUR_US : ([HOUR_US, MINUTE_US].find((one) => us >= one) ?? SECOND_US);
-  const distance = sayDuration(Math.round(us / unit) * unit);
+  const distance = describeDuration(Math.round(us / unit) * unit);
   return wallUs > nowUs ? `in ${distance}` : `${distance} ago`;
 }
 
-function saySpan(wallUs: number, nowUs: number): string {
-  return `${sayTime(wallUs, nowUs)} (${sayDistance(wallUs, nowUs)})`;
+function formatDeadline(wallUs: number, nowUs: number): string {
+  return `${formatTime(wallUs, nowUs)} (${formatRelativeTime(wallUs, nowUs)})`;
 }
 
 function sayShare(ppm: number): string {
-  return SHARE_NAMES[ppm] ?? sayNumber(ppm, 'ppm');
+  return SHARE_NAMES[ppm] ?? formatNumber(ppm, 'ppm');
 }
 
 /** Summarises the voting rules of a track. */
 export function describeTrack(track: Track): string {
   const { discussionUs, ballotUs, quorumPpm, yesPpm, passPpm, passUnheardPpm, timelockUs, lastsUs } = track;
   const said = [
-    discussionUs > 0 ? `discussion lasts ${sayDuration(discussionUs)}` : '',
-    `voting lasts ${sayDuration(ballotUs)}${track.endsEarly ? ', or until the proposal is certain to pass' : ''}`,
+    discussionUs > 0 ? `discussion lasts ${describeDuration(discussionUs)}` : '',
+    `voting lasts ${describeDuration(ballotUs)}${track.endsEarly ? ', or until the proposal is certain to pass' : ''}`,
     `${sayShare(quorumPpm)} must vote`,
     yesPpm > 0 ? `${sayShare(yesPpm)} of all operators must vote yes` : '',
     `${sayShare(passPpm)} of the yes and no votes must be yes`,
     passUnheardPpm === passPpm ? '' : `${sayShare(passUnheardPpm)} if turnout is very low`,
-    timelockUs > 0 ? `in force ${sayDuration(timelockUs)} after the count` : '',
-    lastsUs === NEVER_US ? '' : `expires after ${sayDuration(lastsUs)} unless confirmed`,
-    track.probationUs > 0 ? `new operators vote after ${sayDuration(track.probationUs)}` : '',
+    timelockUs > 0 ? `in force ${describeDuration(timelockUs)} after the count` : '',
+    lastsUs === NEVER_US ? '' : `expires after ${describeDuration(lastsUs)} unless confirmed`,
+    track.probationUs > 0 ? `new operators vote after ${describeDuration(track.probationUs)}` : '',
   ];
   return said.filter((one) => one !== '').join('; ');
 }
@@ -91,7 +91,7 @@ export function describeVoters(
             : 'did not vote'
           : (SAID[[...choices][0]!] ?? 'a preference');
     const isThrough = choices.size === 0 && delegate !== null && delegate.to !== null;
-    const who = `${quoted(log.callOperator(operator))}${isThrough ? ` (delegated to ${quoted(log.callOperator(delegate.to!))})` : ''}`;
+    const who = `${escapeControls(log.callOperator(operator))}${isThrough ? ` (delegated to ${escapeControls(log.callOperator(delegate.to!))})` : ''}`;
     heard.set(word, [...(heard.get(word) ?? []), who]);
   }
   return [...heard]
@@ -114,18 +114,18 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
   const all = [...open.values()];
   const ballots = all.flatMap(({ ballot }) => (ballot?.proposal === name ? [ballot] : []));
   const delegations = all.flatMap(({ delegation }) => delegation ?? []);
-  const head = `${log.shortNameOf(name)}  ${quoted(proposal.title)}`;
-  const by = `proposed by ${quoted(log.callOperator(proposal.author))}, track ${proposal.track}`;
+  const head = `${log.shortNameOf(name)}  ${escapeControls(proposal.title)}`;
+  const by = `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}`;
   const changes = describeChanges(log, proposal);
   if (track === undefined) return [head, by, ...changes, 'its track was removed, so it cannot be decided'];
   const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
   const extended = chain.outcomes.get(name) === EXTENDED ? ', extended because the lead changed' : '';
   const window =
     nowUs < opensWallUs
-      ? `discussion until ${saySpan(opensWallUs, nowUs)}, then voting until ${sayTime(closesWallUs, nowUs)}`
+      ? `discussion until ${formatDeadline(opensWallUs, nowUs)}, then voting until ${formatTime(closesWallUs, nowUs)}`
       : nowUs < closesWallUs
-        ? `voting until ${saySpan(closesWallUs, nowUs)}${extended}`
-        : `voting ended ${saySpan(closesWallUs, nowUs)}; ${describeCount(log, name)}`;
+        ? `voting until ${formatDeadline(closesWallUs, nowUs)}${extended}`
+        : `voting ended ${formatDeadline(closesWallUs, nowUs)}; ${describeCount(log, name)}`;
   return [
     head,
     by,
@@ -138,7 +138,7 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
 
 function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
   return changes.flatMap((change) => [
-    quoted(sayChange(change, log)),
+    escapeControls(describeChange(change, log)),
     ...(CHANGES[change.what] === 'tariff' ? describeProposedTariff(log, change.name) : []),
   ]);
 }
@@ -150,7 +150,7 @@ function describeComments(log: DecisionLog, proposal: string): string[] {
     .sort((left, right) => left.wallUs - right.wallUs)
     .map(
       ({ operator, wallUs, text }) =>
-        `${sayTime(wallUs, log.wallUs)}  ${quoted(log.callOperator(operator))}: “${quoted(text)}”`,
+        `${formatTime(wallUs, log.wallUs)}  ${escapeControls(log.callOperator(operator))}: “${escapeControls(text)}”`,
     );
 }
 
@@ -165,36 +165,36 @@ function describeCount(log: DecisionLog, name: string): string {
   const quorum = quorumOfChain(chain);
   const silent = chain.electorate.filter(({ operator }) => !told.has(operator));
   if (told.size >= quorum) return 'the votes are being counted';
-  const names = silent.map(({ teller }) => quoted(log.callNode(teller))).join(', ');
+  const names = silent.map(({ teller }) => escapeControls(log.callNode(teller))).join(', ');
   return `${told.size} of the ${quorum} required validators have counted; waiting for ${names}`;
 }
 
 export function describeDecision(log: DecisionLog, { height, decision }: DecidedStep): string {
   const { entry } = decision;
-  const outcome = entry.proposal === null ? sayAppointments(log, entry) : describeOutcome(entry);
-  return `${height}  ${sayTime(entry.wallUs, log.wallUs)}  ${outcome}`;
+  const outcome = entry.proposal === null ? formatAppointments(log, entry) : describeOutcome(entry);
+  return `${height}  ${formatTime(entry.wallUs, log.wallUs)}  ${outcome}`;
 }
 
-function sayAppointments(log: DecisionLog, { appointments }: Entry): string {
+function formatAppointments(log: DecisionLog, { appointments }: Entry): string {
   const said = appointments.map(
     ({ operator, teller }) => `${log.callNode(teller)} is the validator for ${log.callOperator(operator)}`,
   );
-  return quoted(said.join('; '));
+  return escapeControls(said.join('; '));
 }
 
 function describeOutcome({ proposal, count }: Entry): string {
   const { yes, no, abstained, electorate, outcome } = count!;
   const abstentions = abstained > 0 ? `, ${abstained} abstained` : '';
-  return `${OUTCOMES[outcome]}  ${quoted(proposal!.title)}  (${yes} yes, ${no} no${abstentions}, of ${electorate})`;
+  return `${OUTCOMES[outcome]}  ${escapeControls(proposal!.title)}  (${yes} yes, ${no} no${abstentions}, of ${electorate})`;
 }
 
 /** Describes conflicting entries at a fork in the log, and which operators have chosen each. */
-export function describeRivals(log: DecisionLog): string[] {
+export function describeConflicts(log: DecisionLog): string[] {
   const chosen = [...log.archive!.open.values()].flatMap(({ resolution }) => resolution ?? []);
   return log.rivals.map(([name, { entry }]) => {
     const by = chosen.filter((one) => one.entry === name).map(({ operator }) => log.callOperator(operator));
-    const outcome = entry.proposal === null ? sayAppointments(log, entry) : describeOutcome(entry);
-    return `${name.slice(0, 8)}  ${outcome}${by.length === 0 ? '' : `; chosen by ${quoted(by.join(', '))}`}`;
+    const outcome = entry.proposal === null ? formatAppointments(log, entry) : describeOutcome(entry);
+    return `${name.slice(0, 8)}  ${outcome}${by.length === 0 ? '' : `; chosen by ${escapeControls(by.join(', '))}`}`;
   });
 }
 
@@ -204,7 +204,7 @@ export function describeEntry(log: DecisionLog, { decision, before }: DecidedSte
   if (proposal === null || count === null) return [];
   const track = trackOf(before, proposal)!;
   return [
-    `proposed by ${quoted(log.callOperator(proposal.author))}, track ${proposal.track}: ${describeTrack(track)}`,
+    `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}: ${describeTrack(track)}`,
     ...describeChanges(log, proposal),
     ...describeVoters(before, ballots, delegations, log, false),
     ...(count.outcome === PASSED ? describeEffect(log, decision.entry.height) : []),
@@ -217,6 +217,6 @@ function describeEffect(log: DecisionLog, height: number): string[] {
   const [first] = effects;
   if (first === undefined) return ['no effect, because it conflicts with an earlier decision'];
   const { fromWallUs, untilWallUs } = first;
-  const until = untilWallUs === NEVER_US ? '' : ` until ${sayTime(untilWallUs, log.wallUs)}`;
-  return [`in force from ${sayTime(fromWallUs, log.wallUs)}${until}`];
+  const until = untilWallUs === NEVER_US ? '' : ` until ${formatTime(untilWallUs, log.wallUs)}`;
+  return [`in force from ${formatTime(fromWallUs, log.wallUs)}${until}`];
 }

@@ -3,7 +3,7 @@ import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
-import { Misused } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 
 const admissionsIn = (changes: readonly Change[]): Change[] =>
   changes.filter(({ what }) => CHANGES[what] === 'admit-operator');
@@ -13,7 +13,7 @@ function openAdmissions(log: DecisionLog): Change[] {
 }
 
 /** Returns the validators of current and proposed operators. If two admissions share one, the later is dropped with its votes. */
-export function takenTellers(log: DecisionLog): Peer[] {
+export function assignedValidators(log: DecisionLog): Peer[] {
   const seats = log.archive?.chain.rules.seats ?? [];
   return [...seats, ...openAdmissions(log)].map(({ teller }) => teller!);
 }
@@ -22,11 +22,11 @@ export function takenTellers(log: DecisionLog): Peer[] {
 export function checkNewName(log: DecisionLog, name: string, operator?: Peer): void {
   const isTaken = log.operators.some((one) => one !== operator && isSameText(log.callOperator(one), name));
   if (isTaken || /^((operator )?\d+|nobody)$/.test(name))
-    throw new Misused(`${name}: this name is taken or reserved; choose another`);
+    throw new UsageError(`${name}: this name is taken or reserved; choose another`);
 }
 
 /** Throws Misused. */
-export function checkSeats(log: DecisionLog, changes: readonly Change[]): void {
+export function checkOperatorChanges(log: DecisionLog, changes: readonly Change[]): void {
   const admitted = admissionsIn(changes);
   for (const { name, subject, teller } of admitted) {
     checkNewName(log, name, subject!);
@@ -34,12 +34,12 @@ export function checkSeats(log: DecisionLog, changes: readonly Change[]): void {
       (one) => one.teller === teller && one.subject !== subject,
     );
     if (rival !== undefined)
-      throw new Misused(
+      throw new UsageError(
         `${log.callNode(teller!)} is already proposed as the validator for ${rival.name}; ${name} must apply again with another node`,
       );
   }
   const isRemoved = (operator: Peer): boolean =>
     changes.some(({ what, subject }) => CHANGES[what] === 'remove-operator' && subject === operator);
   if (admitted.length === 0 && log.authority.operators.every(isRemoved))
-    throw new Misused('at least one operator must remain');
+    throw new UsageError('at least one operator must remain');
 }

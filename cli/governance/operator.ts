@@ -6,15 +6,15 @@ import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { hasIdentity, KeyFault, LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
-import { fieldsOf, JsonFault } from '../../live/base/json-shape.ts';
+import { hasIdentity, KeyError, LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
+import { fieldsOf, JsonError } from '../../live/base/json-shape.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
   findOperator,
   readChanges,
-  sayChange,
+  describeChange,
   type Candidate,
-  type WantedChanges,
+  type ChangeOptions,
 } from '../../live/client/change-text.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { Operator } from '../../live/client/operator.ts';
@@ -23,9 +23,9 @@ import { isSameText } from '../../live/client/name-matching.ts';
 import { findShareWarnings } from '../../sim/scenario/vote-shares.ts';
 import { showBooks } from '../billing/books.ts';
 import { signCharter } from './charter.ts';
-import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-client.ts';
+import { ClusterClient, keyFolder, type ClusterOptions } from './cluster-client.ts';
 import { settleDebts } from '../billing/debts.ts';
-import { sayTime } from './format.ts';
+import { formatTime } from './format.ts';
 import { showDecisions } from './decisions.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { showSettings } from './settings.ts';
@@ -37,14 +37,14 @@ import {
   signDocument,
 } from '../billing/ledger.ts';
 import { reverseEntry } from '../billing/ledger-reverse.ts';
-import { complain, quoted, say } from '../terminal/lines.ts';
+import { printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
-import { checkNewName, checkSeats, takenTellers } from './operator-changes.ts';
+import { checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
 import { findUnknownNames } from './unknown-names.ts';
-import { Misused, USAGE } from '../terminal/usage.ts';
+import { UsageError, USAGE } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
 
-export interface ProposeOptions extends ClusterWhere, Omit<WantedChanges, 'admit'> {
+export interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
   readonly track?: string;
 }
@@ -78,24 +78,27 @@ export async function runOperatorVerb(verb: OperatorVerb, ...words: readonly unk
   try {
     return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
   } catch (error) {
-    const isMisuse = [Misused, KeyFault, JsonFault, RangeError].some((kind) => error instanceof kind);
+    const isMisuse = [UsageError, KeyError, JsonError, RangeError].some((kind) => error instanceof kind);
     const told =
       isMisuse || error instanceof CallFailed ? (error as Error).message : describeFileFault(error);
     if (told === null) throw error;
-    complain(quoted(told));
+    printError(escapeControls(told));
     return error instanceof CallFailed ? REFUSED : USAGE;
   }
 }
 
 interface OperatorSession {
   readonly url: string;
-  readonly at: ClusterAt;
+  readonly at: ClusterClient;
   readonly log: DecisionLog;
   readonly operator: Operator;
 }
 
-async function speak(where: ClusterWhere, act: (session: OperatorSession) => Promise<void>): Promise<number> {
-  const at = new ClusterAt(where);
+async function withOperator(
+  where: ClusterOptions,
+  act: (session: OperatorSession) => Promise<void>,
+): Promise<number> {
+  const at = new ClusterClient(where);
   const { url, log } = await at.read(new LiveIds([]));
   const identity = readIdentity(keyFolder(where, log.genesis.cluster));
   const caller = await Caller.open(url, identity, log.ids);
@@ -110,38 +113,41 @@ async function speak(where: ClusterWhere, act: (session: OperatorSession) => Pro
 function propose(title: string, options: ProposeOptions): Promise<number> {
   const bytes = Buffer.byteLength(title);
   if (title.trim() === '' || bytes > MAX_TITLE_BYTES)
-    throw new Misused(
+    throw new UsageError(
       `the title must have 1 to ${MAX_TITLE_BYTES} bytes; add details with watershed discuss`,
     );
   const admit = options.admit?.map(readCandidate);
-  return speak(options, async ({ at, url, log, operator }) => {
+  return withOperator(options, async ({ at, url, log, operator }) => {
     const { chain } = operator;
     const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
     const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
     if (changes.length === 0)
-      throw new Misused('the proposal changes nothing; watershed propose --help lists the possible changes');
+      throw new UsageError(
+        'the proposal changes nothing; watershed propose --help lists the possible changes',
+      );
     const known = log.proposals.find(
       ([, one]) =>
         isSameText(one.title, title) &&
         one.track === (options.track ?? one.track) &&
         isDeepStrictEqual(one.changes, changes),
     );
-    if (known === undefined) checkSeats(log, changes);
+    if (known === undefined) checkOperatorChanges(log, changes);
     const { name, proposal } =
       known === undefined
         ? await operator.propose(title, changes, options.track)
         : { name: known[0], proposal: known[1] };
     const { closesWallUs } = timesOf(chain, name, proposal, trackOf(chain, proposal)!);
     const short = log.shortNameOf(name);
-    say(`${short}  ${quoted(title)}`);
-    for (const change of changes) say(`  ${quoted(sayChange(change, log))}`);
+    printLine(`${short}  ${escapeControls(title)}`);
+    for (const change of changes) printLine(`  ${escapeControls(describeChange(change, log))}`);
     for (const track of changedTracks(chain, changes)) {
-      say(`  new rule for ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
-      for (const warning of findShareWarnings(track)) complain(`warning: ${warning}`);
+      printLine(`  new rule for ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
+      for (const warning of findShareWarnings(track)) printError(`warning: ${warning}`);
     }
-    if (known !== undefined) say('This has already been proposed, so no second proposal was made.');
-    say(`Voting is open until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
-    for (const warning of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(warning));
+    if (known !== undefined) printLine('This has already been proposed, so no second proposal was made.');
+    printLine(`Voting is open until ${formatTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
+    for (const warning of await findUnknownNames(changes, at, log.genesis.cluster))
+      printError(escapeControls(warning));
   });
 }
 
@@ -150,10 +156,10 @@ async function withHashes(text: string, url: string): Promise<string[]> {
   const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
   if (/@sha256:[0-9a-f]{64}=/.test(text)) return [text];
   if (name === undefined)
-    throw new Misused(`--model-version ${text}: name one version, e.g. my/model-v1@2=off`);
+    throw new UsageError(`--model-version ${text}: name one version, e.g. my/model-v1@2=off`);
   const model = (await listModelsAt(url)).find((one) => one.name === name);
   const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
-  if (found.length === 0) throw new Misused(`this node knows no version ${version} of ${name}`);
+  if (found.length === 0) throw new UsageError(`this node knows no version ${version} of ${name}`);
   return found.map(({ id }) => `${name}@sha256:${id}${value}`);
 }
 
@@ -161,16 +167,16 @@ function readCandidate(file: string): Candidate {
   const { name, operator, teller, boot } = fieldsOf(readJsonInput(file), file);
   const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id);
   if (typeof name !== 'string' || !isId(operator) || !isId(teller) || !Number.isSafeInteger(boot))
-    throw new Misused(`${file}: expected an application written by watershed apply`);
+    throw new UsageError(`${file}: expected an application written by watershed apply`);
   return { name, operator, teller, boot: boot as number };
 }
 
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
 
-function vote(word: string, choice: string, where: ClusterWhere): Promise<number> {
+function vote(word: string, choice: string, where: ClusterOptions): Promise<number> {
   const chosen = Object.hasOwn(CHOICES, choice) ? CHOICES[choice] : undefined;
-  if (chosen === undefined) throw new Misused(`${choice}: expected yes, no or abstain`);
-  return speak(where, async ({ log, operator }) => {
+  if (chosen === undefined) throw new UsageError(`${choice}: expected yes, no or abstain`);
+  return withOperator(where, async ({ log, operator }) => {
     const { chain } = operator;
     const [name, proposal] = findProposal(log, word);
     const track = trackOf(chain, proposal);
@@ -179,7 +185,7 @@ function vote(word: string, choice: string, where: ClusterWhere): Promise<number
     const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
     if (log.wallUs < opensWallUs)
       throw new CallFailed(
-        `the proposal is under discussion; voting opens at ${sayTime(opensWallUs, log.wallUs)}`,
+        `the proposal is under discussion; voting opens at ${formatTime(opensWallUs, log.wallUs)}`,
       );
     const seat = chain.rules.seats.find((one) => one.operator === operator.peer)!;
     if (seat.votesFromWallUs === NEVER_US)
@@ -188,7 +194,7 @@ function vote(word: string, choice: string, where: ClusterWhere): Promise<number
       );
     if (!chain.electorate.includes(seat))
       throw new CallFailed(
-        `as a new operator, you can vote only after a decision has been made later than ${sayTime(seat.votesFromWallUs, log.wallUs)}`,
+        `as a new operator, you can vote only after a decision has been made later than ${formatTime(seat.votesFromWallUs, log.wallUs)}`,
       );
     const cast = [...log.archive!.open.values()].find(
       ({ ballot }) => ballot?.proposal === name && ballot.operator === operator.peer,
@@ -196,22 +202,22 @@ function vote(word: string, choice: string, where: ClusterWhere): Promise<number
     if (cast && cast.choice.join() !== chosen.join())
       throw new CallFailed('you have already voted differently; a second vote would invalidate both');
     const isNew = await operator.vote(name, chosen);
-    say(`${log.shortNameOf(name)}  ${quoted(proposal.title)}: ${choice}`);
-    if (!isNew) say('You had already cast this vote. It counts once.');
+    printLine(`${log.shortNameOf(name)}  ${escapeControls(proposal.title)}: ${choice}`);
+    if (!isNew) printLine('You had already cast this vote. It counts once.');
     else if (log.wallUs >= closesWallUs)
-      say(
-        `Voting ended at ${sayTime(closesWallUs, log.wallUs)}. Your vote counts only if counting has not started.`,
+      printLine(
+        `Voting ended at ${formatTime(closesWallUs, log.wallUs)}. Your vote counts only if counting has not started.`,
       );
   });
 }
 
-function discuss(word: string, text: string, where: ClusterWhere): Promise<number> {
+function discuss(word: string, text: string, where: ClusterOptions): Promise<number> {
   const bytes = Buffer.byteLength(text);
   if (bytes > MAX_COMMENT_BYTES)
-    throw new Misused(
+    throw new UsageError(
       `a comment may have at most ${MAX_COMMENT_BYTES} bytes, but this one has ${bytes}; split it in two`,
     );
-  return speak(where, async ({ log, operator }) => {
+  return withOperator(where, async ({ log, operator }) => {
     const decided = findDecision(log, word)?.decision.entry.proposal;
     const [name, { title }] = decided
       ? [nameOf(log.ids, 'proposal', decided), decided]
@@ -219,86 +225,91 @@ function discuss(word: string, text: string, where: ClusterWhere): Promise<numbe
     const isKnown = openOf(log.archive!, 'comment').some(
       (one) => one.proposal === name && one.operator === operator.peer && isSameText(one.text, text),
     );
-    if (isKnown) return say(`You have already made this comment on “${quoted(title)}”.`);
+    if (isKnown) return printLine(`You have already made this comment on “${escapeControls(title)}”.`);
     await operator.comment(name, text);
-    say(`Comment added to “${quoted(title)}”. Operators can read it with watershed decisions`);
+    printLine(`Comment added to “${escapeControls(title)}”. Operators can read it with watershed decisions`);
   });
 }
 
-function delegate(word: string, where: ClusterWhere): Promise<number> {
-  return speak(where, async ({ log, operator }) => {
+function delegate(word: string, where: ClusterOptions): Promise<number> {
+  return withOperator(where, async ({ log, operator }) => {
     const to = word === 'nobody' ? null : findOperator(log, word);
     if (to === operator.peer)
-      throw new Misused(
+      throw new UsageError(
         'you cannot delegate to yourself; to end a delegation, use watershed delegate nobody',
       );
     if (to !== null && !log.authority.operators.includes(to))
-      throw new Misused(`${word} is no longer an operator`);
+      throw new UsageError(`${word} is no longer an operator`);
     const { chain } = operator;
     const isKnown = (currentDelegates(log, chain).get(operator.peer) ?? null) === to;
     const notes = to === null ? [] : checkDelegation(log, chain, operator.peer, to);
     // Sign it even if it is known: this node may not have received a different delegation yet.
     await operator.delegate(to);
-    if (to === null) say(isKnown ? 'You already have no delegate.' : 'Your delegation has ended.');
+    if (to === null) printLine(isKnown ? 'You already have no delegate.' : 'Your delegation has ended.');
     else
-      say(
-        `${quoted(log.callOperator(to))} ${isKnown ? 'already ' : ''}votes for you whenever you do not vote.`,
+      printLine(
+        `${escapeControls(log.callOperator(to))} ${isKnown ? 'already ' : ''}votes for you whenever you do not vote.`,
       );
-    for (const note of notes) say(note);
+    for (const note of notes) printLine(note);
   });
 }
 
-function settle(word: string, where: ClusterWhere): Promise<number> {
-  return speak(where, async ({ log, operator }) => {
+function settle(word: string, where: ClusterOptions): Promise<number> {
+  return withOperator(where, async ({ log, operator }) => {
     const found = log.rivals.filter(([name]) => name.startsWith(word));
-    if (log.rivals.length === 0) throw new Misused('there are no conflicting decisions');
+    if (log.rivals.length === 0) throw new UsageError('there are no conflicting decisions');
     if (found.length !== 1)
-      throw new Misused(`${word} does not identify a conflicting decision; watershed decisions lists them`);
-    if (!(await operator.settle(found[0]![0]))) say('You had already chosen this decision.');
-    say(
+      throw new UsageError(
+        `${word} does not identify a conflicting decision; watershed decisions lists them`,
+      );
+    if (!(await operator.settle(found[0]![0]))) printLine('You had already chosen this decision.');
+    printLine(
       'The choice takes effect once all operators have made it, except those proven to have signed both decisions.',
     );
   });
 }
 
-function appoint(node: string, where: ClusterWhere): Promise<number> {
-  return speak(where, async ({ at, log, operator }) => {
+function appoint(node: string, where: ClusterOptions): Promise<number> {
+  return withOperator(where, async ({ at, log, operator }) => {
     const card = await at.card(node);
     if (card.cluster !== log.genesis.cluster)
-      throw new Misused(`${card.name} belongs to another cluster: ${card.cluster}`);
+      throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
     const other = operator.chain.rules.seats.find(({ teller }) => log.ids.idOf(teller) === card.id);
     if (other !== undefined && other.operator !== operator.peer)
-      throw new Misused(
+      throw new UsageError(
         `${card.name} is already the validator for ${log.callOperator(other.operator)}; each operator needs a separate node`,
       );
-    if (operator.hasAppointed(card)) return say(`You have already appointed ${quoted(card.name)}.`);
+    if (operator.hasAppointed(card))
+      return printLine(`You have already appointed ${escapeControls(card.name)}.`);
     await operator.appoint(card);
-    say(`${quoted(card.name)} becomes your validator once the other validators have recorded the change.`);
+    printLine(
+      `${escapeControls(card.name)} becomes your validator once the other validators have recorded the change.`,
+    );
   });
 }
 
 /** Writes an application, which existing operators need in order to admit a new one. */
 async function apply(
   file: string,
-  options: ClusterWhere & { name: string; teller?: string },
+  options: ClusterOptions & { name: string; teller?: string },
 ): Promise<number> {
   const { key } = options;
   if (key === undefined || /^\d+$/.test(key))
-    throw new Misused('--key must be a folder; a key is created there if it has none');
-  if (existsSync(file)) throw new Misused(`${file} already exists`);
-  const at = new ClusterAt(options);
+    throw new UsageError('--key must be a folder; a key is created there if it has none');
+  if (existsSync(file)) throw new UsageError(`${file} already exists`);
+  const at = new ClusterClient(options);
   const { log } = await at.read(new LiveIds([]));
   checkNewName(log, options.name);
-  const taken = takenTellers(log).map((teller) => log.ids.idOf(teller));
+  const taken = assignedValidators(log).map((teller) => log.ids.idOf(teller));
   const cards =
     options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
   const card = cards.find(({ id }) => !taken.includes(id));
-  if (card === undefined) throw new Misused('no free validator node; each operator needs a separate node');
+  if (card === undefined) throw new UsageError('no free validator node; each operator needs a separate node');
   if (card.cluster !== log.genesis.cluster)
-    throw new Misused(`${card.name} belongs to another cluster: ${card.cluster}`);
+    throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
   const isNew = !hasIdentity(key);
   const { id } = openIdentity(key);
-  if (isNew) complain(`Created your key in ${key}. Keep it private: anyone who has it can act as you.`);
+  if (isNew) printError(`Created your key in ${key}. Keep it private: anyone who has it can act as you.`);
   const application = {
     format: 1,
     name: options.name,
@@ -308,8 +319,8 @@ async function apply(
     boot: card.bootNumber,
   };
   writeOutput(file, Buffer.from(`${JSON.stringify(application, null, 1)}\n`));
-  say(
-    `Application written to ${file}, with ${quoted(card.name)} as your validator. Ask an operator to run: watershed propose "Admit ${options.name}" --admit ${file}`,
+  printLine(
+    `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask an operator to run: watershed propose "Admit ${options.name}" --admit ${file}`,
   );
   return 0;
 }

@@ -2,28 +2,34 @@
 import { keyOf, rulesAt, type Effect } from '../../core/governance/rules/rules.ts';
 import { CHANGES } from '../../core/governance/rules/changes.ts';
 import type { Divergence } from '../../core/governance/councils/guidance.ts';
-import type { Settled } from '../../core/governance/effects.ts';
+import type { DecidedSetting } from '../../core/governance/effects.ts';
 import type { Track } from '../../core/governance/rules/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName, type Parameters } from '../../core/schema/parameters.ts';
 import { LiveIds } from '../../live/base/identity.ts';
-import { sayChange, sayParameter, sayValue, wordOfParameter } from '../../live/client/change-text.ts';
+import {
+  describeChange,
+  formatParameter,
+  formatChangeValue,
+  keyOfParameter,
+} from '../../live/client/change-text.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
-import { ClusterAt, type ClusterWhere } from './cluster-client.ts';
-import { sayTime } from './format.ts';
-import { quoted, say } from '../terminal/lines.ts';
+import { ClusterClient, type ClusterOptions } from './cluster-client.ts';
+import { formatTime } from './format.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
 
 export async function showSettings(
   node: string | undefined,
-  options: ClusterWhere & { readonly all?: boolean },
+  options: ClusterOptions & { readonly all?: boolean },
 ): Promise<number> {
   const where = node === undefined ? options : { ...options, node };
-  const { log, told } = await new ClusterAt(where).read(new LiveIds([]));
+  const { log, told } = await new ClusterClient(where).read(new LiveIds([]));
   const configured = told['configured'] as Parameters;
   const inForce = told['inForce'] as Parameters;
-  say(`${quoted(log.node)} at ${sayTime(log.wallUs)}`);
+  printLine(`${escapeControls(log.node)} at ${formatTime(log.wallUs)}`);
   const decided = log.archive === null ? [] : describeDecided(log, configured, inForce);
-  const sayThat = (one: Settled): string => sayChange({ ...one, subject: null, teller: null }, log);
+  const sayThat = (one: DecidedSetting): string =>
+    describeChange({ ...one, subject: null, teller: null }, log);
   const others = (Object.keys(PARAMETERS) as ParameterName[]).filter(
     (name) => !decided.includes(name) && (options.all === true || inForce[name] !== configured[name]),
   );
@@ -31,14 +37,15 @@ export async function showSettings(
     const isOwn = inForce[name] === configured[name];
     const why = isOwn
       ? 'as configured'
-      : `overridden by the node's operator; configured ${sayParameter(name, configured[name])}`;
-    say(`  ${wordOfParameter(name)} is ${sayParameter(name, inForce[name])}: ${why}`);
+      : `overridden by the node's operator; configured ${formatParameter(name, configured[name])}`;
+    printLine(`  ${keyOfParameter(name)} is ${formatParameter(name, inForce[name])}: ${why}`);
   }
   for (const { council, own } of (told['divergences'] ?? []) as Divergence[])
-    say(
+    printLine(
       `  the council decided: ${sayThat(council)}; this cluster has not accepted that, and uses: ${sayThat(own)}`,
     );
-  if (log.archive === null && others.length === 0) say('  all settings are as configured; --all lists them');
+  if (log.archive === null && others.length === 0)
+    printLine('  all settings are as configured; --all lists them');
   return 0;
 }
 
@@ -48,41 +55,41 @@ function describeDecided(log: DecisionLog, configured: Parameters, inForce: Para
   const { effects, seats, threshold } = rulesAt(chain, chain.effects, log.wallUs);
   const names: string[] = [];
   for (const { operator, teller, votesFromWallUs } of seats)
-    say(
-      `  ${quoted(log.callOperator(operator))} is an operator; ${sayVote(quoted(log.callNode(teller)), votesFromWallUs, log.wallUs)}`,
+    printLine(
+      `  ${escapeControls(log.callOperator(operator))} is an operator; ${describeValidator(escapeControls(log.callNode(teller)), votesFromWallUs, log.wallUs)}`,
     );
   if (![...effects.values()].some(({ change }) => CHANGES[change.what] === 'threshold'))
-    say(`  ${threshold} of them must sign the admission of a node`);
+    printLine(`  ${threshold} of them must sign the admission of a node`);
   for (const effect of effects.values()) {
     const { change, height, fromWallUs } = effect;
     const name = change.name as ParameterName;
     if (change.subject !== null || CHANGES[change.what] === 'confirm') continue;
-    const by = `by decision ${height} since ${sayTime(fromWallUs, log.wallUs)}; previously ${sayBefore(log, effect, configured)}`;
-    say(`  ${quoted(sayChange(change, log))}: ${by}`);
+    const by = `by decision ${height} since ${formatTime(fromWallUs, log.wallUs)}; previously ${formatPreviousValue(log, effect, configured)}`;
+    printLine(`  ${escapeControls(describeChange(change, log))}: ${by}`);
     if (CHANGES[change.what] !== 'parameter') continue;
     names.push(name);
     if (inForce[name] !== (change.value ?? configured[name]))
-      say(`    this node still uses ${sayParameter(name, inForce[name])}`);
+      printLine(`    this node still uses ${formatParameter(name, inForce[name])}`);
   }
   return names;
 }
 
 /** Describes an operator's validator, and says so if the operator cannot vote. */
-export function sayVote(teller: string, votesFromWallUs: number, nowUs: number): string {
+export function describeValidator(teller: string, votesFromWallUs: number, nowUs: number): string {
   if (votesFromWallUs === NEVER_US)
     return `no vote, because validator ${teller} now belongs to another operator`;
   const isNew = votesFromWallUs > nowUs;
-  return `validator ${teller}${isNew ? `; may vote from ${sayTime(votesFromWallUs, nowUs)}` : ''}`;
+  return `validator ${teller}${isNew ? `; may vote from ${formatTime(votesFromWallUs, nowUs)}` : ''}`;
 }
 
 /** Formats the value that a change replaced. */
-function sayBefore(log: DecisionLog, effect: Effect, configured: Parameters): string {
+function formatPreviousValue(log: DecisionLog, effect: Effect, configured: Parameters): string {
   const { effects, charter } = log.archive!.chain;
   const { change, fromWallUs } = effect;
   const earlier = effects
     .slice(0, effects.indexOf(effect))
     .findLast((one) => keyOf(one.change) === keyOf(change) && one.untilWallUs > fromWallUs);
-  if (earlier !== undefined) return sayValue(earlier.change);
+  if (earlier !== undefined) return formatChangeValue(earlier.change);
   const [track, field] = change.name.split('.');
   const founding: Partial<Record<(typeof CHANGES)[number], () => number | boolean>> = {
     parameter: () => configured[change.name as ParameterName],
@@ -90,5 +97,5 @@ function sayBefore(log: DecisionLog, effect: Effect, configured: Parameters): st
     threshold: () => log.genesis.threshold,
   };
   const value = founding[CHANGES[change.what]!]?.();
-  return value === undefined ? 'as configured' : sayValue({ ...change, value: Number(value) });
+  return value === undefined ? 'as configured' : formatChangeValue({ ...change, value: Number(value) });
 }

@@ -1,9 +1,9 @@
 /** Describes a proposed tariff to voters, who would otherwise see only its hash. */
 import type { DecisionLog } from '../../live/client/decision-log.ts';
-import { sayDuration } from '../../live/client/change-text.ts';
+import { describeDuration } from '../../live/client/change-text.ts';
 import { describeTariff } from '../../live/client/tariff-text.ts';
-import { sayTime } from '../../live/client/times.ts';
-import { quoted } from '../terminal/lines.ts';
+import { formatTime } from '../../live/client/times.ts';
+import { escapeControls } from '../terminal/lines.ts';
 
 /** All terms of the named tariff, each marked `new` or `same`, and the `old` terms that it replaces. */
 export function describeProposedTariff(
@@ -21,10 +21,10 @@ export function describeProposedTariff(
     )
     .at(-1)?.tariff;
   const [terms, oldTerms] = [describeTariff(proposed), before === undefined ? [] : describeTariff(before)];
-  const notice = noticeUs === 0 ? 'the decision' : `${sayDuration(noticeUs)} after the decision`;
+  const notice = noticeUs === 0 ? 'the decision' : `${describeDuration(noticeUs)} after the decision`;
   return [
-    `from ${sayTime(fromWallUs, wallUs)}, but no earlier than ${notice}:`,
-    ...terms.map((line) => `  ${oldTerms.includes(line) ? 'same' : 'new'}: ${quoted(line)}`),
-    ...oldTerms.filter((line) => !terms.includes(line)).map((line) => `  old: ${quoted(line)}`),
+    `from ${formatTime(fromWallUs, wallUs)}, but no earlier than ${notice}:`,
+    ...terms.map((line) => `  ${oldTerms.includes(line) ? 'same' : 'new'}: ${escapeControls(line)}`),
+    ...oldTerms.filter((line) => !terms.includes(line)).map((line) => `  old: ${escapeControls(line)}`),
   ];
 }

@@ -3,13 +3,13 @@
  * effect. This is not an error, because the model or cluster may be added later, or may run on another machine.
  */
 import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
-import { hintOf } from '../../live/client/change-text.ts';
-import type { ClusterAt } from './cluster-client.ts';
+import { spellingHint } from '../../live/client/change-text.ts';
+import type { ClusterClient } from './cluster-client.ts';
 
 /** Returns no warnings without a local federation, because a single node does not know all the names. */
 export async function findUnknownNames(
   changes: readonly Change[],
-  at: ClusterAt,
+  at: ClusterClient,
   cluster: string,
 ): Promise<string[]> {
   if (at.clusters.length === 0) return [];
@@ -28,5 +28,5 @@ export async function findUnknownNames(
 function warningsFor(names: readonly string[], known: readonly string[], lack: string): string[] {
   return names
     .filter((name) => !known.includes(name))
-    .map((name) => `warning: ${lack} ${name}${known.length > 0 ? hintOf(name, known) : ''}`);
+    .map((name) => `warning: ${lack} ${name}${known.length > 0 ? spellingHint(name, known) : ''}`);
 }

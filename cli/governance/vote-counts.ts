@@ -9,13 +9,13 @@ import {
   delegateLimit,
   listDelegates,
   weighBallots,
-  type SaidBallot,
-  type SaidDelegation,
+  type ListedBallot,
+  type ListedDelegation,
 } from '../../core/governance/voting/delegation.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
-import { counted, quoted } from '../terminal/lines.ts';
+import { counted, escapeControls } from '../terminal/lines.ts';
 
 /** A track's shares as numbers of operators. */
 export function describeVotesNeeded(track: Track, electorate: number): string {
@@ -62,7 +62,7 @@ export function currentDelegates({ archive }: DecisionLog, { rules }: Chain): Ma
 export function checkDelegation(log: DecisionLog, chain: Chain, from: Peer, to: Peer): string[] {
   const voters = votersOf(chain);
   const limit = delegateLimit(voters.length);
-  const name = (one: Peer): string => quoted(log.callOperator(one));
+  const name = (one: Peer): string => escapeControls(log.callOperator(one));
   const delegates = currentDelegates(log, chain);
   const carriedBy = (one: Peer): Peer[] =>
     [...delegates.keys()].filter((other) => other !== from && delegates.get(other) === one);
@@ -93,11 +93,11 @@ export function checkDelegation(log: DecisionLog, chain: Chain, from: Peer, to: 
 /** A line about delegated votes that a count leaves out because of the limit, or none. */
 export function describeLostVotes(
   chain: Chain,
-  ballots: readonly SaidBallot[],
-  delegations: readonly SaidDelegation[],
+  ballots: readonly ListedBallot[],
+  delegations: readonly ListedDelegation[],
 ): string[] {
   const voters = votersOf(chain);
-  const sum = (some: readonly SaidDelegation[], electorate: readonly Peer[]): number =>
+  const sum = (some: readonly ListedDelegation[], electorate: readonly Peer[]): number =>
     weighBallots(electorate, ballots, some).reduce((all, { votes }) => all + votes, 0);
   // Absent operators change nothing but the limit, and ten times as many raise it beyond reach.
   const absent = Array.from({ length: 10 * voters.length }, (_, i) => -1 - i);

@@ -9,7 +9,7 @@ import {
   wholeNumber,
   type CliCommand,
 } from '../terminal/command.ts';
-import { complain } from '../terminal/lines.ts';
+import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 export function addSimulationCommands(program: CliCommand): void {
@@ -92,7 +92,7 @@ export function addSimulationCommands(program: CliCommand): void {
 async function run(file: string, options: StudyOptions): Promise<number> {
   const conflict = findConflict(options);
   if (conflict !== null) {
-    complain(conflict);
+    printError(conflict);
     return USAGE;
   }
   if (options.seeds !== undefined) return (await import('../experiments/study.ts')).studySeeds(file, options);

@@ -1,4 +1,4 @@
-import { paidOut, type MoneyTold } from '../../sim/checks/money.ts';
+import { paidOut, type MoneyReport } from '../../sim/checks/money.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { alignColumns, formatNumber } from '../terminal/lines.ts';
 
@@ -12,7 +12,7 @@ export function printMoney({ money, fifths = [] }: Summary, say: (line?: string)
   say('Money');
   const rows = clusters.slice(0, MOST_CLUSTERS).map((cluster) => {
     const months = money.filter((month) => month.cluster === cluster);
-    const sum = (of: (month: MoneyTold) => number): number =>
+    const sum = (of: (month: MoneyReport) => number): number =>
       months.reduce((all, month) => all + of(month), 0);
     return [
       cluster,
@@ -27,11 +27,11 @@ export function printMoney({ money, fifths = [] }: Summary, say: (line?: string)
   const heads = ['', 'income', 'spent', 'leakage', 'overdue', 'from peers', 'cash'];
   for (const line of alignColumns([heads, ...rows], 78)) say(`  ${line}`);
   if (clusters.length > MOST_CLUSTERS) say(`  and ${clusters.length - MOST_CLUSTERS} more, in summary.json`);
-  if (fifths.length > 0) printFifths(fifths, say);
+  if (fifths.length > 0) printQuintiles(fifths, say);
   say();
 }
 
-function printFifths(fifths: NonNullable<Summary['fifths']>, say: (line?: string) => void): void {
+function printQuintiles(fifths: NonNullable<Summary['fifths']>, say: (line?: string) => void): void {
   const countsOf = (of: (one: (typeof fifths)[number]) => number): string[] =>
     [1, 2, 3, 4, 5].map((which) =>
       formatNumber(fifths.reduce((sum, one) => (one.fifth === which ? sum + of(one) : sum), 0)),

@@ -3,11 +3,11 @@ import { clip, wrap } from '../terminal/lines.ts';
 
 const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
 /** Maximum number of pods, nodes or clusters to list by name. */
-const MOST_TOLD = 6;
+const MAX_LISTED = 6;
 const WIDTH = 76;
 
 /** The state of pods, models and trust at the end of a run. Healthy items are counted, and problems are listed by name. */
-export interface Standing {
+export interface FinalState {
   readonly pods: {
     /** Fully replicated pods. */
     readonly kept: number;
@@ -32,7 +32,7 @@ export interface Standing {
   };
 }
 
-export function standingFrom({ pods, models, trust }: StatusView): Standing {
+export function finalStateOf({ pods, models, trust }: StatusView): FinalState {
   const of = (state: PodRow['state']): PodRow[] => pods.filter((pod) => pod.state === state);
   const hosts = pods.flatMap((pod) => pod.hosts.filter(({ has }) => has));
   const byModel: Record<string, Record<string, Record<string, number>>> = {};
@@ -70,26 +70,26 @@ function countBy<T>(items: readonly T[], keyOf: (item: T) => string): Record<str
 }
 
 /** Omits sections that do not apply to the run. */
-export function printStanding({ pods, models, trust }: Standing, say: (line?: string) => void): void {
+export function printFinalState({ pods, models, trust }: FinalState, say: (line?: string) => void): void {
   printPods(pods, say);
   printModels(models, say);
   printTrust(trust, say);
 }
 
-function printPods(pods: Standing['pods'], say: (line?: string) => void): void {
+function printPods(pods: FinalState['pods'], say: (line?: string) => void): void {
   const { kept, underReplicated, lost, deletionsPending, deleted, copiesByRegion, misplaced } = pods;
   const pending = Object.entries(deletionsPending);
   if (kept + deleted + underReplicated.length + lost.length + pending.length === 0) return;
   say('Pods at the end');
   const copies = Object.entries(copiesByRegion).map(([region, count]) => `${count} in ${region}`);
-  tell(
+  printIndented(
     say,
     `${kept} fully replicated, ${deleted} deleted${copies.length === 0 ? '' : `; replicas: ${copies.join(', ')}`}`,
   );
-  if (misplaced > 0) tell(say, `${misplaced} replicas in regions that their policy forbids`);
-  tellSome(say, 'no replica left', lost);
-  tellSome(say, 'under-replicated', underReplicated);
-  tellSome(
+  if (misplaced > 0) printIndented(say, `${misplaced} replicas in regions that their policy forbids`);
+  printSome(say, 'no replica left', lost);
+  printSome(say, 'under-replicated', underReplicated);
+  printSome(
     say,
     'deletion pending',
     pending.map(([name, missing]) => `${name} at ${missing.join(', ')}`),
@@ -97,41 +97,42 @@ function printPods(pods: Standing['pods'], say: (line?: string) => void): void {
   say();
 }
 
-function printModels(models: Standing['models'], say: (line?: string) => void): void {
+function printModels(models: FinalState['models'], say: (line?: string) => void): void {
   const moving = Object.entries(models).filter(([, byCluster]) =>
     Object.values(byCluster).some((versions) => Object.keys(versions).some((version) => version !== '-')),
   );
   if (moving.length === 0) return;
   say('Model versions at the end, with node counts');
   for (const [model, byCluster] of moving)
-    for (const [cluster, versions] of Object.entries(byCluster).slice(0, MOST_TOLD)) {
+    for (const [cluster, versions] of Object.entries(byCluster).slice(0, MAX_LISTED)) {
       const told = Object.entries(versions).map(([version, count]) =>
         version === '-' ? `preinstalled on ${count}` : `version ${version} on ${count}`,
       );
-      tell(say, `${model}, ${cluster}: ${told.join(', ')}`);
+      printIndented(say, `${model}, ${cluster}: ${told.join(', ')}`);
     }
   say();
 }
 
 /** Prints nothing if every node has the trust level that it claims. */
-function printTrust({ levels, notAsClaimed }: Standing['trust'], say: (line?: string) => void): void {
+function printTrust({ levels, notAsClaimed }: FinalState['trust'], say: (line?: string) => void): void {
   const others = Object.entries(notAsClaimed);
   if (others.length === 0) return;
   say('Trust levels at the end');
   const told = Object.entries(levels).map(([level, count]) => `${count} ${level}`);
-  tell(say, told.join(', '));
-  for (const [node, why] of others.slice(0, MOST_TOLD)) tell(say, `${node} ${why}`);
-  if (others.length > MOST_TOLD) tell(say, `and ${others.length - MOST_TOLD} more, in summary.json`);
+  printIndented(say, told.join(', '));
+  for (const [node, why] of others.slice(0, MAX_LISTED)) printIndented(say, `${node} ${why}`);
+  if (others.length > MAX_LISTED)
+    printIndented(say, `and ${others.length - MAX_LISTED} more, in summary.json`);
   say();
 }
 
-function tellSome(say: (line?: string) => void, what: string, items: readonly string[]): void {
+function printSome(say: (line?: string) => void, what: string, items: readonly string[]): void {
   if (items.length === 0) return;
-  const rest = items.length - MOST_TOLD;
+  const rest = items.length - MAX_LISTED;
   const more = rest > 0 ? ` and ${rest} more` : '';
-  tell(say, `${what}: ${items.slice(0, MOST_TOLD).join(', ')}${more}`);
+  printIndented(say, `${what}: ${items.slice(0, MAX_LISTED).join(', ')}${more}`);
 }
 
-function tell(say: (line?: string) => void, text: string): void {
+function printIndented(say: (line?: string) => void, text: string): void {
   wrap(text, WIDTH).forEach((line, i) => say(`  ${i === 0 ? '' : '  '}${clip(line, WIDTH)}`));
 }

@@ -1,10 +1,10 @@
 import { parseChoice, type Choice, type Setting } from '../../sim/scenario/settings.ts';
-import { tellProblems } from '../terminal/load-scenario.ts';
-import { complain } from '../terminal/lines.ts';
+import { reportProblems } from '../terminal/load-scenario.ts';
+import { printError } from '../terminal/lines.ts';
 
 /** Parses the `--set` options. If one is invalid, prints the problem and returns null. */
 export function choicesOf(set: readonly string[] = []): Choice[] | null {
-  return tellProblems('--set', () => set.map(parseChoice)) ?? null;
+  return reportProblems('--set', () => set.map(parseChoice)) ?? null;
 }
 
 /** A setting, with its value as it was typed. */
@@ -15,6 +15,6 @@ export function settingsOf(set?: readonly string[]): TypedSetting[] | null {
   const choices = choicesOf(set);
   const many = choices?.find(({ values }) => values.length > 1);
   if (many === undefined) return choices?.map(({ path, values }) => ({ path, ...values[0] })) ?? null;
-  complain(`--set ${many.path}: expected one value; to compare several, use \`sweep\``);
+  printError(`--set ${many.path}: expected one value; to compare several, use \`sweep\``);
   return null;
 }

@@ -5,20 +5,20 @@ import { formatDuration } from '../../sim/scenario/units.ts';
 import type { Delays } from '../../sim/checks/detector-accuracy.ts';
 import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lines.ts';
 import { printMoney } from './money-report.ts';
-import { printStanding, type Standing } from './outcomes.ts';
+import { printFinalState, type FinalState } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
 
 /** The contents of summary.json. */
-export interface ToldSummary extends Summary {
+export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */
-  readonly standing?: Standing;
+  readonly standing?: FinalState;
   /** Line counts of the output files, so that readers can detect truncation. */
   readonly written?: Written;
 }
 
 /** Prints a run's summary in 80 columns. */
 export function printSummary(
-  summary: ToldSummary,
+  summary: SavedSummary,
   { about, durationUs, expectations }: Pick<ResolvedScenario, 'about' | 'durationUs' | 'expectations'>,
   path: string,
 ): void {
@@ -37,7 +37,7 @@ export function printSummary(
   printPods(summary, say);
   printDecisions(summary, say);
   printMoney(summary, say);
-  if (summary.standing !== undefined) printStanding(summary.standing, say);
+  if (summary.standing !== undefined) printFinalState(summary.standing, say);
   if (hasRequests) printLatencies(summary, say);
   printFaults(summary, say);
   printMembership(summary, say);
@@ -175,16 +175,20 @@ function printLatencies(summary: Summary, say: Say): void {
   const hasFaults = summary.faults.length > 0;
   const rows = Object.entries(summary.latencyMsByRegion).map(([region, byPhase]) => [
     region,
-    ...(hasFaults ? SHOWN_PHASES : SHOWN_PHASES.slice(0, 1)).map(([phase]) => threeOf(byPhase[phase])),
+    ...(hasFaults ? SHOWN_PHASES : SHOWN_PHASES.slice(0, 1)).map(([phase]) =>
+      formatPercentiles(byPhase[phase]),
+    ),
   ]);
   if (hasFaults) rows.unshift(['', ...SHOWN_PHASES.map(([, heading]) => heading)]);
-  rows.push(['all requests', threeOf(summary.latencyMs)]);
+  rows.push(['all requests', formatPercentiles(summary.latencyMs)]);
   say("Latency, seconds: p50 / p95 / p99, by the user's home region");
   for (const line of alignColumns(rows, 78)) say(`  ${line}`);
   say();
   if (summary.firstTokenMs === undefined) return;
   say('Time to first token, seconds: p50 / p95 / p99');
-  say(`  ${formatNumber(summary.firstTokenMs.count)} streamed answers   ${threeOf(summary.firstTokenMs)}`);
+  say(
+    `  ${formatNumber(summary.firstTokenMs.count)} streamed answers   ${formatPercentiles(summary.firstTokenMs)}`,
+  );
   say();
 }
 
@@ -195,7 +199,7 @@ const SHOWN_PHASES = [
   ['after', 'after'],
 ] as const;
 
-function threeOf({ p50, p95, p99 }: Latencies): string {
+function formatPercentiles({ p50, p95, p99 }: Latencies): string {
   if (p50 === null || p95 === null || p99 === null) return '–';
   const digits = (ms: number): number => (ms < 1_000 ? 2 : ms < 100_000 ? 1 : 0);
   return [p50, p95, p99].map((ms) => (ms / 1000).toFixed(digits(ms))).join(' / ');

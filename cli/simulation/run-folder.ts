@@ -16,9 +16,9 @@ import { join } from 'node:path';
 import { lockFolder } from '../../live/base/folder-lock.ts';
 import { EARLIER, isRunOrEmpty, LOCK, RUN_FILES } from '../../sim/record/files.ts';
 import type { Summary } from '../../sim/record/summary.ts';
-import { isOutside } from '../terminal/usage.ts';
+import { isSystemError } from '../terminal/usage.ts';
 
-export class RunPlace {
+export class RunDestination {
   readonly path: string;
   /** The folder to which earlier results were moved, or null if there were none. */
   private readonly earlier: string | null;
@@ -39,8 +39,8 @@ export class RunPlace {
     this.release = release ?? lockFolder(this.path);
     try {
       this.earlier = isNamed
-        ? setAside(this.path, join(wanted, EARLIER), RUN_FILES)
-        : setAside(this.path, `${wanted}.`);
+        ? moveAside(this.path, join(wanted, EARLIER), RUN_FILES)
+        : moveAside(this.path, `${wanted}.`);
     } catch (error) {
       this.release();
       throw error;
@@ -75,7 +75,7 @@ function tryLock(folder: string): (() => void) | null {
   try {
     return lockFolder(folder);
   } catch (error) {
-    if (isOutside(error)) throw error;
+    if (isSystemError(error)) throw error;
     return null;
   }
 }
@@ -93,7 +93,7 @@ function makeNext(beginning: string): string {
 }
 
 /** Moves a folder's files, or only those in `which`, into a new folder. Returns null if there is nothing to move. */
-function setAside(folder: string, beginning: string, which?: readonly string[]): string | null {
+function moveAside(folder: string, beginning: string, which?: readonly string[]): string | null {
   const files = readdirSync(folder).filter((name) => name !== LOCK && (which?.includes(name) ?? true));
   if (files.length === 0) return null;
   const aside = makeNext(beginning);

@@ -3,7 +3,7 @@ import { runInThreads } from '../../sim/explore/part-threads.ts';
 import { divideClusters } from '../../sim/world/divide.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { USAGE } from '../terminal/load-scenario.ts';
-import { complain, counted, formatNumber } from '../terminal/lines.ts';
+import { printError, counted, formatNumber } from '../terminal/lines.ts';
 import { printRequests } from './report.ts';
 import { readRun, type RunOptions } from './run.ts';
 
@@ -11,7 +11,7 @@ import { readRun, type RunOptions } from './run.ts';
 export async function runOnCores(file: string, jobs: number, options: RunOptions): Promise<number> {
   if (options.out !== undefined || options.trace === true) {
     const flag = options.trace === true ? '--trace' : '--out';
-    complain(`${flag}: a run on several cores writes no files; omit --jobs`);
+    printError(`${flag}: a run on several cores writes no files; omit --jobs`);
     return USAGE;
   }
   const wanted = readRun(file, options);
@@ -25,7 +25,7 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
     run = await runInThreads(scenario, partOf, Math.min(untilUs, scenario.durationUs));
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    complain(`--jobs ${jobs}: ${error.message}; omit it to run the scenario on one core`);
+    printError(`--jobs ${jobs}: ${error.message}; omit it to run the scenario on one core`);
     return USAGE;
   }
   const wallMs = Math.round(performance.now() - beganMs);

@@ -12,12 +12,12 @@ import { Histories } from '../../viz/data/histories.ts';
 import { viewStatus } from '../../viz/data/status-view.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
-import { complain } from '../terminal/lines.ts';
-import { printSummary, type ToldSummary } from './report.ts';
-import { RunPlace } from './run-folder.ts';
-import { standingFrom } from './outcomes.ts';
+import { printError } from '../terminal/lines.ts';
+import { printSummary, type SavedSummary } from './report.ts';
+import { RunDestination } from './run-folder.ts';
+import { finalStateOf } from './outcomes.ts';
 import { settingsOf } from './overrides.ts';
-import { isOutside } from '../terminal/usage.ts';
+import { isSystemError } from '../terminal/usage.ts';
 
 export interface RunOptions {
   readonly seed?: number;
@@ -40,7 +40,7 @@ export function readRun(
   if (seeded === null) return null;
   const untilUs = until === undefined ? undefined : parseDuration(until);
   if (untilUs === null) {
-    complain(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
+    printError(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
     return null;
   }
   return { scenario: storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded, untilUs };
@@ -60,12 +60,12 @@ export async function runScenario(file: string, options: RunOptions): Promise<nu
     const summary = await record(scenario, folder, interrupt, options, untilUs);
     const before = place.settle();
     report(summary, scenario, place.path, options);
-    if (before !== null && (before.isLost || options.quiet !== true)) complain(before.told);
+    if (before !== null && (before.isLost || options.quiet !== true)) printError(before.told);
     return EXIT_CODES[summary.verdict];
   } catch (error) {
     const before = place.giveUp();
-    if (!isOutside(error)) throw error;
-    complain(`${error.message}: the results in ${place.path} are incomplete${before}`);
+    if (!isSystemError(error)) throw error;
+    printError(`${error.message}: the results in ${place.path} are incomplete${before}`);
     return USAGE;
   } finally {
     interrupt.end();
@@ -79,7 +79,7 @@ async function record(
   interrupt: Interrupt,
   options: RunOptions,
   untilUs: number | undefined,
-): Promise<ToldSummary> {
+): Promise<SavedSummary> {
   const histories = new Histories();
   const simulation = new Simulation(scenario, {
     reel: {
@@ -98,9 +98,9 @@ async function record(
   const wallMs = await runToEnd(simulation, interrupt, options.json !== true && options.quiet !== true);
   simulation.close();
   const { verdict, reasons } = simulation.verdict();
-  const summary: ToldSummary = {
+  const summary: SavedSummary = {
     ...summarize(simulation.world, verdict, reasons, wallMs, simulation.checker),
-    standing: standingFrom(viewStatus(histories, headerOf(scenario))),
+    standing: finalStateOf(viewStatus(histories, headerOf(scenario))),
     written: folder.written,
   };
   folder.close(summary);
@@ -118,21 +118,21 @@ function openFolder(
   wanted: string,
   scenario: ResolvedScenario,
   options: RunOptions,
-): { readonly place: RunPlace; readonly folder: RunFolder } | null {
-  let place: RunPlace | null = null;
+): { readonly place: RunDestination; readonly folder: RunFolder } | null {
+  let place: RunDestination | null = null;
   try {
-    place = new RunPlace(wanted, options.out !== undefined);
+    place = new RunDestination(wanted, options.out !== undefined);
     const folder = new RunFolder(place.path, scenario, headerOf(scenario), options.trace === true);
     return { place, folder };
   } catch (error) {
     const before = place?.giveUp() ?? '';
     const why = (error as Error).message;
-    complain(`the run cannot be written to ${wanted}: ${why}; choose another folder with --out${before}`);
+    printError(`the run cannot be written to ${wanted}: ${why}; choose another folder with --out${before}`);
     return null;
   }
 }
 
-function report(summary: ToldSummary, scenario: ResolvedScenario, path: string, options: RunOptions): void {
+function report(summary: SavedSummary, scenario: ResolvedScenario, path: string, options: RunOptions): void {
   if (options.json === true) console.log(JSON.stringify(summary));
   else if (options.quiet === true) console.log(`${summary.verdict} ${summary.digest}`);
   else printSummary(summary, scenario, path);

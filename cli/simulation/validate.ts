@@ -4,19 +4,19 @@ import { formatDuration } from '../../sim/scenario/units.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';
 import { counted } from '../terminal/lines.ts';
-import { tellProblems, USAGE } from '../terminal/load-scenario.ts';
-import { findWantOfRoom } from '../terminal/memory-check.ts';
+import { reportProblems, USAGE } from '../terminal/load-scenario.ts';
+import { findMemoryShortage } from '../terminal/memory-check.ts';
 
 /** `watershed validate`: prints a summary or the problems of each file. Returns 0 if all are valid, and 64 otherwise. */
 export function validateFiles(files: string[]): Promise<number> {
   let wrong = 0;
   for (const file of files) {
-    const scenario = tellProblems(file, () => loadScenarioOrLibrary(file));
+    const scenario = reportProblems(file, () => loadScenarioOrLibrary(file));
     if (scenario === undefined) wrong++;
     else if (scenario === null) console.log(`${file}: well-formed (for scenarios to include)`);
     else {
       console.log(`${file}: ${describeScenario(scenario)}`);
-      const want = findWantOfRoom(scenario);
+      const want = findMemoryShortage(scenario);
       if (want !== null) console.log(`  warning: ${want}`);
       for (const point of findSinglePoints(scenario)) console.log(`  warning: ${point}`);
       for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);

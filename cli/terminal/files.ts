@@ -2,9 +2,9 @@
 import { readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { writeDurably } from '../../live/base/durable-file.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
-import { Misused } from './usage.ts';
+import { UsageError } from './usage.ts';
 
-const WHY: Readonly<Record<string, string>> = {
+const FILE_ERRORS: Readonly<Record<string, string>> = {
   ENOENT: 'no such file or folder',
   ENOTDIR: 'part of the path is a file, not a folder',
   EISDIR: 'expected a file, but this is a folder',
@@ -18,32 +18,32 @@ const WHY: Readonly<Record<string, string>> = {
 };
 
 export function readInput(file: string): Buffer {
-  return telling(file, () => readFileSync(file));
+  return withFileErrors(file, () => readFileSync(file));
 }
 
 /** Reads JSON, in the encoding given by the file's byte order mark. Throws Misused. */
 export function readJsonInput(file: string): unknown {
   const decoded = decodeText(readInput(file));
-  if ('fault' in decoded) throw new Misused(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  if ('fault' in decoded) throw new UsageError(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
   try {
     return JSON.parse(decoded.text);
   } catch (error) {
-    throw new Misused(`${file} is not valid JSON: ${(error as Error).message}`);
+    throw new UsageError(`${file} is not valid JSON: ${(error as Error).message}`);
   }
 }
 
 /** Throws Misused if the file exists and may not be overwritten. Call this before doing the work that produces the file. */
 export function checkOutput(file: string, isForced = false): void {
-  const there = telling(file, () => statSync(file, { throwIfNoEntry: false }));
+  const there = withFileErrors(file, () => statSync(file, { throwIfNoEntry: false }));
   if (there?.isFile() === true && !isForced)
-    throw new Misused(`${file} already exists; use --force to overwrite it`);
-  if (there?.isDirectory() === true) throw new Misused(`${file}: ${WHY['EISDIR']}`);
+    throw new UsageError(`${file} already exists; use --force to overwrite it`);
+  if (there?.isDirectory() === true) throw new UsageError(`${file}: ${FILE_ERRORS['EISDIR']}`);
 }
 
 /** Replaces the file atomically, so the old contents survive a failed write. */
 export function writeOutput(file: string, bytes: Uint8Array, isForced = false, mode = 0o666): void {
   checkOutput(file, isForced);
-  telling(file, () => {
+  withFileErrors(file, () => {
     const there = statSync(file, { throwIfNoEntry: false });
     if (there === undefined) writeDurably(file, bytes, mode);
     // Write through a symbolic link instead of replacing it.
@@ -57,14 +57,14 @@ export function writeOutput(file: string, bytes: Uint8Array, isForced = false, m
 export function describeFileFault(error: unknown): string | null {
   const { syscall, code = '', path } = error as NodeJS.ErrnoException;
   if (syscall === undefined || path === undefined) return null;
-  return `${path}: ${WHY[code] ?? (error as Error).message}`;
+  return `${path}: ${FILE_ERRORS[code] ?? (error as Error).message}`;
 }
 
-function telling<T>(file: string, act: () => T): T {
+function withFileErrors<T>(file: string, act: () => T): T {
   try {
     return act();
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
-    throw new Misused(`${file}: ${WHY[code] ?? (error as Error).message}`);
+    throw new UsageError(`${file}: ${FILE_ERRORS[code] ?? (error as Error).message}`);
   }
 }

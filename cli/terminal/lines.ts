@@ -16,11 +16,11 @@ export function wrap(text: string, width: number): string[] {
 }
 
 /** Characters that a terminal interprets: control characters, Unicode line separators and bidirectional overrides. */
-const COMMANDS = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
+const CONTROL_CHARACTERS = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 
 /** Escapes control characters in untrusted text, including line breaks. */
-export function quoted(text: string): string {
-  return text.replace(COMMANDS, escaped);
+export function escapeControls(text: string): string {
+  return text.replace(CONTROL_CHARACTERS, escaped);
 }
 
 function escaped(character: string): string {
@@ -34,7 +34,7 @@ function escaped(character: string): string {
 export function guardConsole(): void {
   const guard = (told: unknown): unknown =>
     typeof told === 'string'
-      ? told.replace(COMMANDS, (one) => ('\n\t'.includes(one) ? one : escaped(one)))
+      ? told.replace(CONTROL_CHARACTERS, (one) => ('\n\t'.includes(one) ? one : escaped(one)))
       : told;
   for (const name of ['log', 'error'] as const) {
     const print = console[name].bind(console);
@@ -71,12 +71,12 @@ export function fit(text: string): string[] {
 }
 
 /** Prints wrapped text to stdout. */
-export function say(text = ''): void {
+export function printLine(text = ''): void {
   for (const line of fit(text)) console.log(line);
 }
 
 /** Prints wrapped text to stderr. */
-export function complain(text: string): void {
+export function printError(text: string): void {
   for (const line of fit(text)) console.error(line);
 }
 

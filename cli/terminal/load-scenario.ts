@@ -3,8 +3,8 @@ import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { formatProblems, ScenarioError } from '../../sim/scenario/scenario-error.ts';
-import { complain } from './lines.ts';
-import { findWantOfRoom } from './memory-check.ts';
+import { printError } from './lines.ts';
+import { findMemoryShortage } from './memory-check.ts';
 
 export { USAGE };
 
@@ -18,7 +18,7 @@ export function loadForCli(
   settings: readonly Setting[] = [],
 ): ResolvedScenario | null {
   const options = seed === undefined ? { settings } : { settings, seed };
-  return tellProblems(file, () => loadScenario(file, options)) ?? null;
+  return reportProblems(file, () => loadScenario(file, options)) ?? null;
 }
 
 /** Like `loadForCli`, but also returns null if this machine has too little memory to simulate the scenario. */
@@ -28,14 +28,14 @@ export function loadToRun(
   settings: readonly Setting[] = [],
 ): ResolvedScenario | null {
   const scenario = loadForCli(file, seed, settings);
-  const want = scenario === null ? null : findWantOfRoom(scenario);
+  const want = scenario === null ? null : findMemoryShortage(scenario);
   if (want === null) return scenario;
-  complain(`${file}: ${want}`);
+  printError(`${file}: ${want}`);
   return null;
 }
 
 /** Returns the result of `load`. If the scenario is invalid, prints its problems and returns undefined. */
-export function tellProblems<T>(file: string, load: () => T): T | undefined {
+export function reportProblems<T>(file: string, load: () => T): T | undefined {
   try {
     return load();
   } catch (error) {

@@ -3,12 +3,12 @@ import { getHeapStatistics } from 'node:v8';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
 /** Memory per membership entry, with some headroom. Eight clusters of 1,250 nodes were measured at 1.3 GB. */
-const BYTES_TO_KNOW_ONE = 120;
+const BYTES_PER_MEMBER = 120;
 /** The part of an entry that is on the V8 heap, which has its own limit. */
 const HEAP_BYTES = 50;
 
 /** Returns an error message if the scenario needs too much memory, or null. Memory is quadratic in cluster size. */
-export function findWantOfRoom(
+export function findMemoryShortage(
   { clusters, nodes }: Pick<ResolvedScenario, 'clusters' | 'nodes'>,
   machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity),
 ): string | null {
@@ -20,7 +20,7 @@ export function findWantOfRoom(
     if (size !== undefined) sizes.set(cluster, size + 1);
   }
   const known = [...sizes.values()].reduce((sum, size) => sum + size * size, 0);
-  const neededBytes = known * BYTES_TO_KNOW_ONE;
+  const neededBytes = known * BYTES_PER_MEMBER;
   const heapBytes = known * HEAP_BYTES;
   const mostHeapBytes = getHeapStatistics().heap_size_limit;
   if (neededBytes <= machineBytes && heapBytes <= mostHeapBytes) return null;

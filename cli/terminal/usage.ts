@@ -2,17 +2,17 @@
 export const USAGE = 64;
 
 /** Returns true for a failed system call, which is reported without a stack trace. */
-export function isOutside(error: unknown): error is Error {
+export function isSystemError(error: unknown): error is Error {
   return error instanceof Error && typeof (error as NodeJS.ErrnoException).syscall === 'string';
 }
 
 /** An invalid command line or input file. Only the message is printed. */
-export class Misused extends Error {
+export class UsageError extends Error {
   override readonly name = 'Misused';
 }
 
 /** Exit code for a failure that a retry may fix (EX_TEMPFAIL). */
-export const AGAIN = 75;
+export const TRY_AGAIN = 75;
 
 /** The default folder of a user's key and receipts. */
 export const DEFAULT_OWNER = 'runs/owner';

@@ -5,26 +5,26 @@ import { writeDurably } from '../../live/base/durable-file.ts';
 import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import type { Usual } from '../../sim/explore/baseline.ts';
+import type { Baseline } from '../../sim/explore/baseline.ts';
 
 /** A scenario's fuzzing baseline is stored next to it, in `usual/`. */
-export function usualPath(file: string): string {
+export function baselinePath(file: string): string {
   return join(dirname(file), 'usual', `${basename(file).replace(/\.\w+$/, '')}.json`);
 }
 
 /** Returns null if the scenario has no baseline. Throws SyntaxError. */
-export function readUsual(file: string): Usual | null {
+export function readBaseline(file: string): Baseline | null {
   let text;
   try {
-    text = readFileSync(usualPath(file), 'utf8');
+    text = readFileSync(baselinePath(file), 'utf8');
   } catch {
     return null;
   }
-  return JSON.parse(text) as Usual;
+  return JSON.parse(text) as Baseline;
 }
 
-export function writeUsual(file: string, { print, seeds, figures }: Usual): string {
-  const path = usualPath(file);
+export function writeBaseline(file: string, { print, seeds, figures }: Baseline): string {
+  const path = baselinePath(file);
   mkdirSync(dirname(path), { recursive: true });
   // One metric per line keeps diffs small.
   const lines = Object.entries(figures).map(
@@ -44,7 +44,7 @@ const SOME_SEEDS = [1, 2, 3];
  * Identifies the workload, faults and non-default parameters, which must match for a baseline to apply. Default
  * parameters are excluded, so that the effect of changing a default is compared with the baseline.
  */
-export function stormFingerprint(scenario: ResolvedScenario): string {
+export function campaignFingerprint(scenario: ResolvedScenario): string {
   const stormy = SOME_SEEDS.map((seed) => {
     const run = underStorm({ ...scenario, seed }, drawStorm(scenario, seed));
     const chosen = Object.entries(run.parameters).filter(

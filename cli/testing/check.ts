@@ -1,7 +1,7 @@
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { compareRuns } from '../../sim/record/compare.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
-import { say } from '../terminal/lines.ts';
+import { printLine } from '../terminal/lines.ts';
 
 /** `watershed check`: returns 0 if two runs are identical, and 5 if not. */
 export async function checkScenario(
@@ -13,12 +13,12 @@ export async function checkScenario(
   const finding = compareRuns(scenario);
   if (options.json === true) console.log(JSON.stringify(finding));
   else if (finding.isEqual) {
-    say(`equal: two runs of ${scenario.name}, seed ${scenario.seed}, ${finding.events} events each`);
-    say(`digest ${finding.digests[0]}`);
+    printLine(`equal: two runs of ${scenario.name}, seed ${scenario.seed}, ${finding.events} events each`);
+    printLine(`digest ${finding.digests[0]}`);
   } else {
-    say(`not equal: two runs of ${scenario.name}, seed ${scenario.seed}`);
-    say(`digests ${finding.digests.join(' and ')}`);
-    say(`first difference at ${finding.parting}`);
+    printLine(`not equal: two runs of ${scenario.name}, seed ${scenario.seed}`);
+    printLine(`digests ${finding.digests.join(' and ')}`);
+    printLine(`first difference at ${finding.parting}`);
   }
   return finding.isEqual ? 0 : EXIT_CODES.nondeterministic;
 }

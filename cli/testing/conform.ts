@@ -1,20 +1,20 @@
 import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConformError, openLiveWire, type LiveWire } from '../../live/client/conform-wire.ts';
-import { KeyFault, openIdentity, type Identity } from '../../live/base/identity.ts';
+import { KeyError, openIdentity, type Identity } from '../../live/base/identity.ts';
 import { readSignedReport, signReport } from '../../live/client/signed-report.ts';
-import { examine } from '../../sim/conform/conform.ts';
+import { testConformance } from '../../sim/conform/conform.ts';
 import { DISCOVERY } from '../../sim/conform/discovery-suite.ts';
 import { MODELS } from '../../sim/conform/models-suite.ts';
-import { tellReport, type ConformanceReport } from '../../sim/conform/report.ts';
-import { putTesterBeside } from '../../sim/conform/simulated.ts';
+import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
+import { attachTester } from '../../sim/conform/simulated.ts';
 import type { Wire } from '../../sim/conform/wire.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
-import { complain, say } from '../terminal/lines.ts';
+import { printError, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
-import { isOutside } from '../terminal/usage.ts';
+import { isSystemError } from '../terminal/usage.ts';
 
 export interface ConformOptions {
   readonly node?: string;
@@ -46,13 +46,13 @@ export async function conform(subject: string | undefined, options: ConformOptio
     await wire.close?.();
     return USAGE;
   }
-  const report = await examine(wire, options.json === true ? undefined : showSuite).finally(() =>
+  const report = await testConformance(wire, options.json === true ? undefined : showSuite).finally(() =>
     wire.close?.(),
   );
   const obstacle = findObstacle(report, options.host);
   if (obstacle !== null) {
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
-    for (const one of report.left) complain(`test data left on the node: ${one}`);
+    for (const one of report.left) printError(`test data left on the node: ${one}`);
     return refuse(`no report was signed: ${obstacle}`);
   }
   const signed = signReport(report, tester);
@@ -61,8 +61,8 @@ export async function conform(subject: string | undefined, options: ConformOptio
   if (options.json === true) console.log(text);
   else {
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
-    for (const line of tellReport(report)) say(line);
-    say(`signed by ${signed.tester}, whose key is in ${join(options.key, 'key.pem')}`);
+    for (const line of formatReport(report)) printLine(line);
+    printLine(`signed by ${signed.tester}, whose key is in ${join(options.key, 'key.pem')}`);
   }
   return EXIT_CODES[report.verdict];
 }
@@ -89,7 +89,7 @@ function openTester({ key, out }: ConformOptions): Identity | null {
     if (out !== undefined) closeSync(openSync(out, 'a'));
     return openIdentity(key);
   } catch (error) {
-    if (!(error instanceof KeyFault || isOutside(error))) throw error;
+    if (!(error instanceof KeyError || isSystemError(error))) throw error;
     refuse(error.message);
     return null;
   }
@@ -107,10 +107,10 @@ async function openWire(subject: string, options: ConformOptions): Promise<Wire 
   try {
     const wire = await openLiveWire({ address: subject, host, operators: operator, publisher });
     for (const folder of wire.strangers)
-      complain(`warning: ignoring ${folder}, which is not the key of an operator of that cluster`);
+      printError(`warning: ignoring ${folder}, which is not the key of an operator of that cluster`);
     return wire;
   } catch (error) {
-    if (!(error instanceof ConformError || error instanceof KeyFault)) throw error;
+    if (!(error instanceof ConformError || error instanceof KeyError)) throw error;
     refuse(error.message);
     return null;
   }
@@ -127,7 +127,7 @@ function openSimulated(file: string, name: string | undefined): Wire | null {
   const names = scenario.nodes.map((node) => node.name);
   const [busiest] = scenario.nodes.toSorted((left, right) => right.types.length - left.types.length);
   const wanted = name ?? busiest.name;
-  if (names.includes(wanted)) return putTesterBeside(scenario, wanted).wire;
+  if (names.includes(wanted)) return attachTester(scenario, wanted).wire;
   const near = nearestSpelling(wanted, names);
   refuse(`${file} has no node ${wanted}${near === null ? '' : `; did you mean ${near}?`}`);
   return null;
@@ -139,16 +139,16 @@ function verifyReport(file: string): number {
   if ('fault' in decoded) return refuse(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
   const read = readSignedReport(decoded.text);
   if (read.fault !== null) {
-    complain(`${file}: ${read.fault}`);
+    printError(`${file}: ${read.fault}`);
     return 1;
   }
   const { report, tester } = read.signed;
   const found = report.verdict === 'not fully tested' ? 'was not fully tested' : report.verdict;
-  say(`${file}: ${report.node.name} ${found}; valid signature by ${tester}`);
+  printLine(`${file}: ${report.node.name} ${found}; valid signature by ${tester}`);
   return 0;
 }
 
 function refuse(message: string): number {
-  complain(message);
+  printError(message);
   return USAGE;
 }

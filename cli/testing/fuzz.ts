@@ -4,16 +4,16 @@ import { Campaign, UNUSUAL, type Finding, type SeedResult } from '../../sim/expl
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { swarmOf } from '../../sim/explore/generators/storm.ts';
 import { runSeeds } from '../../sim/explore/pool.ts';
-import { LEAST_RUNS, type Usual } from '../../sim/explore/baseline.ts';
+import { MIN_BASELINE_RUNS, type Baseline } from '../../sim/explore/baseline.ts';
 import { seedsByWorkers } from '../../sim/queue/runs.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
-import { complain, counted, say } from '../terminal/lines.ts';
-import { exchangeOf, tellFault } from '../experiments/redis.ts';
+import { printError, counted, printLine } from '../terminal/lines.ts';
+import { parseQueueOption, reportQueueError } from '../experiments/redis.ts';
 import { parseSeeds } from '../experiments/seed-range.ts';
 import { USAGE } from '../terminal/usage.ts';
-import { readUsual, stormFingerprint, usualPath, writeUsual } from './baseline-file.ts';
+import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from './baseline-file.ts';
 
 export interface FuzzOptions {
   /** A range such as `1..1000`. */
@@ -30,10 +30,10 @@ export interface FuzzOptions {
 export async function fuzzScenarios(files: readonly string[], options: FuzzOptions): Promise<number> {
   const seeds = parseSeeds(options.seeds ?? '1..200');
   if (seeds === null) {
-    complain(`--seeds ${options.seeds}: expected a range, e.g. 1..1000`);
+    printError(`--seeds ${options.seeds}: expected a range, e.g. 1..1000`);
     return USAGE;
   }
-  const exchange = exchangeOf(options);
+  const exchange = parseQueueOption(options);
   if (typeof exchange === 'number') return exchange;
   const scenarios = files.map((file) => ({ file, scenario: loadToRun(file) }));
   if (scenarios.some(({ scenario }) => scenario === null)) return USAGE;
@@ -59,14 +59,14 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
         ? runSeeds(scenario!, seeds, jobs, add, shouldStop)
         : seedsByWorkers(exchange, scenario!, seeds, add, shouldStop));
     } catch (error) {
-      exit = tellFault(error);
+      exit = reportQueueError(error);
       done = campaign.seeds;
       if (done === 0) break;
     }
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
     const completed = done === 0 ? null : `${seeds.from}..${seeds.from + done - 1}`;
     isAnyUnrun ||= done === 0;
-    const [told, usual] = compareWithUsual(file, scenario!, campaign, options.keep === true);
+    const [told, usual] = compareWithBaseline(file, scenario!, campaign, options.keep === true);
     findings.push(...campaign.findings);
     campaigns.push({ ...describe(campaign, completed), usual });
     const { kinds } = swarmOf(scenario!);
@@ -81,24 +81,24 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
  * Compares a campaign with the scenario's baseline, or saves it as the baseline. Returns a status for the report, and
  * the wording that `--json` was released with.
  */
-function compareWithUsual(
+function compareWithBaseline(
   file: string,
   scenario: ResolvedScenario,
   campaign: Campaign,
   isToKeep: boolean,
 ): [text: string, json: string] {
-  const print = stormFingerprint(scenario);
+  const print = campaignFingerprint(scenario);
   if (isToKeep && campaign.seeds === 0)
     return ['baseline unchanged, because nothing ran', 'nothing has run, so what is kept as usual stays'];
   if (isToKeep) {
-    const path = writeUsual(file, campaign.figures.keep(print));
+    const path = writeBaseline(file, campaign.figures.keep(print));
     return [`baseline saved in ${path}`, `what is usual is kept in ${path}`];
   }
-  let usual: Usual | null;
+  let usual: Baseline | null;
   try {
-    usual = readUsual(file);
+    usual = readBaseline(file);
   } catch {
-    const path = usualPath(file);
+    const path = baselinePath(file);
     return [
       `${path} is not valid JSON; replace it with --save-baseline`,
       `${path} is no JSON: keep it anew with --keep`,
@@ -114,10 +114,10 @@ function compareWithUsual(
       'the baseline is for a different scenario; replace it with --save-baseline',
       'what is kept as usual is of other storms: keep it anew with --keep',
     ];
-  if (campaign.seeds < LEAST_RUNS)
+  if (campaign.seeds < MIN_BASELINE_RUNS)
     return [
-      `not compared with the baseline, which needs ${LEAST_RUNS} seeds`,
-      `not compared with what is usual: that takes ${LEAST_RUNS} seeds`,
+      `not compared with the baseline, which needs ${MIN_BASELINE_RUNS} seeds`,
+      `not compared with what is usual: that takes ${MIN_BASELINE_RUNS} seeds`,
     ];
   campaign.compare(usual);
   return [
@@ -188,45 +188,45 @@ function report(
   compared: string,
 ): void {
   const { file, seeds, findings, witnesses, faultKinds, faultPairs, maliciousRoles } = campaign;
-  if (completed === null) return say(`${file}: not run`);
+  if (completed === null) return printLine(`${file}: not run`);
   const found = findings.length === 0 ? 'nothing found' : counted(findings.length, 'distinct failure');
-  say(`${file}: seeds ${completed}, ${(wallMs / 1000).toFixed(1)} s, ${found}`);
-  for (const finding of findings) tellFinding(finding, seeds);
+  printLine(`${file}: seeds ${completed}, ${(wallMs / 1000).toFixed(1)} s, ${found}`);
+  for (const finding of findings) printFinding(finding, seeds);
   if (findings.length > 0) console.log();
   console.log('Coverage:');
-  tell('faults that had an effect, by share of runs', faultKinds, seeds);
+  printShares('faults that had an effect, by share of runs', faultKinds, seeds);
   const touched = Object.keys(faultKinds).length;
   const pairs = Object.keys(faultPairs).length;
-  say(`  kinds: ${touched} of ${kinds}; pairs in one run: ${pairs} of ${(kinds * (kinds - 1)) / 2}`);
-  tell('adversaries that had an effect', maliciousRoles, seeds);
-  tell('events observed', witnesses, seeds);
-  tellUnseen(campaign.unseen);
-  say(`  ${compared}`);
+  printLine(`  kinds: ${touched} of ${kinds}; pairs in one run: ${pairs} of ${(kinds * (kinds - 1)) / 2}`);
+  printShares('adversaries that had an effect', maliciousRoles, seeds);
+  printShares('events observed', witnesses, seeds);
+  printUncovered(campaign.unseen);
+  printLine(`  ${compared}`);
 }
 
-function tellFinding({ file, failure, seed, count, reasons }: Finding, seeds: number): void {
+function printFinding({ file, failure, seed, count, reasons }: Finding, seeds: number): void {
   console.log();
-  say(`  ${failure}`);
-  say(`    ${count} of ${seeds} seeds; first, seed ${seed}: ${reasons[0]}`);
+  printLine(`  ${failure}`);
+  printLine(`    ${count} of ${seeds} seeds; first, seed ${seed}: ${reasons[0]}`);
   const verb = failure.startsWith(UNUSUAL) ? 'run' : 'shrink';
   // Commands are not wrapped, so that they can be pasted.
   console.log(`    npx watershed ${verb} ${file} --seed ${seed}${verb === 'run' ? ' --random-faults' : ''}`);
 }
 
-function tell(what: string, counts: Readonly<Record<string, number>>, seeds: number): void {
+function printShares(what: string, counts: Readonly<Record<string, number>>, seeds: number): void {
   const shares = Object.entries(counts)
     .map(([name, count]) => `${name} ${Math.round((100 * count) / Math.max(1, seeds))}%`)
     .join(', ');
-  say(`  ${what}: ${shares || 'none'}`);
+  printLine(`  ${what}: ${shares || 'none'}`);
 }
 
 /** Maximum number of uncovered branches to list. `--json` has all of them. */
 const MOST_UNSEEN = 6;
 
-function tellUnseen(unseen: readonly string[]): void {
+function printUncovered(unseen: readonly string[]): void {
   const some = unseen.slice(0, MOST_UNSEEN).join('; ');
   const rest = unseen.length > MOST_UNSEEN ? `; and ${unseen.length - MOST_UNSEEN} more` : '';
-  say(
+  printLine(
     `  not covered, out of ${BRANCHES.length} message kinds, decisions and orders: ${some || 'none'}${rest}`,
   );
 }

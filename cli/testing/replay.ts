@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isAlive } from '../../live/base/file-lock.ts';
-import { listJournals, nameOfJournal, placeOfJournal } from '../../live/devices/journal-ring.ts';
+import { listJournals, nameOfJournal, parseJournalName } from '../../live/devices/journal-ring.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { VERSION } from '../../core/node/version.ts';
-import { JournalFault, OtherVersionJournal, replayJournal } from '../../live/node/replay.ts';
-import { complain, quoted, say } from '../terminal/lines.ts';
+import { JournalError, OtherVersionJournal, replayJournal } from '../../live/node/replay.ts';
+import { printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 /** Returns true if this is the newest journal of a running node, according to the `pid` file next to it. */
@@ -21,17 +21,17 @@ function isBeingWritten(path: string): boolean {
 
 /** Returns the name of the next journal part from the same boot, or null. */
 function nextOf(path: string): string | null {
-  const place = placeOfJournal(basename(path));
+  const place = parseJournalName(basename(path));
   if (place === null) return null;
   const next = nameOfJournal({ ...place, part: place.part + 1 });
   return existsSync(join(dirname(path), next)) ? next : null;
 }
 
 function explainOtherVersion(version: string, detail: string): number {
-  const writer = `Watershed ${quoted(version)}`;
-  say(`cannot verify: ${writer} wrote this journal, and this is ${VERSION}.`);
-  say(detail);
-  say(`Replay it with ${writer}.`);
+  const writer = `Watershed ${escapeControls(version)}`;
+  printLine(`cannot verify: ${writer} wrote this journal, and this is ${VERSION}.`);
+  printLine(detail);
+  printLine(`Replay it with ${writer}.`);
   return EXIT_CODES.unknown;
 }
 
@@ -45,20 +45,21 @@ export async function replayJournalFile(path: string): Promise<number> {
     if (verdict === 'equal') {
       const compared = `${inputs} inputs, ${outputs} outputs`;
       if (isSealed) {
-        say(`equal: ${compared}`);
+        printLine(`equal: ${compared}`);
         const next = nextOf(path);
-        say(
+        printLine(
           next === null ? `${name} sealed it when it stopped` : `${name} sealed it, and continued in ${next}`,
         );
       } else {
-        say(`equal up to entry ${inputs}, where the journal ends: ${compared}`);
-        say(
+        printLine(`equal up to entry ${inputs}, where the journal ends: ${compared}`);
+        printLine(
           isBeingWritten(path)
             ? `not sealed: ${name} is still running`
             : `not sealed: ${name} was killed, or the end of the journal is missing`,
         );
       }
-      if (version !== VERSION) say(`Watershed ${quoted(version)} wrote this journal; this is ${VERSION}.`);
+      if (version !== VERSION)
+        printLine(`Watershed ${escapeControls(version)} wrote this journal; this is ${VERSION}.`);
       return 0;
     }
     const { entry, what, expected, found } = verdict;
@@ -67,15 +68,15 @@ export async function replayJournalFile(path: string): Promise<number> {
         version,
         `Its checksums are correct, but the versions differ at entry ${entry}.`,
       );
-    say(`not equal: ${name}, ${entry === 0 ? 'header' : `entry ${entry}`}: ${what}`);
-    say(`  expected ${expected}`);
-    say(`  found    ${found}`);
+    printLine(`not equal: ${name}, ${entry === 0 ? 'header' : `entry ${entry}`}: ${what}`);
+    printLine(`  expected ${expected}`);
+    printLine(`  found    ${found}`);
     return EXIT_CODES.nondeterministic;
   } catch (error) {
     if (error instanceof OtherVersionJournal)
       return explainOtherVersion(error.version, 'This version cannot read its header.');
-    if (!(error instanceof JournalFault)) throw error;
-    complain(error.message);
+    if (!(error instanceof JournalError)) throw error;
+    printError(error.message);
     return USAGE;
   }
 }

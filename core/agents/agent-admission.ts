@@ -30,7 +30,7 @@ import { findPodsFault } from '../consent/request-validation.ts';
 /** The checks that a host applies to a whole plan before it accepts an agent. */
 
 /** Returns the reason to reject an agent, or null. The whole plan is checked before any step runs (R4-6, R5.3-4). */
-export function findFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
+export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
   const { manifest, parameters } = node.config;
   const { plan, beginByWallUs } = asked;
   const refusal = findPlanFault(node.pure, now, asked, owner);
@@ -45,7 +45,7 @@ export function findFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanF
     };
   if (plan.steps.length === 0 || plan.steps[0].prompt === null)
     return { code: NO_ELIGIBLE_NODE, detail: 'its first step is given nothing' };
-  const shut = findShutPods(node, now, asked, owner);
+  const shut = findPodConsentFault(node, now, asked, owner);
   if (shut !== null) return shut;
   const absent = plan.steps.find(({ model }) => findVersion(node, model, now) === null);
   if (absent !== undefined)
@@ -60,7 +60,7 @@ export function findFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanF
 }
 
 /** Checks each step's pod permissions, as far as is possible without contacting the pod hosts (R6.2-4). */
-function findShutPods(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
+function findPodConsentFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
   const { region } = node.config.manifest;
   for (const [step, { model }] of asked.plan.steps.entries()) {
     const pods = podsOfStep(node.pure, asked, step);

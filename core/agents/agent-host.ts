@@ -55,7 +55,7 @@ import {
   createAgent,
   findAgent,
   hostOf,
-  leftOf,
+  timeLeftOf,
   notePromptTokens,
   promptTokensOf,
   recordOfAgent,
@@ -68,7 +68,7 @@ import { discardJob } from '../inference/stopping.ts';
 import { findPlanUpstreamFault } from '../inference/upstreams.ts';
 import { OVER_BUDGET } from '../schema/infer-failures.ts';
 import { diskFault } from '../pods/errors.ts';
-import { findFault, type PlanFault } from './agent-admission.ts';
+import { findAdmissionFault, type PlanFault } from './agent-admission.ts';
 
 /** Retry delay after a step or a checkpoint write fails. */
 const RETRY_US = 1_000_000;
@@ -80,10 +80,10 @@ export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): 
   const { origin, originBoot, n, from: asker, attempt } = envelope;
   const known = agents.get(origin, originBoot, n);
   if (known !== undefined) {
-    tellWhenStored(node, out, known, asker, attempt);
+    replyWhenStored(node, out, known, asker, attempt);
     return;
   }
-  const fault = findFault(node, now, plan, origin);
+  const fault = findAdmissionFault(node, now, plan, origin);
   if (fault !== null) {
     refuse(node, out, envelope, fault);
     return;
@@ -100,7 +100,7 @@ export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): 
 }
 
 /** Handles an owner's request to stop an agent, list agents or fetch a step result. */
-export function onAsked(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+export function onAgentQuery(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   if (envelope.kind === AGENT_STOP) onStop(node, now, out, envelope);
   else if (envelope.kind === AGENTS) onList(node, now, out, envelope);
   else onStep(node, now, out, envelope);
@@ -115,7 +115,7 @@ function onStop(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   }
   const { isRevoked } = envelope.body as StopAgent;
   if (agent.state === AGENT_BEGUN) end(node, agent, now, out, isRevoked ? AGENT_REVOKED : AGENT_STOPPED, OK);
-  tellWhenStored(node, out, agent, envelope.from, envelope.attempt);
+  replyWhenStored(node, out, agent, envelope.from, envelope.attempt);
 }
 
 /** Lists the caller's agents. This is also the reply when a requested agent or result does not exist. */
@@ -136,7 +136,7 @@ function onStep(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
 }
 
 /** Returns false for a RUN that belongs to an agent step that has since been abandoned. */
-export function isWanted(node: Node, envelope: Envelope): boolean {
+export function isStepWanted(node: Node, envelope: Envelope): boolean {
   return envelope.attempt < FIRST_ATTEMPT || findAgent(node, envelope)?.attempt === envelope.attempt;
 }
 
@@ -186,12 +186,12 @@ export function onAgentStored(node: Node, now: Now, out: Outbox, n: number, cond
   const agent = node.agents?.agents.entries().find(({ storing }) => storing === n);
   if (agent === undefined) return;
   agent.storing = 0;
-  if (condition !== DISK_FINE) onUnstored(node, agent, now, out, condition);
+  if (condition !== DISK_FINE) onCheckpointFailed(node, agent, now, out, condition);
   else if (agent.isChanged) save(node, agent, now, out);
   else {
     agent.isOnDisk = true;
-    release(node, agent, now, out);
-    if (agent.state === AGENT_BEGUN) proceed(node, agent, now, out);
+    publishCheckpoint(node, agent, now, out);
+    if (agent.state === AGENT_BEGUN) startNextStep(node, agent, now, out);
     else setDue(node, agent, forgetAtUs(node, agent, now));
   }
 }
@@ -206,14 +206,14 @@ export function onAgentsAlarm(node: Node, now: Now, out: Outbox): void {
       if (agent.attempt !== 0 && node.compute !== null) {
         // After a process pause, the timeout can fire although the step is still in this node's own queue.
         const isThere = findJob(node.compute.jobs, agent, agent.attempt) !== undefined;
-        if (isThere && leftOf(agent, now) > 0) {
+        if (isThere && timeLeftOf(agent, now) > 0) {
           setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
           continue;
         }
         discardStep(node, agent, out);
       }
       agent.attempt = 0;
-      proceed(node, agent, now, out);
+      startNextStep(node, agent, now, out);
     } else forget(node, agent, out);
   }
 }
@@ -232,20 +232,20 @@ export function resumeAgents(node: Node, now: Now, out: Outbox): void {
   for (const agent of node.agents?.agents.entries() ?? []) {
     agent.sinceUs = now.monoUs;
     // Report finished steps again, because their usage records may have been lost in the crash.
-    for (let step = 0; step < agent.released; step++) sayDone(node, agent, now, out, step);
-    release(node, agent, now, out);
-    if (agent.state === AGENT_BEGUN) proceed(node, agent, now, out);
+    for (let step = 0; step < agent.released; step++) reportStepDone(node, agent, now, out, step);
+    publishCheckpoint(node, agent, now, out);
+    if (agent.state === AGENT_BEGUN) startNextStep(node, agent, now, out);
     else setDue(node, agent, forgetAtUs(node, agent, now));
   }
 }
 
 /** Starts the next step, or ends the agent if consent, upstream policy or budget no longer allows it. */
-function proceed(node: Node, agent: Agent, now: Now, out: Outbox): void {
+function startNextStep(node: Node, agent: Agent, now: Now, out: Outbox): void {
   if (agent.storing !== 0 || agent.attempt !== 0) return;
   const { plan } = agent.plan;
   const step = agent.results.length;
   const { model, prompt, contextTokens, maxTokens } = plan.steps[step];
-  const leftUs = leftOf(agent, now);
+  const leftUs = timeLeftOf(agent, now);
   const shut = findPlanFault(node.pure, now, agent.plan, agent.origin);
   if (shut !== null) {
     end(node, agent, now, out, AGENT_REVOKED, CONSENT_REQUIRED, shut);
@@ -294,8 +294,8 @@ function end(
 ): void {
   // A queued step would otherwise still receive data that the agent may no longer read.
   if (agent.attempt !== 0) discardStep(node, agent, out);
-  // Compute the remaining time before changing the state, because `leftOf` stops counting once an agent has ended.
-  agent.leftUs = leftOf(agent, now);
+  // Compute the remaining time before changing the state, because `timeLeftOf` stops counting once an agent has ended.
+  agent.leftUs = timeLeftOf(agent, now);
   agent.detail = detail;
   agent.state = state;
   agent.code = code;
@@ -312,7 +312,7 @@ function discardStep(node: Node, agent: Agent, out: Outbox): void {
 
 /** Writes a checkpoint. If a write is already in progress, another one follows it. */
 function save(node: Node, agent: Agent, now: Now, out: Outbox): void {
-  agent.leftUs = leftOf(agent, now);
+  agent.leftUs = timeLeftOf(agent, now);
   agent.sinceUs = now.monoUs;
   agent.isChanged = agent.storing !== 0;
   if (agent.isChanged) return;
@@ -327,7 +327,7 @@ function write(node: Node, agent: Agent, kept: AgentRecord | null, out: Outbox):
 }
 
 /** Handles a failed checkpoint write: a new agent is rejected, and a running agent retries the write. */
-function onUnstored(node: Node, agent: Agent, now: Now, out: Outbox, condition: number): void {
+function onCheckpointFailed(node: Node, agent: Agent, now: Now, out: Outbox, condition: number): void {
   if (agent.isOnDisk) {
     agent.isChanged = true;
     setDue(node, agent, now.monoUs + RETRY_US);
@@ -340,12 +340,12 @@ function onUnstored(node: Node, agent: Agent, now: Now, out: Outbox, condition: 
 }
 
 /** Sends stored results to the owner and the agent's state to waiting callers. Call only after a checkpoint. */
-function release(node: Node, agent: Agent, now: Now, out: Outbox): void {
+function publishCheckpoint(node: Node, agent: Agent, now: Now, out: Outbox): void {
   const { origin, originBoot, n, desk } = agent;
   for (; agent.released < agent.results.length; agent.released++) {
     const body = resultOf(node, agent, agent.released);
     out.send(STEP_RESULT, node.self, desk, origin, originBoot, n, 0, body);
-    sayDone(node, agent, now, out, agent.released);
+    reportStepDone(node, agent, now, out, agent.released);
   }
   const state = stateOf(node, agent, now);
   for (const { asker, attempt } of agent.waiting)
@@ -356,7 +356,7 @@ function release(node: Node, agent: Agent, now: Now, out: Outbox): void {
     out.send(AGENT_STATE, node.self, desk, origin, originBoot, n, 0, state);
 }
 
-function sayDone(node: Node, agent: Agent, now: Now, out: Outbox, step: number): void {
+function reportStepDone(node: Node, agent: Agent, now: Now, out: Outbox, step: number): void {
   const { origin: owner, originBoot: ownerBoot, n, plan, results } = agent;
   const contextTokens = promptTokensOf(agent, step);
   const { generatedTokens } = results[step];
@@ -372,7 +372,7 @@ function sayDone(node: Node, agent: Agent, now: Now, out: Outbox, step: number):
   });
 }
 
-function tellWhenStored(node: Node, out: Outbox, agent: Agent, asker: Peer, attempt: number): void {
+function replyWhenStored(node: Node, out: Outbox, agent: Agent, asker: Peer, attempt: number): void {
   if (agent.storing !== 0 || agent.isChanged) {
     if (agent.waiting.length === 4) agent.waiting.shift();
     agent.waiting.push({ asker, attempt });

@@ -12,7 +12,7 @@ import { MAX_ASKED } from '../schema/agent-plan.ts';
  * owner can switch gateways at any time.
  */
 
-export function onAsked(node: Node, out: Outbox, envelope: Envelope): void {
+export function relayFromOwner(node: Node, out: Outbox, envelope: Envelope): void {
   if (envelope.kind === AGENTS) askAll(node, out, envelope);
   else askHost(node, out, envelope);
 }
@@ -20,7 +20,7 @@ export function onAsked(node: Node, out: Outbox, envelope: Envelope): void {
 function askHost(node: Node, out: Outbox, envelope: Envelope): void {
   const { host } = envelope.body as { readonly host: Peer };
   if (hasMemberType(node, host, 'compute')) {
-    pass(node, out, envelope, host);
+    forward(node, out, envelope, host);
     return;
   }
   const detail = 'no compute node of this cluster is known by that id';
@@ -31,18 +31,18 @@ function askHost(node: Node, out: Outbox, envelope: Envelope): void {
 /** Each compute node replies separately. The gateway's own reply lists the nodes that it queried. */
 function askAll(node: Node, out: Outbox, envelope: Envelope): void {
   const asked = liveMembersOf(node, 'compute').slice(0, MAX_ASKED);
-  for (const host of asked) pass(node, out, envelope, host);
+  for (const host of asked) forward(node, out, envelope, host);
   reply(node, out, envelope, AGENTS_FOUND, { by: node.self, asked, agents: [] });
 }
 
 /** Forwards a host's message to the agent's owner. Returns false if the sender is not a compute node. */
-export function onSaidToOwner(node: Node, out: Outbox, envelope: Envelope): boolean {
+export function relayToOwner(node: Node, out: Outbox, envelope: Envelope): boolean {
   if (!hasMemberType(node, envelope.from, 'compute')) return false;
-  pass(node, out, envelope, envelope.origin);
+  forward(node, out, envelope, envelope.origin);
   return true;
 }
 
-function pass(node: Node, out: Outbox, envelope: Envelope, to: Peer): void {
+function forward(node: Node, out: Outbox, envelope: Envelope, to: Peer): void {
   const { kind, origin, originBoot, n, attempt, body } = envelope;
   out.send(kind, node.self, to, origin, originBoot, n, attempt, body);
 }

@@ -160,8 +160,8 @@ export function findAgent(node: Node, { origin, originBoot, n }: Envelope): Agen
 export function stateOf(node: Node, agent: Agent, now: Now | null): AgentState {
   const { origin: owner, originBoot: ownerBoot, n, results } = agent;
   const isKept = agent.storing === 0 && !agent.isChanged;
-  const { state, code, detail } = isKept ? agent : AT_WORK;
-  const leftUs = now === null || state !== AGENT_BEGUN ? agent.leftUs : leftOf(agent, now);
+  const { state, code, detail } = isKept ? agent : RUNNING_STATE;
+  const leftUs = now === null || state !== AGENT_BEGUN ? agent.leftUs : timeLeftOf(agent, now);
   const step = isKept ? results.length : agent.released;
   const { steps } = agent.plan.plan;
   const spentTokens = results
@@ -172,12 +172,12 @@ export function stateOf(node: Node, agent: Agent, now: Now | null): AgentState {
 }
 
 /** The state reported while a checkpoint is pending. Finished agents never change, so the agent was running. */
-const AT_WORK: Pick<Agent, 'state' | 'code' | 'detail'> = { state: AGENT_BEGUN, code: OK, detail: '' };
+const RUNNING_STATE: Pick<Agent, 'state' | 'code' | 'detail'> = { state: AGENT_BEGUN, code: OK, detail: '' };
 
 export function resultOf(node: Node, { plan, results }: Agent, step: number): StepResult {
   return { host: node.self, step, ...results[step], used: usesOfStep(node.pure, plan, step) };
 }
 
-export function leftOf({ leftUs, sinceUs, state }: Agent, now: Now): number {
+export function timeLeftOf({ leftUs, sinceUs, state }: Agent, now: Now): number {
   return state === AGENT_BEGUN ? Math.max(0, leftUs - (now.monoUs - sinceUs)) : leftUs;
 }

@@ -6,7 +6,7 @@ import type { Node } from './node.ts';
 import { send } from './send.ts';
 
 /** A subsystem that calls the disk or the KEYS device. The device's reply is routed back to that subsystem. */
-export type Asker =
+export type DeviceCaller =
   | 'affiliation'
   | 'agents'
   | 'directory'
@@ -17,23 +17,23 @@ export type Asker =
   | 'pods';
 
 /** Asks the disk to apply the writes atomically. Returns the sequence number of the call. */
-export function store(node: Node, out: Outbox, asker: Asker, writes: readonly DiskWrite[]): number {
-  return noteAsker(node, asker, send(node, out, STORE, DISK, { writes }));
+export function store(node: Node, out: Outbox, asker: DeviceCaller, writes: readonly DiskWrite[]): number {
+  return recordDeviceCaller(node, asker, send(node, out, STORE, DISK, { writes }));
 }
 
 /** Asks the KEYS device to sign a hash with the node's key. Returns the sequence number of the call. */
-export function sign(node: Node, out: Outbox, asker: Asker, hash: string): number {
-  return noteAsker(node, asker, send(node, out, SIGN, KEYS, { hash }));
+export function sign(node: Node, out: Outbox, asker: DeviceCaller, hash: string): number {
+  return recordDeviceCaller(node, asker, send(node, out, SIGN, KEYS, { hash }));
 }
 
-function noteAsker(node: Node, asker: Asker, n: number): number {
+function recordDeviceCaller(node: Node, asker: DeviceCaller, n: number): number {
   node.askers ??= new Map();
   node.askers.set(n, asker);
   return n;
 }
 
 /** Removes and returns the subsystem that awaits this device reply, or null if none from this boot does. */
-export function takeAsker(node: Node, { n, originBoot }: Envelope): Asker | null {
+export function takeDeviceCaller(node: Node, { n, originBoot }: Envelope): DeviceCaller | null {
   const asker = node.askers?.get(n);
   if (asker === undefined || originBoot !== node.bootCount) return null;
   node.askers!.delete(n);

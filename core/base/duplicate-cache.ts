@@ -50,7 +50,7 @@ export function cacheOutcome(
   { answer, refused, agent }: Outcome,
   streamAttempt: number | null = null,
 ): void {
-  forgetDue(cache, now);
+  removeExpired(cache, now);
   if (maxRemembered === 0) return;
   const dueUs = now.monoUs + rememberUs;
   const known = cache.get(origin, originBoot, n);
@@ -69,12 +69,12 @@ export function findCachedOutcome(
   now: Now,
   { origin, originBoot, n }: RequestId,
 ): CachedOutcome | undefined {
-  forgetDue(cache, now);
+  removeExpired(cache, now);
   return cache.get(origin, originBoot, n);
 }
 
 /** Expired entries are removed on each lookup and insertion, so no timer is needed. */
-function forgetDue(cache: DuplicateCache, now: Now): void {
+function removeExpired(cache: DuplicateCache, now: Now): void {
   for (let due = cache.firstDue(now.monoUs); due !== undefined; due = cache.firstDue(now.monoUs)) {
     cache.delete(due);
   }

@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import type { RandomState } from '../kernel/rng.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import type { Presence } from './presence.ts';
-import type { Asker } from './device-calls.ts';
+import type { DeviceCaller } from './device-calls.ts';
 
 /**
  * The node state that every layer may read. This folder also has the primitives for sending messages, calling devices
@@ -29,5 +29,5 @@ export interface Node {
   readonly presence: Presence;
   refusals: number[];
   /** Maps each pending device call to the subsystem that made it; null if none is pending. Derived state. */
-  askers: Map<number, Asker> | null;
+  askers: Map<number, DeviceCaller> | null;
 }

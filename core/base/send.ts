@@ -13,10 +13,10 @@ import {
 import type { Node } from './node.ts';
 
 /** The envelope fields that are needed to reply. */
-export type Asked = Pick<Envelope, 'from' | 'origin' | 'originBoot' | 'n' | 'attempt'>;
+export type ReplyTarget = Pick<Envelope, 'from' | 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
 /** Replies to the sender of `envelope`, with the same request id and attempt. */
-export function reply(node: Node, out: Outbox, envelope: Asked, kind: number, body: unknown): void {
+export function reply(node: Node, out: Outbox, envelope: ReplyTarget, kind: number, body: unknown): void {
   const { from, origin, originBoot, n, attempt } = envelope;
   out.send(kind, node.self, from, origin, originBoot, n, attempt, body);
 }

@@ -1,6 +1,12 @@
 import type { Peer, Pure } from '../kernel/peers.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
-import { isPatternSigned, isProposalSigned, isWordSigned, joinWords, revokedTo } from './consent-log.ts';
+import {
+  isPatternSigned,
+  isProposalSigned,
+  isLockSigned,
+  mergeLockDecisions,
+  lastRevocation,
+} from './consent-log.ts';
 import {
   type ConsentLog,
   DELEGATED,
@@ -32,7 +38,7 @@ export interface PodUse {
 }
 
 /** The known number of uses under one counter key. */
-export interface Spent {
+export interface UseCount {
   readonly under: string;
   readonly uses: number;
 }
@@ -53,15 +59,15 @@ export interface UseGrounds {
   readonly limits: readonly Limit[];
 }
 
-interface ShutLock {
+interface DeniedUse {
   readonly shut: typeof FIRST_LOCK | typeof SECOND_LOCK;
   readonly reason: string;
 }
 
 /** The grounds for allowing a use, or the lock that denies it and the reason. */
-export type UseVerdict = UseGrounds | ShutLock;
+export type UseVerdict = UseGrounds | DeniedUse;
 
-export interface Today {
+export interface ConsentClock {
   readonly wallUs: number;
   /** Maximum duration of an emergency authorisation. */
   readonly emergencyUs: number;
@@ -82,11 +88,11 @@ function second(reason: string): UseVerdict {
  */
 export function decideUse(
   pure: Pure,
-  today: Today,
+  today: ConsentClock,
   use: PodUse,
   permission: Permission | null,
   log: ConsentLog,
-  spent: readonly Spent[] = [],
+  spent: readonly UseCount[] = [],
 ): UseVerdict {
   if (permission === null) return first('the owner was not asked');
   const { proposal, pattern } = permission;
@@ -96,7 +102,7 @@ export function decideUse(
   if (!isProposalSigned(pure, proposal)) return first('the proposer has not signed the proposal');
   const hash = proposedHash(pure, terms);
   const known = log.matters.find(({ proposal: { signature } }) => signature === proposal.signature);
-  const said = wordsOf(pure, use, hash, permission, known);
+  const said = lockDecisionsOf(pure, use, hash, permission, known);
   const patternId = pattern === null ? '' : patternHash(pure, pattern.terms);
   const withdrawn = findWithdrawal(log, hash, patternId, pattern, said.decided);
   if (withdrawn !== null) return second(withdrawn);
@@ -106,11 +112,11 @@ export function decideUse(
       : findPatternFault(pure, today, use, permission, pattern, said);
   if (shut !== null) return shut;
   const limits: Limit[] = [];
-  if (terms.uses > 0) limits.push({ under: countedUntil(hash, terms.untilWallUs), most: terms.uses });
+  if (terms.uses > 0) limits.push({ under: counterKeyOf(hash, terms.untilWallUs), most: terms.uses });
   if (pattern !== null && pattern.terms.uses > 0) {
     const { untilWallUs, wallUs, uses } = pattern.terms;
     const endWallUs = Math.min(untilWallUs, wallUs + MAX_CONSENT_US);
-    limits.push({ under: countedUntil(patternId, endWallUs), most: uses });
+    limits.push({ under: counterKeyOf(patternId, endWallUs), most: uses });
   }
   for (const { under, most } of limits)
     if (countSpent(spent, under) >= most) return second('it was used as often as was authorised');
@@ -119,7 +125,7 @@ export function decideUse(
 }
 
 /** Returns the counter key for an authorisation. It includes the expiry, after which the counter can be dropped. */
-function countedUntil(hash: string, endWallUs: number): string {
+function counterKeyOf(hash: string, endWallUs: number): string {
   return `${hash} ${endWallUs}`;
 }
 
@@ -129,18 +135,18 @@ export function isCountedUnder(under: string, of: string): boolean {
 }
 
 /** Returns the expiry in a counter key, or Infinity if the key has none. */
-export function endOfCount(under: string): number {
+export function counterExpiryOf(under: string): number {
   const at = under.indexOf(' ');
   return at < 0 ? Infinity : Number(under.slice(at + 1));
 }
 
-function countSpent(spent: readonly Spent[], of: string): number {
+function countSpent(spent: readonly UseCount[], of: string): number {
   return spent.reduce((sum, { under, uses }) => (isCountedUnder(under, of) ? sum + uses : sum), 0);
 }
 
 /** Returns how the intended use differs from the proposal, or null if it matches. */
 function findProposalFault(
-  { wallUs }: Today,
+  { wallUs }: ConsentClock,
   { pod, reader, use, plan, region }: PodUse,
   { proposal: { terms } }: Permission,
 ): string | null {
@@ -163,7 +169,7 @@ function findSupersession({ proposal }: Permission, { matters }: ConsentLog): st
 }
 
 /** Returns the winning decision for each lock, merging the validly signed ones in the permission with the log. */
-function wordsOf(
+function lockDecisionsOf(
   pure: Pure,
   { pod, owner }: PodUse,
   hash: string,
@@ -171,10 +177,14 @@ function wordsOf(
   known: ConsentRequest | undefined,
 ): { readonly understood: Word | null; readonly decided: Word | null } {
   const valid = (lock: 1 | 2, word: Word | null): Word | null =>
-    word !== null && isWordSigned(pure, lock, pod, hash, word) ? word : null;
+    word !== null && isLockSigned(pure, lock, pod, hash, word) ? word : null;
   return {
-    understood: joinWords(owner, known?.understood ?? null, valid(FIRST_LOCK, permission.understood)),
-    decided: joinWords(owner, known?.decided ?? null, valid(SECOND_LOCK, permission.decided)),
+    understood: mergeLockDecisions(
+      owner,
+      known?.understood ?? null,
+      valid(FIRST_LOCK, permission.understood),
+    ),
+    decided: mergeLockDecisions(owner, known?.decided ?? null, valid(SECOND_LOCK, permission.decided)),
   };
 }
 
@@ -187,7 +197,7 @@ function findWithdrawal(
 ): string | null {
   if (withdrawals.some(({ target }) => target === hash || target === patternId))
     return 'the owner has withdrawn it';
-  const revoked = revokedTo({ withdrawals });
+  const revoked = lastRevocation({ withdrawals });
   const isAfter =
     revoked === 0 ||
     (pattern === null ? (decided?.version ?? 0) > revoked : pattern.terms.number === revoked);
@@ -196,12 +206,16 @@ function findWithdrawal(
   return all !== null && signedUs <= all.wallUs ? 'the owner has withdrawn all that was authorised' : null;
 }
 
-interface Words {
+interface LockDecisions {
   readonly understood: Word | null;
   readonly decided: Word | null;
 }
 
-function findExplicitFault(today: Today, owner: Peer, { understood, decided }: Words): UseVerdict | null {
+function findExplicitFault(
+  today: ConsentClock,
+  owner: Peer,
+  { understood, decided }: LockDecisions,
+): UseVerdict | null {
   if (understood?.by !== owner) return first('the owner has not said to have understood it');
   if (understood.said !== UNDERSTOOD) return first(UNCLEAR[understood.said]);
   if (decided?.by !== owner) return second('the owner has not authorised it');
@@ -216,7 +230,11 @@ const UNDECIDED = [
   'the owner has rejected it',
 ];
 
-function findDecisionFault({ wallUs }: Today, decided: Word, authorisation: number): UseVerdict | null {
+function findDecisionFault(
+  { wallUs }: ConsentClock,
+  decided: Word,
+  authorisation: number,
+): UseVerdict | null {
   if (decided.said !== EXECUTE) return second(UNDECIDED[decided.said]);
   if (decided.authorisation !== authorisation) return second('it was authorised in another way');
   if (wallUs >= Math.min(decided.untilWallUs, decided.wallUs + MAX_CONSENT_US))
@@ -230,11 +248,11 @@ function findDecisionFault({ wallUs }: Today, decided: Word, authorisation: numb
  */
 function findPatternFault(
   pure: Pure,
-  today: Today,
+  today: ConsentClock,
   use: PodUse,
   { proposal }: Permission,
   pattern: Pattern,
-  { understood, decided }: Words,
+  { understood, decided }: LockDecisions,
 ): UseVerdict | null {
   const { terms } = pattern;
   const { authorisation, delegate } = terms;

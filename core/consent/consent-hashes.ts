@@ -15,7 +15,7 @@ import {
 } from '../schema/consent-documents.ts';
 import { podId } from '../schema/pod-terms.ts';
 
-const spokenShape = record({
+const lockDecisionShape = record({
   what: text(32),
   pod: podId,
   proposal: hash,
@@ -38,7 +38,7 @@ export function proposedHash(pure: Pure, terms: Proposed): string {
 const LOCKS = ['', 'understanding of proposal', 'decision on proposal'];
 
 /** Returns the hash to sign for a decision on one of a pod's two locks. */
-export function wordHash(
+export function lockDecisionHash(
   pure: Pure,
   lock: Lock,
   pod: string,
@@ -57,7 +57,7 @@ export function wordHash(
     untilWallUs,
     wallUs,
   };
-  return hashDocument(pure, spokenShape, spoken);
+  return hashDocument(pure, lockDecisionShape, spoken);
 }
 
 export function patternHash(pure: Pure, terms: PatternTerms): string {

@@ -19,14 +19,20 @@ import {
   type Withdrawal,
   type Word,
 } from '../schema/consent-documents.ts';
-import { lockedPatternHash, patternHash, proposedHash, withdrawalHash, wordHash } from './consent-hashes.ts';
+import {
+  lockedPatternHash,
+  patternHash,
+  proposedHash,
+  withdrawalHash,
+  lockDecisionHash,
+} from './consent-hashes.ts';
 
 export function isEmptyLog({ matters, patterns, withdrawals, all }: ConsentLog): boolean {
   return matters.length + patterns.length + withdrawals.length === 0 && all === null;
 }
 
 /** CRDT merge of two decisions on one lock. The owner beats a delegate, then the newer wins, then the stricter. */
-export function joinWords(owner: Peer, left: Word | null, right: Word | null): Word | null {
+export function mergeLockDecisions(owner: Peer, left: Word | null, right: Word | null): Word | null {
   if (left === null || right === null) return left ?? right;
   const difference =
     Number(left.by === owner) - Number(right.by === owner) ||
@@ -46,17 +52,17 @@ function isLaterProposal(left: Proposal, right: Proposal): boolean {
   return left.signature < right.signature;
 }
 
-function joinConsentRequests(owner: Peer, left: ConsentRequest, right: ConsentRequest): ConsentRequest {
+function mergeConsentRequests(owner: Peer, left: ConsentRequest, right: ConsentRequest): ConsentRequest {
   if (left.proposal.signature !== right.proposal.signature)
     return isLaterProposal(right.proposal, left.proposal) ? right : left;
-  const understood = joinWords(owner, left.understood, right.understood);
-  const decided = joinWords(owner, left.decided, right.decided);
+  const understood = mergeLockDecisions(owner, left.understood, right.understood);
+  const decided = mergeLockDecisions(owner, left.decided, right.decided);
   if (understood === left.understood && decided === left.decided) return left;
   return { proposal: left.proposal, understood, decided } as ConsentRequest;
 }
 
 /** CRDT merge of two consent logs of a pod. Returns `left` itself if `right` adds nothing. */
-export function joinLogs(
+export function mergeLogs(
   pure: Pick<Pure, 'rank'>,
   owner: Peer,
   left: ConsentLog,
@@ -68,7 +74,7 @@ export function joinLogs(
     right.matters,
     ({ proposal: { terms: one } }, { proposal: { terms: other } }) =>
       pure.rank(one.proposer) - pure.rank(other.proposer) || one.number - other.number,
-    (one, other) => joinConsentRequests(owner, one, other),
+    (one, other) => mergeConsentRequests(owner, one, other),
   );
   const patterns = merge(
     left.patterns,
@@ -134,7 +140,7 @@ export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
 }
 
 /** Returns the sequence number (stored in `wallUs`) of the latest withdrawal of EVERYTHING, or 0. */
-export function revokedTo({ withdrawals }: Pick<ConsentLog, 'withdrawals'>): number {
+export function lastRevocation({ withdrawals }: Pick<ConsentLog, 'withdrawals'>): number {
   return withdrawals.find(({ target }) => target === EVERYTHING)?.wallUs ?? 0;
 }
 
@@ -147,8 +153,8 @@ export function isProposalSigned(pure: Pure, { terms, signature }: Proposal): bo
   return pure.verify(terms.proposer, proposedHash(pure, terms), signature);
 }
 
-export function isWordSigned(pure: Pure, lock: Lock, pod: string, proposal: string, word: Word): boolean {
-  return pure.verify(word.by, wordHash(pure, lock, pod, proposal, word), word.signature);
+export function isLockSigned(pure: Pure, lock: Lock, pod: string, proposal: string, word: Word): boolean {
+  return pure.verify(word.by, lockDecisionHash(pure, lock, pod, proposal, word), word.signature);
 }
 
 export function isPatternSigned(pure: Pure, { terms, understood, authorised }: Pattern): boolean {
@@ -196,8 +202,8 @@ function isConsentRequestSigned(
   if (!proposal.terms.pods.includes(pod) || !isProposalSigned(pure, proposal)) return false;
   const hash = proposedHash(pure, proposal.terms);
   return (
-    (understood === null || isWordSigned(pure, FIRST_LOCK, pod, hash, understood)) &&
-    (decided === null || isWordSigned(pure, SECOND_LOCK, pod, hash, decided))
+    (understood === null || isLockSigned(pure, FIRST_LOCK, pod, hash, understood)) &&
+    (decided === null || isLockSigned(pure, SECOND_LOCK, pod, hash, decided))
   );
 }
 

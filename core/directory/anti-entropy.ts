@@ -45,13 +45,13 @@ export function onExchangeAlarm(node: Node, index: IndexNode, now: Now, out: Out
 
 export function onDirectory(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const body = envelope.body as DirectoryPart;
-  if (body.sums.length > 0) answerOpening(node, index, out, envelope.from, body.sums);
+  if (body.sums.length > 0) answerChecksums(node, index, out, envelope.from, body.sums);
   if (body.untilRank > 0) compareHeld(node, index, now, out, envelope.from, body);
   if (body.wanted.length > 0) sendWanted(node, index, now, out, envelope.from, body.wanted);
 }
 
 /** Lists this node's entries in each range whose checksum differs. */
-function answerOpening(
+function answerChecksums(
   node: Node,
   { directory }: IndexNode,
   out: Outbox,

@@ -6,7 +6,7 @@ import type { Announcement } from '../schema/kinds.ts';
 import { foldValue } from '../kernel/snapshot.ts';
 import type { Own } from '../kernel/shape.ts';
 import { loadShape, hasType, type Load, type Manifest, type ManifestVersion } from '../schema/manifest.ts';
-import { PeerPlaces } from './peer-slots.ts';
+import { PeerSlots } from './peer-slots.ts';
 import { grown, RankedSlots } from './ranked-slots.ts';
 
 /** Slot flags. */
@@ -52,7 +52,7 @@ export class Directory implements Own {
   private valid = new Uint8Array(0);
   private firstFree = -1;
   private used = 0;
-  private places = new PeerPlaces();
+  private places = new PeerSlots();
   /** Compute nodes by model: `offering` nodes have it installed, and `fitting` nodes only declare support for it. */
   private offering = new Map<string, RankedSlots>();
   private fitting = new Map<string, RankedSlots>();
@@ -327,11 +327,11 @@ export class Directory implements Own {
       this.firstFree = this.peers[slot];
       return slot;
     }
-    if (this.used === this.heardUs.length) this.grow(grown(this.used));
+    if (this.used === this.heardUs.length) this.growColumns(grown(this.used));
     return this.used++;
   }
 
-  private grow(capacity: number): void {
+  private growColumns(capacity: number): void {
     this.announced = lengthened(this.announced, capacity);
     this.loads = lengthened(this.loads, capacity);
     const { peers, heardUs, prints, loadWords, flags, valid } = this;

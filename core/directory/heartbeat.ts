@@ -1,24 +1,24 @@
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
-import { isLoadOf, loadOf } from '../inference/load.ts';
+import { isLoadCurrent, loadOf } from '../inference/load.ts';
 import { versionOf } from '../membership/announcing.ts';
 import { indexNodesOf } from '../membership/members.ts';
 import type { Node } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
-import { sayWhatIsDue } from './trust-reports.ts';
+import { sendDueTestimony } from './trust-reports.ts';
 
 /** Sends a heartbeat to every index node of the cluster, if one is due. */
-export function onPresenceAlarm(node: Node, now: Now, out: Outbox): void {
+export function onHeartbeatAlarm(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < node.presence.nextBeatUs) return;
   beat(node, now, out);
-  sayWhatIsDue(node, now, out);
+  sendDueTestimony(node, now, out);
   node.presence.nextBeatUs = now.monoUs + node.config.parameters.heartbeatUs;
 }
 
 function beat(node: Node, now: Now, out: Outbox): void {
   const { presence } = node;
   let { said } = presence;
-  if (said === null || !isTrue(node, said)) {
+  if (said === null || !isBeatCurrent(node, said)) {
     said = node.pure.once(beatBody, { version: versionOf(node), load: loadOf(node, now) });
     presence.said = said;
   }
@@ -28,6 +28,8 @@ function beat(node: Node, now: Now, out: Outbox): void {
   }
 }
 
-function isTrue(node: Node, { version, load }: Beat): boolean {
-  return version.epoch === node.epoch && version.version === node.manifestVersion && isLoadOf(node, load);
+function isBeatCurrent(node: Node, { version, load }: Beat): boolean {
+  return (
+    version.epoch === node.epoch && version.version === node.manifestVersion && isLoadCurrent(node, load)
+  );
 }

@@ -1,14 +1,14 @@
 import type { Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { hearOtherwise } from '../membership/detector.ts';
+import { onSignOfLife } from '../membership/detector.ts';
 import { Directory } from './directory.ts';
 import { onExchangeAlarm, startExchange } from './anti-entropy.ts';
 import { compareVersions, hasType, MAX_MODELS, NODE_TYPES, type Load } from '../schema/manifest.ts';
 import type { RankedSlots } from './ranked-slots.ts';
-import { createKeepsakes, keepsakesShape, saveKeepsakes } from './persistence.ts';
+import { createPersistence, persistenceShape, saveIndexState } from './persistence.ts';
 import { evidenceShape } from '../schema/registry-bodies.ts';
-import { dropMember, isGone, learn, onPassAlarm, passOn } from './registry.ts';
+import { dropMember, isGone, mergeAnnouncement, onForwardAlarm, queueForwarding } from './registry.ts';
 import { onStandingSweep, trustAt } from './trust-reports.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { memoryOf } from '../models/registry.ts';
@@ -30,7 +30,7 @@ import { noteAlone, reply } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { NOT_READY, TRUST_TOO_LOW, type ErrorCode } from '../schema/outcomes.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
-import { bringingOf, mayDo, type Operation } from '../trust/permissions.ts';
+import { forwardingOf, mayDo, type Operation } from '../trust/permissions.ts';
 import { standingLogShape } from '../trust/standing-log.ts';
 
 /**
@@ -56,7 +56,7 @@ export const indexNodeShape = record({
   isSurveyed: flag,
   /** The known vouches and audits; null until there are any (R8.1-3). */
   book: optional(standingLogShape),
-  keepsakes: keepsakesShape,
+  keepsakes: persistenceShape,
 });
 export type IndexNode = Of<typeof indexNodeShape>;
 
@@ -71,7 +71,7 @@ export function createIndexNode(): IndexNode {
     warmAtUs: 0,
     isSurveyed: false,
     book: null,
-    keepsakes: createKeepsakes(),
+    keepsakes: createPersistence(),
   };
 }
 
@@ -91,9 +91,9 @@ export function nextIndexAlarm({ nextSweepUs, nextExchangeUs, nextPassUs }: Inde
 export function onManifest(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const announced = envelope.body as Announcement;
   const { id } = announced.manifest;
-  const learnt = learn(node, index, out, announced, now.monoUs);
+  const learnt = mergeAnnouncement(node, index, out, announced, now.monoUs);
   if (learnt === 'refused') return;
-  if (learnt === 'new') passOn(node, index, now, id, node.config.parameters.maxHops);
+  if (learnt === 'new') queueForwarding(node, index, now, id, node.config.parameters.maxHops);
   const slot = index.directory.slotOf(id);
   if (slot < 0 || envelope.from !== id) return;
   const isLast = compareVersions(announced.version, index.directory.at(slot).version) === 0;
@@ -104,7 +104,7 @@ export function onManifest(node: Node, index: IndexNode, now: Now, out: Outbox, 
 
 export function onBeat(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const { version, load } = envelope.body as Beat;
-  hearOtherwise(node, out, envelope.from);
+  onSignOfLife(node, out, envelope.from);
   const { directory } = index;
   const slot = directory.slotOf(envelope.from);
   const isUnattested = slot >= 0 && directory.isUnattestedAt(slot);
@@ -122,8 +122,9 @@ export function onBeat(node: Node, index: IndexNode, now: Now, out: Outbox, enve
 export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const find = envelope.body as Find;
   const { directory } = index;
-  const bringing = bringingOf(find.minTrust);
-  const refusal = findFault(index, now, envelope.from, bringing) ?? findUnheard(node, index, now, find);
+  const bringing = forwardingOf(find.minTrust);
+  const refusal =
+    findLookupRefusal(index, now, envelope.from, bringing) ?? findWarmUpRefusal(node, index, now, find);
   if (refusal !== null) {
     const retryAfterUs = refusal.code === NOT_READY ? Math.max(1, index.warmAtUs - now.monoUs) : 0;
     reply(node, out, envelope, REFUSED, { ...refusal, retryAfterUs, struck: [] });
@@ -138,7 +139,7 @@ export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, enve
 }
 
 /** Returns a refusal during warm-up, or if the caller's trust level is too low for this kind of request (R8.1-2). */
-function findFault(
+function findLookupRefusal(
   index: IndexNode,
   now: Now,
   asker: Peer,
@@ -159,7 +160,7 @@ function findFault(
  * After a restart, a node's first heartbeat only triggers a request for its manifest. The second one brings the load
  * and may arrive after warm-up. A caller would treat an empty result in between as final.
  */
-function findUnheard(
+function findWarmUpRefusal(
   node: Node,
   { directory, warmAtUs }: IndexNode,
   now: Now,
@@ -180,7 +181,7 @@ export function onFindOffers(node: Node, index: IndexNode, now: Now, out: Outbox
 }
 
 export function onIndexAlarm(node: Node, index: IndexNode, now: Now, out: Outbox): void {
-  onPassAlarm(node, index, now, out);
+  onForwardAlarm(node, index, now, out);
   onExchangeAlarm(node, index, now, out);
   if (now.monoUs < index.nextSweepUs) return;
   index.nextSweepUs = now.monoUs + node.config.parameters.sweepUs;
@@ -191,7 +192,7 @@ export function onIndexAlarm(node: Node, index: IndexNode, now: Now, out: Outbox
   silent.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
   for (const one of silent) dropMember(node, index, one, out);
   onStandingSweep(node, index, now, out);
-  saveKeepsakes(node, index, now, out);
+  saveIndexState(node, index, now, out);
   if (!index.isSurveyed && now.monoUs >= index.warmAtUs + SURVEY_AFTER_US) surveyTypes(node, index, out);
 }
 

@@ -4,7 +4,7 @@ import type { Peer } from '../kernel/peers.ts';
 export type PeerOfSlot = (slot: number) => Peer;
 
 /** A hash index from peer to slot. It uses linear probing, four bytes per bucket, and a load factor of at most 3/4. */
-export class PeerPlaces {
+export class PeerSlots {
   /** Each bucket holds a slot number plus one, or 0 if it is empty. */
   private places = new Int32Array(0);
 
@@ -40,8 +40,8 @@ export class PeerPlaces {
     places[gap] = 0;
   }
 
-  clone(): PeerPlaces {
-    const copy = new PeerPlaces();
+  clone(): PeerSlots {
+    const copy = new PeerSlots();
     copy.places = this.places.slice();
     return copy;
   }

@@ -16,7 +16,7 @@ import { conductKey, evidenceKey, MAX_CONDUCT_PAGE, MAX_CONDUCT_PAGES } from '..
  * Proofs of equivocation are saved immediately, because a crash would otherwise lift the quarantine (R4-3). The
  * observed uptime (conduct) of vouched-for nodes is saved periodically, because it takes days to measure (R8.1-3).
  */
-export const keepsakesShape = record({
+export const persistenceShape = record({
   /** The nodes whose evidence has changed since the last write (`unsaved`) or is being written now (`flying`). */
   unsaved: list(peer, 65_536),
   flying: list(peer, MAX_DISK_WRITES),
@@ -25,9 +25,9 @@ export const keepsakesShape = record({
   isOfConduct: flag,
   nextConductUs: integer,
 });
-export type Keepsakes = Of<typeof keepsakesShape>;
+export type IndexPersistence = Of<typeof persistenceShape>;
 
-export function createKeepsakes(): Keepsakes {
+export function createPersistence(): IndexPersistence {
   return { unsaved: [], flying: [], storing: 0, isOfConduct: false, nextConductUs: 0 };
 }
 
@@ -48,7 +48,7 @@ export function evidenceChanged(index: IndexNode, culprit: Peer): void {
 }
 
 /** Saves pending changes, with at most one STORE in flight. A failed write is retried at the next sweep. */
-export function saveKeepsakes(node: Node, index: IndexNode, now: Now, out: Outbox): void {
+export function saveIndexState(node: Node, index: IndexNode, now: Now, out: Outbox): void {
   const { keepsakes, book } = index;
   saveEvidence(node, index, out);
   const isDue = book !== null && book.conduct.size > 0 && now.monoUs >= keepsakes.nextConductUs;
@@ -81,7 +81,7 @@ function conductWrites(node: Node, { conduct }: StandingLog, now: Now): DiskWrit
 
 function save(
   node: Node,
-  keepsakes: Keepsakes,
+  keepsakes: IndexPersistence,
   out: Outbox,
   writes: readonly DiskWrite[],
   isOfConduct: boolean,
@@ -90,7 +90,7 @@ function save(
   keepsakes.isOfConduct = isOfConduct;
 }
 
-export function onKeepsakesStored(node: Node, now: Now, out: Outbox, _n: number, condition: number): void {
+export function onIndexStateStored(node: Node, now: Now, out: Outbox, _n: number, condition: number): void {
   const { keepsakes } = node.index!;
   keepsakes.storing = 0;
   if (condition !== DISK_FINE) {

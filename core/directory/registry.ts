@@ -39,7 +39,7 @@ export function isGone(node: Node, ageUs: number): boolean {
 }
 
 /** The result of merging an announcement. It is refused if it is forged, invalid, foreign, or the directory is full. */
-export type Learnt = 'new' | 'old' | 'refused';
+export type MergeResult = 'new' | 'old' | 'refused';
 
 /**
  * Merges an announcement into the directory. The result is independent of order, route and duplication (R3-2).
@@ -48,13 +48,13 @@ export type Learnt = 'new' | 'old' | 'refused';
  * different manifests with one version prove equivocation, and the one with the lower hash is kept. `heardUs` is the
  * time of last contact to record for a new entry.
  */
-export function learn(
+export function mergeAnnouncement(
   node: Node,
   index: IndexNode,
   out: Outbox,
   announced: Announcement,
   heardUs: number,
-): Learnt {
+): MergeResult {
   const { directory } = index;
   const { manifest, version, attestations } = announced;
   const slot = directory.slotOf(manifest.id);
@@ -65,7 +65,7 @@ export function learn(
   const knownHash = known === null || order > 0 ? '' : hashManifest(node, known.manifest, known.version);
   const isSameBody = known !== null && hash === knownHash;
   if (isSameBody && compareFingerprints(node, index, slot, announced, hash) === 0) return 'old';
-  const why = whyNot(
+  const why = findRefusalReason(
     node,
     announced,
     hash,
@@ -98,7 +98,12 @@ export function learn(
 }
 
 /** Returns the reason to reject an announcement, or −1. */
-function whyNot(node: Node, { manifest, signature }: Announcement, hash: string, isFull: boolean): number {
+function findRefusalReason(
+  node: Node,
+  { manifest, signature }: Announcement,
+  hash: string,
+  isFull: boolean,
+): number {
   if (manifest.cluster !== node.config.manifest.cluster) return REFUSAL_MISPLACED;
   if (findFault(manifest) !== null) return REFUSAL_MALFORMED;
   if (!node.pure.verify(manifest.id, hash, signature)) return REFUSAL_FORGED;
@@ -182,13 +187,13 @@ export function sendEvidence(node: Node, out: Outbox, to: Peer, evidence: Eviden
 }
 
 /** Queues an announcement for other index nodes (R5.2-3). Batching limits a flooding node to one update per round. */
-export function passOn(node: Node, index: IndexNode, now: Now, peer: Peer, hopsLeft: number): void {
+export function queueForwarding(node: Node, index: IndexNode, now: Now, peer: Peer, hopsLeft: number): void {
   if (hopsLeft <= 0 || otherIndexNodes(node).length === 0) return;
   index.pending.set(peer, Math.max(hopsLeft, index.pending.get(peer) ?? 0));
   if (index.nextPassUs === NEVER_US) index.nextPassUs = now.monoUs + node.config.parameters.passUs;
 }
 
-export function onPassAlarm(node: Node, index: IndexNode, now: Now, out: Outbox): void {
+export function onForwardAlarm(node: Node, index: IndexNode, now: Now, out: Outbox): void {
   if (now.monoUs < index.nextPassUs) return;
   index.nextPassUs = NEVER_US;
   const others = otherIndexNodes(node);
@@ -223,7 +228,7 @@ export function onRows(node: Node, index: IndexNode, now: Now, out: Outbox, enve
   for (const { announced, load, ageUs, hopsLeft } of rows) {
     const { id } = announced.manifest;
     if (!directory.has(id) && isGone(node, ageUs)) continue;
-    const learnt = learn(node, index, out, announced, now.monoUs - ageUs);
+    const learnt = mergeAnnouncement(node, index, out, announced, now.monoUs - ageUs);
     // A rejected row does not invalidate the others.
     if (learnt === 'refused') continue;
     const slot = directory.slotOf(id);
@@ -232,7 +237,7 @@ export function onRows(node: Node, index: IndexNode, now: Now, out: Outbox, enve
     if (learnt !== 'new') continue;
     const isClaimed = announced.manifest.claimedTrust > EXPERIMENTAL;
     directory.noteUnattested(slot, isClaimed && directory.validAt(slot) === 0);
-    passOn(node, index, now, id, Math.min(hopsLeft, node.config.parameters.maxHops));
+    queueForwarding(node, index, now, id, Math.min(hopsLeft, node.config.parameters.maxHops));
   }
 }
 

@@ -15,23 +15,23 @@ import {
   backingIn,
   hasVouchedTooOften,
   createStandingLog,
-  joinTestimony,
+  mergeTestimony,
   observe,
-  rootOf,
-  spokenShape,
+  attestedLevelOf,
+  issuedShape,
   standingIn,
   subjectsOf,
   vouchedIn,
   type StandingLog,
 } from '../trust/standing-log.ts';
 import {
-  type LevelTold,
+  type LevelReport,
   type Testimony,
-  type TestimonyHeard,
+  type TestimonyMessage,
   type TestimonySum,
 } from '../schema/standing-documents.ts';
 import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
-import { indexNodesOf, isIndexNode, firstToHear } from '../membership/members.ts';
+import { indexNodesOf, isIndexNode, announcementTargets } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';
 
 /** Carries vouches and audits (testimony) to the index nodes, and the resulting trust levels back (R8.1-3). */
@@ -57,13 +57,13 @@ function ownTestimony(node: Node, now: Now): Testimony | null {
 }
 
 /** Sends this node's testimony, if it has any, to one index node. */
-export function sayTestimony(node: Node, now: Now, out: Outbox, index: Peer): void {
+export function sendOwnTestimony(node: Node, now: Now, out: Outbox, index: Peer): void {
   const testimony = ownTestimony(node, now);
   if (testimony !== null) sendTestimony(node, out, index, testimony, node.config.parameters.maxHops);
 }
 
 /** Sends the testimony when a document takes effect. It is unacknowledged, so it is also resent every `exchangeUs`. */
-export function sayWhatIsDue(node: Node, now: Now, out: Outbox): void {
+export function sendDueTestimony(node: Node, now: Now, out: Outbox): void {
   const { vouches, audits } = node.config;
   if (vouches.length === 0 && audits.length === 0) return;
   let due = 0;
@@ -73,7 +73,7 @@ export function sayWhatIsDue(node: Node, now: Now, out: Outbox): void {
   const isAgain = node.presence.beats % Math.ceil(exchangeUs / heartbeatUs) === 0;
   if (due === node.presence.vouched && !isAgain) return;
   node.presence.vouched = due;
-  for (const index of firstToHear(node, indexNodesOf(node))) sayTestimony(node, now, out, index);
+  for (const index of announcementTargets(node, indexNodesOf(node))) sendOwnTestimony(node, now, out, index);
 }
 
 function sendTestimony(node: Node, out: Outbox, to: Peer, testimony: Testimony, hopsLeft: number): void {
@@ -81,7 +81,7 @@ function sendTestimony(node: Node, out: Outbox, to: Peer, testimony: Testimony, 
 }
 
 /** Handles a trust message. Returns false if the roles of the sender or receiver do not allow it. */
-export function onTrustSaid(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onTrustMessage(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { index } = node;
   const isOfIndexNode = isIndexNode(node, envelope.from);
   if (envelope.kind === LEVEL) {
@@ -103,12 +103,12 @@ function onTestimony(
   envelope: Envelope,
   isOfIndexNode: boolean,
 ): void {
-  const { testimony, hopsLeft } = envelope.body as TestimonyHeard;
+  const { testimony, hopsLeft } = envelope.body as TestimonyMessage;
   if (envelope.from !== testimony.speaker && !isOfIndexNode) {
     countRefusal(node, REFUSAL_MISPLACED);
     return;
   }
-  const checked = keepSound(node, now, testimony);
+  const checked = filterValidTestimony(node, now, testimony);
   const isEmpty = checked.vouches.length === 0 && checked.audits.length === 0;
   if (isEmpty) {
     countRefusal(node, REFUSAL_FORGED);
@@ -116,17 +116,21 @@ function onTestimony(
   }
   const { maxSpeakers, maxHops } = node.config.parameters;
   index.book ??= createStandingLog(now.monoUs);
-  if (!joinTestimony(node.pure, index.book, checked, maxSpeakers)) return;
+  if (!mergeTestimony(node.pure, index.book, checked, maxSpeakers)) return;
   const hops = Math.min(hopsLeft, maxHops) - 1;
   if (hops > 0) index.book.pending.set(checked.speaker, hops);
-  workOut(node, index, index.book, now, out);
+  recomputeLevels(node, index, index.book, now, out);
 }
 
 /** Returns the valid documents of a testimony. Vouches count only if attestations entitle the author to vouch. */
-function keepSound(node: Node, now: Now, { speaker, attestations, vouches, audits }: Testimony): Testimony {
+function filterValidTestimony(
+  node: Node,
+  now: Now,
+  { speaker, attestations, vouches, audits }: Testimony,
+): Testimony {
   const { pure, config } = node;
   const valid = keepValid(node, { id: speaker }, attestations);
-  const isRooted = mayDo(rootOf(valid, now.wallUs).level, 'vouch');
+  const isRooted = mayDo(attestedLevelOf(valid, now.wallUs).level, 'vouch');
   return {
     speaker,
     attestations: valid,
@@ -155,11 +159,11 @@ export function onStandingSweep(node: Node, index: IndexNode, now: Now, out: Out
   const { risePeerUs, riseCommunityUs } = node.config.parameters;
   const mostUs = 2 * Math.max(risePeerUs, riseCommunityUs);
   for (const subject of vouchedIn(book)) observe(book, subject, tookUs, index.directory.has(subject), mostUs);
-  passOnTestimonies(node, book, out);
-  workOut(node, index, book, now, out);
+  forwardTestimonies(node, book, out);
+  recomputeLevels(node, index, book, now, out);
 }
 
-function passOnTestimonies(node: Node, book: StandingLog, out: Outbox): void {
+function forwardTestimonies(node: Node, book: StandingLog, out: Outbox): void {
   if (book.pending.size === 0) return;
   const speakers = [...book.pending.keys()].sort(
     (left, right) => node.pure.rank(left) - node.pure.rank(right),
@@ -178,7 +182,7 @@ function push(node: Node, book: StandingLog, out: Outbox, to: Peer, speaker: Pee
 const UNLISTED = 0;
 
 /** Recomputes the earned trust level of each node in the log, and notifies nodes whose level differs from the attested one. */
-function workOut(node: Node, index: IndexNode, book: StandingLog, now: Now, out: Outbox): void {
+function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: Now, out: Outbox): void {
   const { directory } = index;
   const { parameters } = node.config;
   const isGuilty = (peer: Peer): boolean => index.evidence.has(peer);
@@ -211,7 +215,7 @@ function workOut(node: Node, index: IndexNode, book: StandingLog, now: Now, out:
     book.earned.set(subject, { level: found.level, untilWallUs: found.untilWallUs });
     const isChanged = isNew || before.level !== found.level;
     if (isChanged) noteLevel(node, out, subject, found.level, found.why.join('; '));
-    const isOther = found.level !== rootOf(attested, now.wallUs).level;
+    const isOther = found.level !== attestedLevelOf(attested, now.wallUs).level;
     if ((isChanged && !isNew) || (isOther && (isChanged || isTelling))) {
       const holdsUs = Math.max(0, Math.min(parameters.levelUs, found.untilWallUs - now.wallUs));
       send(node, out, LEVEL, manifest.id, {
@@ -236,7 +240,7 @@ export function trustAt(index: IndexNode, now: Now, slot: number): number {
 
 /** Records the trust level that an index node reports for this node. The report expires unless it is repeated. */
 function onLevel(node: Node, now: Now, envelope: Envelope): void {
-  const { level, holdsUs } = envelope.body as LevelTold;
+  const { level, holdsUs } = envelope.body as LevelReport;
   node.presence.toldLevel = level;
   node.presence.toldUntilUs = now.monoUs + Math.min(holdsUs, node.config.parameters.levelUs);
 }
@@ -275,7 +279,7 @@ function sumOf(node: Node, book: StandingLog | null): string {
   const rank = (peer: Peer): number => node.pure.rank(peer);
   for (const speaker of speakersOf(node, book)) {
     digest.integer(rank(speaker));
-    foldValue(spokenShape, book.speakers.get(speaker)!, digest, rank);
+    foldValue(issuedShape, book.speakers.get(speaker)!, digest, rank);
   }
   return digest.hex();
 }

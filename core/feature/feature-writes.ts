@@ -6,7 +6,7 @@ import { diskKey, featureDocument, featureName, recordOf } from '../schema/disk-
 import type { Node } from './node.ts';
 
 /** Retry delay after a failed write. */
-const AGAIN_US = 5_000_000;
+const RETRY_US = 5_000_000;
 
 /** A feature's pending write. A null `document` deletes the key. */
 export const writeShape = record({
@@ -57,7 +57,7 @@ export function endWrite(node: Node, now: Now, asked: number, isKept: boolean): 
     if (isKept) writesByKey!.delete(ended.key);
     else {
       writes!.set(asked, { ...ended, hasFailed: true });
-      features.writeAgainUs ??= now.monoUs + AGAIN_US;
+      features.writeAgainUs ??= now.monoUs + RETRY_US;
     }
   }
   if (writes!.size === 0) features.writes = features.writesByKey = null;
@@ -70,7 +70,7 @@ export function nextWriteUs({ features }: Node): number {
 }
 
 /** Retries all failed writes when they are due. */
-export function writeAgain(node: Node, now: Now, out: Outbox): void {
+export function retryWrites(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < nextWriteUs(node)) return;
   const features = node.hooks.ownFeatures(node);
   features.writeAgainUs = features.nextUs = null;

@@ -4,8 +4,8 @@ import type { Peer } from '../kernel/peers.ts';
 import { writeDocument } from '../kernel/document-codec.ts';
 import type { Shape } from '../kernel/shape.ts';
 import type { Now } from '../kernel/time.ts';
-import { drawMembers } from '../membership/members.ts';
-import { drawPeeredBridges } from '../peering/sessions.ts';
+import { sampleMembers } from '../membership/members.ts';
+import { samplePeeredBridges } from '../peering/sessions.ts';
 import type { StepDone } from '../agents/node.ts';
 import type { Answer } from '../schema/request-bodies.ts';
 import { releaseAnswer } from '../requests/gateway.ts';
@@ -15,7 +15,7 @@ import type { Priority } from '../schema/priority.ts';
 import { write } from './feature-writes.ts';
 import type { MessageClass } from '../schema/message-classes.ts';
 import { forgetNextWake, type Node } from './node.ts';
-import { reply, send, type Asked } from '../base/send.ts';
+import { reply, send, type ReplyTarget } from '../base/send.ts';
 
 export interface FeatureMessage<State, Body> {
   /** The permanent number from `kindOf`. `npm run kinds` lists the free numbers. */
@@ -117,18 +117,18 @@ export class Step<State> {
     return (kind, to, body) => send(this.node, this.out, kind, to, body);
   }
 
-  get reply(): (envelope: Asked, kind: number, body: unknown) => void {
+  get reply(): (envelope: ReplyTarget, kind: number, body: unknown) => void {
     return (envelope, kind, body) => reply(this.node, this.out, envelope, kind, body);
   }
 
   /** Returns up to `count` other live members of the cluster, chosen at random. */
   get drawMembers(): (count: number) => readonly Peer[] {
-    return (count) => drawMembers(this.node, count);
+    return (count) => sampleMembers(this.node, count);
   }
 
   /** On a bridge, returns one random reachable bridge of each peered cluster. Elsewhere it returns none. */
   get drawPeeredBridges(): () => readonly Peer[] {
-    return () => drawPeeredBridges(this.node, this.now);
+    return () => samplePeeredBridges(this.node, this.now);
   }
 
   /** Stores a record under one of the feature's keys; null deletes it. Returns the write id for `onKept`. */

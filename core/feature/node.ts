@@ -6,7 +6,7 @@ import { diskKey, featureName } from '../schema/disk-records.ts';
 import { writeShape } from './feature-writes.ts';
 
 /** State shared by all features: pending signatures and writes, the latest write per key, and the retry time. */
-export const FOR_ALL = {
+export const SHARED_FIELDS = {
   /** Cached earliest wake-up time of any feature. Null means that it must be recomputed. */
   nextUs: derived<number | null>(),
   asked: added(table(integer, featureName)),
@@ -17,7 +17,7 @@ export const FOR_ALL = {
 
 /** Each feature's state, by name. Nodes without any share one object, so modify it only via `hooks.ownFeatures`. */
 export type Features = Readonly<OwnFeatures>;
-export type OwnFeatures = { [Name in keyof typeof FOR_ALL]: Of<(typeof FOR_ALL)[Name]> } & Record<
+export type OwnFeatures = { [Name in keyof typeof SHARED_FIELDS]: Of<(typeof SHARED_FIELDS)[Name]> } & Record<
   string,
   unknown
 >;

@@ -1,6 +1,6 @@
 import { integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 import { MAX_OPERATORS } from '../schema/admission-documents.ts';
-import { succeedGenesis } from '../trust/genesis.ts';
+import { withOperatorTerms } from '../trust/genesis.ts';
 import { withCapabilities } from '../schema/capabilities.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
@@ -21,7 +21,7 @@ const settledShape = record({
   decision: text(128),
   fromWallUs: integer,
 });
-export type Settled = Readonly<Of<typeof settledShape>>;
+export type DecidedSetting = Readonly<Of<typeof settledShape>>;
 
 /** The decisions in force for a node, valid until `untilWallUs` (R8.2-6). */
 export const inForceShape = record({
@@ -101,17 +101,17 @@ export function configure(
   for (const limit of limits) {
     const name = limit.name.split('.')[0] as ParameterName;
     const isDecided = values.some(([one]) => one === name);
-    if (!isDecided && Object.hasOwn(PARAMETERS, name)) inForce[name] = keepWithin(limit, inForce[name]);
+    if (!isDecided && Object.hasOwn(PARAMETERS, name)) inForce[name] = clampToLimit(limit, inForce[name]);
   }
   const isFirst = terms.length === 1 && removedNodes.length === 0;
   return {
     parameters: values.length + limits.length === 0 ? usual : inForce,
-    genesis: isFirst ? genesis : succeedGenesis(genesis, terms, removedNodes),
+    genesis: isFirst ? genesis : withOperatorTerms(genesis, terms, removedNodes),
     decided,
   };
 }
 
 /** Clamps a parameter value to a limit. */
-export function keepWithin({ name, value }: Settled, of: number): number {
+export function clampToLimit({ name, value }: DecidedSetting, of: number): number {
   return name.endsWith('.most') ? Math.min(of, value!) : Math.max(of, value!);
 }

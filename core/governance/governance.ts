@@ -15,11 +15,11 @@ import type { Feature } from '../feature/feature.ts';
 import { expelRemoved } from '../membership/expiry.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
-import { documentsIn, nameOfDocument, open } from './documents/archive.ts';
+import { documentsIn, nameOfDocument, addDocument } from './documents/archive.ts';
 import { extendChain, findCharterFault } from './log/chain.ts';
 import { beginHeight, resumeHeight } from './consensus/consensus.ts';
 import { isDiscussed } from './documents/validation.ts';
-import { dropWhatIsOver } from './log/decisions.ts';
+import { dropObsolete } from './log/decisions.ts';
 import {
   CLUSTER,
   documentId,
@@ -29,86 +29,92 @@ import {
 } from './documents/documents.ts';
 import { findFollowed, followedOf } from './councils/following.ts';
 import {
-  begin,
-  keeperOf,
-  keptOf,
-  keptShape,
-  passOn,
-  placeOf,
-  take,
+  createGovernance,
+  archiveContextOf,
+  governanceRecordOf,
+  governanceRecordShape,
+  queueGossip,
+  logKeyOf,
+  ingestDocument,
   scopesShape,
   type Governance,
   type GovernanceStep,
-  type Kept,
+  type GovernanceRecord,
   type Scopes,
 } from './state.ts';
 import { findDivergences, findGuidance } from './councils/guidance.ts';
 import { configure, findInForce } from './effects.ts';
 import { noteDivergences, noteSettings } from './notes.ts';
-import { tellReadiness } from './councils/readiness.ts';
+import { declareReadiness } from './councils/readiness.ts';
 import { isOfCluster, isOfCouncil, isOfRegion, type Joined } from './rules/scopes.ts';
 import { isProven } from './councils/seating.ts';
 import {
-  compare,
-  GOVERNANCE_HELD,
-  GOVERNANCE_TOLD,
-  heldShape,
-  holdNothingOf,
-  MAX_TOLD,
-  spread,
-  toldShape,
-  type Held,
-  type Told,
+  onGovernanceSync,
+  GOVERNANCE_SYNC,
+  GOVERNANCE_GOSSIP,
+  governanceSyncShape,
+  emptySyncFor,
+  MAX_PER_MESSAGE,
+  gossipDocuments,
+  documentBatchShape,
+  type GovernanceSync,
+  type DocumentBatch,
 } from './documents/gossip.ts';
-import { onClosingKept, onSigned, tellAsTeller, UNSTORED } from './consensus/validator.ts';
+import { onConsensusStored, onSigned, runValidator, UNSTORED } from './consensus/validator.ts';
 
 /** Anyone may submit signed documents and get an error for each rejected one, or read all documents in pages. */
-export const GOVERNANCE_BROUGHT = kindOf('REQUEST', 10);
-export const GOVERNANCE_TAKEN = kindOf('RESPONSE', 8);
-export const GOVERNANCE_ASKED = kindOf('DISCOVER', 6);
+export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
+export const GOVERNANCE_SUBMITTED = kindOf('RESPONSE', 8);
+export const GOVERNANCE_QUERY = kindOf('DISCOVER', 6);
 export const GOVERNANCE_PAGE = kindOf('RESPONSE', 15);
 
 /** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
-const takenShape = record({ faults: list(text(256), MAX_TOLD) });
-export type Taken = Readonly<Of<typeof takenShape>>;
-const askedShape = record({
+const submittedShape = record({ faults: list(text(256), MAX_PER_MESSAGE) });
+export type GovernanceSubmitted = Readonly<Of<typeof submittedShape>>;
+const queryShape = record({
   /** Offset into the list that `documentsIn` returns. */
   from: integer,
   /** Hash of the log's charter, or null for the cluster's log. */
   chain: late(documentId),
 });
-export type Asked = Readonly<Of<typeof askedShape>>;
+export type GovernanceQuery = Readonly<Of<typeof queryShape>>;
 const pageShape = record({ documents: list(shared(documentShape), MAX_PAGE), next: optional(integer) });
 export type Page = Readonly<Of<typeof pageShape>>;
 
-export const governance: Feature<Scopes, Kept> = {
+export const governance: Feature<Scopes, GovernanceRecord> = {
   name: 'governance',
   state: scopesShape,
-  disk: keptShape,
+  disk: governanceRecordShape,
   messages: [
     {
       ...{
-        kind: GOVERNANCE_BROUGHT,
+        kind: GOVERNANCE_SUBMIT,
         operation: 'governance',
         direction: 'operator → node',
         section: 'R8.2-2',
       },
-      ...{ body: toldShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
-      on: (step, { documents }: Told, envelope) => {
-        const faults = documents.map((document) => bring(step, document) ?? '');
-        step.reply(envelope, GOVERNANCE_TAKEN, { faults });
-        act(step);
+      ...{ body: documentBatchShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
+      on: (step, { documents }: DocumentBatch, envelope) => {
+        const faults = documents.map((document) => routeDocument(step, document) ?? '');
+        step.reply(envelope, GOVERNANCE_SUBMITTED, { faults });
+        runDueWork(step);
       },
     },
     {
-      ...{ kind: GOVERNANCE_TAKEN, operation: 'governance', direction: 'node → operator', section: 'R8.2-2' },
-      ...{ body: takenShape, class: CONTROL, costUs: 10 },
+      ...{
+        kind: GOVERNANCE_SUBMITTED,
+        operation: 'governance',
+        direction: 'node → operator',
+        section: 'R8.2-2',
+      },
+      ...{ body: submittedShape, class: CONTROL, costUs: 10 },
     },
     {
-      ...{ kind: GOVERNANCE_ASKED, operation: 'governance', direction: 'anybody → node', section: 'R8.2-2' },
-      ...{ body: askedShape, class: CONTROL, costUs: 50, saidBy: 'anybody' },
-      on: (step, asked: Asked, envelope) => step.reply(envelope, GOVERNANCE_PAGE, pageFrom(step, asked)),
+      ...{ kind: GOVERNANCE_QUERY, operation: 'governance', direction: 'anybody → node', section: 'R8.2-2' },
+      ...{ body: queryShape, class: CONTROL, costUs: 50, saidBy: 'anybody' },
+      on: (step, asked: GovernanceQuery, envelope) =>
+        step.reply(envelope, GOVERNANCE_PAGE, pageFrom(step, asked)),
     },
     {
       ...{ kind: GOVERNANCE_PAGE, operation: 'decisions', direction: 'node → anybody', section: 'R8.2-2' },
@@ -116,39 +122,44 @@ export const governance: Feature<Scopes, Kept> = {
       on: (step, { documents, next }: Page, { from }) => {
         // Ignore pages from members, which use gossip instead.
         if ((step.node.membership?.table.find(from) ?? -1) >= 0) return;
-        const isNew = documents.map((document) => bring(step, document)).includes(null);
-        act(step);
-        if (isNew && next !== null) askWhatIsDecided(step, from);
-      },
-    },
-    {
-      ...{ kind: GOVERNANCE_TOLD, operation: 'governance', direction: 'member → member', section: 'R8.2-5' },
-      ...{ body: toldShape, class: REPLICATION, costUs: 300, saidBy: 'bridges' },
-      on: (step, { documents }: Told) => {
-        for (const document of documents) bring(step, document);
-        act(step);
+        const isNew = documents.map((document) => routeDocument(step, document)).includes(null);
+        runDueWork(step);
+        if (isNew && next !== null) requestLog(step, from);
       },
     },
     {
       ...{
-        kind: GOVERNANCE_HELD,
+        kind: GOVERNANCE_GOSSIP,
+        operation: 'governance',
+        direction: 'member → member',
+        section: 'R8.2-5',
+      },
+      ...{ body: documentBatchShape, class: REPLICATION, costUs: 300, saidBy: 'bridges' },
+      on: (step, { documents }: DocumentBatch) => {
+        for (const document of documents) routeDocument(step, document);
+        runDueWork(step);
+      },
+    },
+    {
+      ...{
+        kind: GOVERNANCE_SYNC,
         operation: 'governance-held',
         direction: 'member → member',
         section: 'R8.2-5',
       },
-      ...{ body: heldShape, class: REPLICATION, costUs: 100, saidBy: 'bridges' },
-      on: (step, held: Held, { from }) => {
+      ...{ body: governanceSyncShape, class: REPLICATION, costUs: 100, saidBy: 'bridges' },
+      on: (step, held: GovernanceSync, { from }) => {
         const state = findChain(step, held.chain);
-        if (state !== null) compare(step, state, from, held);
+        if (state !== null) onGovernanceSync(step, state, from, held);
         else if (held.entries > 0 && isWanted(step, held.chain, from))
-          step.send(GOVERNANCE_HELD, from, holdNothingOf(held));
+          step.send(GOVERNANCE_SYNC, from, emptySyncFor(held));
       },
     },
   ],
   onRestored: restore,
-  onUnknownOperators: askWhatIsDecided,
+  onUnknownOperators: requestLog,
   onReady: resume,
-  onWake: act,
+  onWake: runDueWork,
   nextWakeUs(state) {
     let nextUs = NEVER_US;
     for (const { nextPassUs, nextRoundUs, nextLookUs } of followedOf(state))
@@ -156,12 +167,12 @@ export const governance: Feature<Scopes, Kept> = {
     return nextUs;
   },
   onKept(step, n, isKept) {
-    for (const state of knownTo(step)) onClosingKept(state, n, isKept, step.now.monoUs);
-    act(step);
+    for (const state of knownTo(step)) onConsensusStored(state, n, isKept, step.now.monoUs);
+    runDueWork(step);
   },
   onSigned(step, n, signature) {
     for (const state of knownTo(step)) onSigned(step, state, n, signature);
-    act(step);
+    runDueWork(step);
   },
   configure(state, config) {
     const guidance = findGuidance(state, config.genesis.region);
@@ -191,7 +202,7 @@ function isWanted({ state, node }: GovernanceStep, id: string, from: Peer): bool
 }
 
 /** Returns the log that a document belongs to. */
-function findHome(step: GovernanceStep, document: GovernanceDocument): Governance | null {
+function findLogFor(step: GovernanceStep, document: GovernanceDocument): Governance | null {
   const { proposal, ballot, delegation, appointment, poll, offer, vote, decision, resolution, position } =
     document;
   const { comment } = document;
@@ -205,37 +216,43 @@ function findHome(step: GovernanceStep, document: GovernanceDocument): Governanc
 }
 
 /** Adds a document to its log. Returns the error, or null. */
-function bring(step: GovernanceStep, document: GovernanceDocument): string | null {
+function routeDocument(step: GovernanceStep, document: GovernanceDocument): string | null {
   const { charter } = document;
-  if (charter !== null) return found(step, document, charter);
-  const known = findHome(step, document);
+  if (charter !== null) return addCharter(step, document, charter);
+  const known = findLogFor(step, document);
   if (known === null) return 'what it is about is not known here, or has been decided';
   const proposal = document.decision?.entry.proposal ?? null;
   const isKnownToBeSo = isProven(step.state!, known.archive.chain, proposal);
-  return isKnownToBeSo ? take(step, known, document) : 'what the region has decided is not known here yet';
+  return isKnownToBeSo
+    ? ingestDocument(step, known, document)
+    : 'what the region has decided is not known here yet';
 }
 
-function found(step: GovernanceStep, document: GovernanceDocument, charter: Charter): string | null {
+function addCharter(step: GovernanceStep, document: GovernanceDocument, charter: Charter): string | null {
   const { pure, given } = step.node;
   const id = nameOfDocument(pure, document);
   const known = step.state?.scopes.get(isOfCluster(charter) ? CLUSTER : id);
-  if (known !== undefined) return take(step, known, document);
+  if (known !== undefined) return ingestDocument(step, known, document);
   const isJoined = (one: Joined): boolean => one.charter === id && one.scope === charter.scope;
   if (!isOfCluster(charter) && !(step.state !== null && findFollowed(step.state).some(isJoined)))
     return 'the cluster has not decided to follow it';
   const fault = findCharterFault(pure, given.genesis, charter);
   if (fault !== null) return fault;
-  const state = begin(step, charter);
+  const state = createGovernance(step, charter);
   const { epoch, bootCount: boot } = step.node;
-  const kept = keptOf({ document, wallUs: step.now.wallUs, epoch, boot });
-  step.keep(`${placeOf(state.archive)}/charter`, kept);
-  passOn(step, state, id);
+  const kept = governanceRecordOf({ document, wallUs: step.now.wallUs, epoch, boot });
+  step.keep(`${logKeyOf(state.archive)}/charter`, kept);
+  queueGossip(step, state, id);
   return null;
 }
 
 /** Restores one record. Keys arrive in order: charter, consensus state, decisions by height, open documents. */
-function restore(step: GovernanceStep, key: string, { document, wallUs, closing, epoch, boot }: Kept): void {
-  if (document?.charter) Object.assign(begin(step, document.charter), { epoch, sinceBoot: boot });
+function restore(
+  step: GovernanceStep,
+  key: string,
+  { document, wallUs, closing, epoch, boot }: GovernanceRecord,
+): void {
+  if (document?.charter) Object.assign(createGovernance(step, document.charter), { epoch, sinceBoot: boot });
   const [place, sort] = key.split('/');
   const state = step.state?.scopes.get(place);
   if (state === undefined) return;
@@ -245,7 +262,7 @@ function restore(step: GovernanceStep, key: string, { document, wallUs, closing,
     archive.decisions.push(document.decision);
     archive.chain = extendChain(step.node.pure, archive.chain, document.decision);
   } else if (document !== null && !document.charter) {
-    open(archive, nameOfDocument(step.node.pure, document), document, wallUs);
+    addDocument(archive, nameOfDocument(step.node.pure, document), document, wallUs);
   } else if (closing !== null) {
     state.closing = closing;
     state.epoch = epoch;
@@ -255,7 +272,7 @@ function restore(step: GovernanceStep, key: string, { document, wallUs, closing,
 function resume(step: GovernanceStep): void {
   const { node, now } = step;
   if (step.state === null) return;
-  for (const state of knownTo(step)) dropWhatIsOver(keeperOf(step, state));
+  for (const state of knownTo(step)) dropObsolete(archiveContextOf(step, state));
   for (const state of knownTo(step)) {
     const { chain } = state.archive;
     state.inForce = findInForce(chain, now.wallUs);
@@ -270,20 +287,20 @@ function resume(step: GovernanceStep): void {
   }
   // Assigning the state recomputes the node's configuration.
   step.state = { ...step.state };
-  act(step);
+  runDueWork(step);
 }
 
-function act(step: GovernanceStep): void {
-  for (const state of allOf(step)) actFor(step, state);
-  for (const state of allOf(step)) if (isOfCouncil(state.archive.charter)) tellReadiness(step, state);
+function runDueWork(step: GovernanceStep): void {
+  for (const state of allOf(step)) runDueWorkFor(step, state);
+  for (const state of allOf(step)) if (isOfCouncil(state.archive.charter)) declareReadiness(step, state);
 }
 
 /** Runs all due work for one log. */
-function actFor(step: GovernanceStep, state: Governance): void {
+function runDueWorkFor(step: GovernanceStep, state: Governance): void {
   const { now } = step;
   const { chain } = state.archive;
-  if (now.monoUs >= state.nextLookUs) state.nextLookUs = tellAsTeller(step, state);
-  spread(step, state);
+  if (now.monoUs >= state.nextLookUs) state.nextLookUs = runValidator(step, state);
+  gossipDocuments(step, state);
   if (now.wallUs >= state.inForce.untilWallUs) {
     const { region } = step.node.given.genesis;
     const before = state.inForce;
@@ -296,7 +313,7 @@ function actFor(step: GovernanceStep, state: Governance): void {
     if (state.inForce.removedNodes.includes(step.node.self)) {
       // Gossip now: this node may be the first to know of its removal, and cannot tell anyone after it leaves.
       state.nextPassUs = Math.min(state.nextPassUs, now.monoUs);
-      spread(step, state);
+      gossipDocuments(step, state);
     }
     expelRemoved(step.node, now, step.out);
   }
@@ -305,12 +322,12 @@ function actFor(step: GovernanceStep, state: Governance): void {
 }
 
 /** While joining, asks a member for the cluster's log from the first missing entry. */
-function askWhatIsDecided(step: GovernanceStep, member: Peer): void {
+function requestLog(step: GovernanceStep, member: Peer): void {
   const known = step.state?.scopes.get(CLUSTER)?.archive.chain.names ?? [];
-  step.send(GOVERNANCE_ASKED, member, { from: known.length, chain: null });
+  step.send(GOVERNANCE_QUERY, member, { from: known.length, chain: null });
 }
 
-function pageFrom(step: GovernanceStep, { from, chain }: Asked): Page {
+function pageFrom(step: GovernanceStep, { from, chain }: GovernanceQuery): Page {
   const state = chain === null ? step.state?.scopes.get(CLUSTER) : findChain(step, chain);
   // Fetch one extra document to learn whether there is a next page.
   const some = state ? documentsIn(state.archive, from, MAX_PAGE + 1) : [];

@@ -3,8 +3,8 @@ import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
 import { noteWhy } from '../base/send.ts';
 import { CHANGES } from './rules/changes.ts';
 import type { Governance, GovernanceStep } from './state.ts';
-import { doesCouncilSettle, type Divergence } from './councils/guidance.ts';
-import type { InForce, Settled } from './effects.ts';
+import { doesCouncilApply, type Divergence } from './councils/guidance.ts';
+import type { InForce, DecidedSetting } from './effects.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import type { Track } from './rules/tracks.ts';
 
@@ -26,11 +26,11 @@ export function noteEntries({ node, out }: GovernanceStep, { archive }: Governan
 
 /** Reports each setting that changed since `before`, with the decision that caused it (R8.2-6). */
 export function noteSettings(step: GovernanceStep, state: Governance, before: InForce): void {
-  const find = ({ settled }: InForce, { what, name }: Settled): Settled | undefined =>
+  const find = ({ settled }: InForce, { what, name }: DecidedSetting): DecidedSetting | undefined =>
     settled.find((one) => one.what === what && one.name === name);
-  const heightOf = ({ decision }: Settled): number => state.archive.chain.names.indexOf(decision);
-  const isGoneBy = (one: Settled): boolean =>
-    isOfCluster(state.archive.charter) || doesCouncilSettle(step.state!, one);
+  const heightOf = ({ decision }: DecidedSetting): number => state.archive.chain.names.indexOf(decision);
+  const isGoneBy = (one: DecidedSetting): boolean =>
+    isOfCluster(state.archive.charter) || doesCouncilApply(step.state!, one);
   for (const one of state.inForce.settled.filter(isGoneBy)) {
     const last = find(before, one);
     if (last?.decision === one.decision) continue;
@@ -56,11 +56,11 @@ export function noteDivergences(
 ): void {
   const isKnown = ({ own, council }: Divergence): boolean =>
     before.some((one) => one.own.decision === own.decision && one.council.decision === council.decision);
-  const sayBy = (one: Settled): string => {
+  const sayBy = (one: DecidedSetting): string => {
     const state = [...step.state!.scopes.values()].find(({ archive }) =>
       archive.chain.names.includes(one.decision),
     )!;
-    return `${sayValue(one, one.value!)} by ${nameDecision(state, one)}`;
+    return `${formatValue(one, one.value!)} by ${nameDecision(state, one)}`;
   };
   const { node, out } = step;
   for (const { own, council } of now.filter((one) => !isKnown(one))) {
@@ -69,41 +69,47 @@ export function noteDivergences(
   }
 }
 
-function endOf(state: Governance, last: Settled): string {
+function endOf(state: Governance, last: DecidedSetting): string {
   return `because ${nameDecision(state, last)} expired`;
 }
 
 function noteSetting(
   step: GovernanceStep,
   state: Governance,
-  now: Settled,
-  before: Settled | undefined,
+  now: DecidedSetting,
+  before: DecidedSetting | undefined,
   why: string,
 ): void {
   const { node, out } = step;
   const what = CHANGES[now.what];
   // A confirmation is not a setting of its own.
   if (what === 'confirm') return;
-  const [is, was] = [now, before].map((one) => one?.value ?? usualOf(step, state, now));
-  const values = isNumber(now) ? `${sayValue(now, is)} instead of ${sayValue(now, was)}` : sayValue(now, is);
+  const [is, was] = [now, before].map((one) => one?.value ?? defaultOf(step, state, now));
+  const values = isNumber(now)
+    ? `${formatValue(now, is)} instead of ${formatValue(now, was)}`
+    : formatValue(now, is);
   noteWhy(node, out, NOTE_SETTING, subjectOf(now), node.self, `${values}, ${why}`);
 }
 
-function subjectOf({ what, name }: Settled): string {
+function subjectOf({ what, name }: DecidedSetting): string {
   return CHANGES[what] === 'parameter' ? name : `${CHANGES[what]} ${name}`.trim();
 }
 
-function isNumber({ what }: Settled): boolean {
+function isNumber({ what }: DecidedSetting): boolean {
   return ['parameter', 'limit', 'track', 'threshold'].includes(CHANGES[what]);
 }
 
-function sayValue(of: Settled, value: number): string {
-  if (isNumber(of)) return sayNumber(value, of.name);
+function formatValue(of: DecidedSetting, value: number): string {
+  if (isNumber(of)) return formatNumber(value, of.name);
   return value === 0 ? 'suspended' : 'in force';
 }
 
 /** Returns the default value, which applies without a decision. */
-function usualOf({ node }: GovernanceStep, { archive }: Governance, { what, name }: Settled): number {
+function defaultOf(
+  { node }: GovernanceStep,
+  { archive }: Governance,
+  { what, name }: DecidedSetting,
+): number {
   const { parameters, genesis } = node.given;
   if (CHANGES[what] === 'parameter') return parameters[name as ParameterName];
   if (CHANGES[what] === 'threshold') return genesis.threshold;
@@ -114,12 +120,12 @@ function usualOf({ node }: GovernanceStep, { archive }: Governance, { what, name
 }
 
 /** Formats a value in the unit that its name's suffix implies. */
-function sayNumber(value: number, name: string): string {
+function formatNumber(value: number, name: string): string {
   if (name.endsWith('Us')) return `${value / 1_000_000} s`;
   return name.endsWith('Ppm') ? `${value / 10_000} %` : String(value);
 }
 
-function nameDecision({ archive }: Governance, { decision }: Settled): string {
+function nameDecision({ archive }: Governance, { decision }: DecidedSetting): string {
   const height = archive.chain.names.indexOf(decision);
   return `“${archive.decisions[height - 1]?.entry.proposal?.title ?? ''}” (decision ${height})`;
 }

@@ -1,5 +1,5 @@
 import type { Step } from '../feature/feature.ts';
-import { addNews, newsShape } from '../kernel/gossip-queue.ts';
+import { addNews, gossipListShape } from '../kernel/gossip-queue.ts';
 import {
   added,
   derived,
@@ -18,9 +18,9 @@ import {
   nameOfDocument,
   openArchive,
   type Archive,
-  type Keeper,
+  type ArchiveContext,
 } from './documents/archive.ts';
-import { closingShape } from './consensus/consensus.ts';
+import { consensusShape } from './consensus/consensus.ts';
 import {
   CLUSTER,
   documentShape,
@@ -31,21 +31,21 @@ import {
 import { findInForce, inForceShape } from './effects.ts';
 import { noteEntries } from './notes.ts';
 import { isOfCluster } from './rules/scopes.ts';
-import { takeDocument } from './documents/intake.ts';
+import { acceptDocument } from './documents/intake.ts';
 
 /** A node's state for one decision log. It is created when the charter arrives. */
 export const governanceShape = record({
   archive: archiveShape,
   inForce: inForceShape,
   /** On a validator, the consensus state for the next height. */
-  closing: optional(closingShape),
-  /** The node epoch in which that state was stored; see `keptShape`. */
+  closing: optional(consensusShape),
+  /** The node epoch in which that state was stored; see `governanceRecordShape`. */
   epoch: integer,
   /** Write id of the consensus state, or null once it is on disk. */
   storing: optional(integer),
   /** Documents being signed, by request id. */
   signing: table(integer, shared(documentShape)),
-  fresh: newsShape,
+  fresh: gossipListShape,
   /** Monotonic times of the next gossip, anti-entropy round and validator wake-up. */
   nextPassUs: integer,
   nextRoundUs: integer,
@@ -61,16 +61,16 @@ export const governanceShape = record({
 });
 export type Governance = Of<typeof governanceShape>;
 
-/** Keyed by `placeOf`. */
+/** Keyed by `logKeyOf`. */
 export const scopesShape = record({ scopes: table(text(64), governanceShape) });
 export type Scopes = Of<typeof scopesShape>;
 
 /** A disk record: a document or a validator's consensus state. */
-export const keptShape = record({
+export const governanceRecordShape = record({
   document: optional(shared(documentShape)),
   /** When the node first saw the document. */
   wallUs: integer,
-  closing: optional(closingShape),
+  closing: optional(consensusShape),
   /**
    * The node's epoch, for a charter or consensus state; otherwise 0. A restored backup starts a new epoch, so a
    * mismatch reveals it.
@@ -79,10 +79,10 @@ export const keptShape = record({
   /** For a charter, the boot in which the node first stored it. */
   boot: late(integer),
 });
-export type Kept = Readonly<Of<typeof keptShape>>;
+export type GovernanceRecord = Readonly<Of<typeof governanceRecordShape>>;
 export type GovernanceStep = Step<Scopes>;
 
-export function begin(step: GovernanceStep, charter: Charter): Governance {
+export function createGovernance(step: GovernanceStep, charter: Charter): Governance {
   const { node, now } = step;
   const archive = openArchive(node.pure, node.given.genesis, charter);
   const state: Governance = {
@@ -101,44 +101,51 @@ export function begin(step: GovernanceStep, charter: Charter): Governance {
     nextLookUs: now.monoUs,
     nextAskUs: 0,
   };
-  step.state = { scopes: new Map(step.state?.scopes).set(placeOf(archive), state) };
+  step.state = { scopes: new Map(step.state?.scopes).set(logKeyOf(archive), state) };
   return state;
 }
 
 /** Returns a log's key: CLUSTER for the node's own cluster, otherwise the charter hash. */
-export function placeOf({ charter, chain }: Archive): string {
+export function logKeyOf({ charter, chain }: Archive): string {
   return isOfCluster(charter) ? CLUSTER : chain.id;
 }
 
-export function keeperOf(step: GovernanceStep, { archive }: Governance): Keeper {
+export function archiveContextOf(step: GovernanceStep, { archive }: Governance): ArchiveContext {
   const { node, now } = step;
-  const place = placeOf(archive);
+  const place = logKeyOf(archive);
   const keep = (key: string, document: GovernanceDocument | null): void => {
-    step.keep(`${place}/${key}`, document === null ? null : keptOf({ document, wallUs: now.wallUs }));
+    step.keep(
+      `${place}/${key}`,
+      document === null ? null : governanceRecordOf({ document, wallUs: now.wallUs }),
+    );
   };
   return { pure: node.pure, now, archive, keep };
 }
 
-export function keptOf(one: Partial<Kept>): Kept {
+export function governanceRecordOf(one: Partial<GovernanceRecord>): GovernanceRecord {
   return { document: null, wallUs: 0, closing: null, epoch: 0, boot: null, ...one };
 }
 
 /** Gossip delay, so that related documents such as a round's votes share a message. */
-const GATHER_US = 50_000;
+const BATCH_US = 50_000;
 
-export function passOn({ now }: GovernanceStep, state: Governance, name: string): void {
+export function queueGossip({ now }: GovernanceStep, state: Governance, name: string): void {
   addNews(state.fresh, name);
-  state.nextPassUs = Math.min(state.nextPassUs, now.monoUs + GATHER_US);
+  state.nextPassUs = Math.min(state.nextPassUs, now.monoUs + BATCH_US);
 }
 
 /** Adds a document, queues it for gossip and invalidates what depends on it. Returns the error, or null. */
-export function take(step: GovernanceStep, state: Governance, document: GovernanceDocument): string | null {
-  const keeper = keeperOf(step, state);
+export function ingestDocument(
+  step: GovernanceStep,
+  state: Governance,
+  document: GovernanceDocument,
+): string | null {
+  const keeper = archiveContextOf(step, state);
   const { height, head } = state.archive.chain;
-  const fault = takeDocument(keeper, document);
+  const fault = acceptDocument(keeper, document);
   if (fault !== null) return fault;
   const { chain } = state.archive;
-  passOn(step, state, nameOfDocument(keeper.pure, document));
+  queueGossip(step, state, nameOfDocument(keeper.pure, document));
   state.nextLookUs = step.now.monoUs;
   // Offers, votes and comments do not affect the next entry.
   if (document.offer === null && document.vote === null && document.comment === null) state.next = undefined;

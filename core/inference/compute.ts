@@ -39,10 +39,10 @@ import { isStep } from '../schema/agent-plan.ts';
 import {
   isSame,
   jobShape,
-  LEAST_RETRY_US,
-  leastProtected,
-  mayTakePlace,
-  placeFor,
+  MIN_JOB_RETRY_US,
+  lastQueuedIndex,
+  mayEvict,
+  queuePositionFor,
   sendRefusal,
   STOP_AND_DISCARD,
   type StepTerms,
@@ -59,7 +59,7 @@ import { findUpstreamFault, regionOfModel } from './upstreams.ts';
 import { createFetches, hasPods, takePod } from './pod-context.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
 import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/permissions.ts';
-import { roomIn } from './load.ts';
+import { freeCapacity } from './load.ts';
 
 /**
  * A compute node. It runs up to `slots` inference jobs at once, by priority and then in arrival order.
@@ -146,9 +146,9 @@ function accept(
   const place = findDisplaced(node, compute, now, want);
   // The rate limiter has already counted the displaced job, so the new job takes over its turn.
   const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
-  if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextEvenUs(node, compute, now);
+  if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextArrivalUs(node, compute, now);
   if (place >= 0) displace(node, compute, out, place);
-  const ahead = placeFor(compute.jobs, priority);
+  const ahead = queuePositionFor(compute.jobs, priority);
   compute.jobs.splice(ahead, 0, {
     number: compute.nextJob++,
     asker: envelope.from,
@@ -177,17 +177,17 @@ function accept(
 
 /** Returns the index of the queued job to evict when the queue is full or the rate limit is reached, or −1 (R2-5). */
 function findDisplaced(node: Node, compute: Compute, now: Now, want: Run): number {
-  if (isLimitedHere(node, now, want) && aboveRateUs(node, compute, now) > 0)
+  if (isLimitedHere(node, now, want) && rateLimitDelayUs(node, compute, now) > 0)
     return compute.jobs.findLastIndex(
-      (job) => mayTakePlace([job], want.priority ?? null) && isLimitedHere(node, now, job.want),
+      (job) => mayEvict([job], want.priority ?? null) && isLimitedHere(node, now, job.want),
     );
-  return roomIn(node, compute) === 0 ? leastProtected(compute.jobs) : -1;
+  return freeCapacity(node, compute) === 0 ? lastQueuedIndex(compute.jobs) : -1;
 }
 
 /** Evicts a queued job with OVERLOADED, so that its caller retries elsewhere or later. */
 function displace(node: Node, compute: Compute, out: Outbox, place: number): void {
   const [job] = compute.jobs.splice(place, 1);
-  const afterUs = Math.max(LEAST_RETRY_US, roomAfterUs(node, compute));
+  const afterUs = Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute));
   sendRefusal(node, out, job, OVERLOADED, afterUs, 'the queue is full, and others are more protected');
 }
 
@@ -307,9 +307,9 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason |
   const operation = servingOf(minTrust);
   if (level < minTrust || !mayDo(level, operation))
     return { code: TRUST_TOO_LOW, detail: `${operation} is not for a node that is ${TRUST_LEVELS[level]}` };
-  if (roomIn(node, compute) === 0 && !mayTakePlace(compute.jobs, want.priority ?? null))
+  if (freeCapacity(node, compute) === 0 && !mayEvict(compute.jobs, want.priority ?? null))
     return { code: OVERLOADED, detail: 'the queue is full' };
-  const afterUs = isLimitedHere(node, now, want) ? aboveRateUs(node, compute, now) : 0;
+  const afterUs = isLimitedHere(node, now, want) ? rateLimitDelayUs(node, compute, now) : 0;
   if (afterUs > 0 && findDisplaced(node, compute, now, want) < 0)
     return {
       code: OVERLOADED,
@@ -333,7 +333,13 @@ function findConsentReason(
 }
 
 /** Handles the result of a pod read by this node's own pod client. Returns false if no job is waiting for it. */
-export function onPodGiven(node: Node, compute: Compute, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onPodReadResult(
+  node: Node,
+  compute: Compute,
+  now: Now,
+  out: Outbox,
+  envelope: Envelope,
+): boolean {
   const given = takePod(node, compute.jobs, envelope);
   if (given === null) return false;
   const { job, refused } = given;
@@ -354,12 +360,12 @@ function isLimitedHere(node: Node, now: Now, want: RequestSpec): boolean {
 }
 
 /** Returns the delay until the rate limit admits another job, allowing for bursts. Zero or less means no delay. */
-function aboveRateUs(node: Node, compute: Compute, now: Now): number {
+function rateLimitDelayUs(node: Node, compute: Compute, now: Now): number {
   const { publicEveryUs, publicBurst } = node.config.parameters;
-  return nextEvenUs(node, compute, now) - now.monoUs - publicEveryUs * Math.max(1, publicBurst);
+  return nextArrivalUs(node, compute, now) - now.monoUs - publicEveryUs * Math.max(1, publicBurst);
 }
 
-function nextEvenUs(node: Node, { evenUs }: Compute, now: Now): number {
+function nextArrivalUs(node: Node, { evenUs }: Compute, now: Now): number {
   return Math.max(evenUs, now.monoUs) + node.config.parameters.publicEveryUs;
 }
 
@@ -425,7 +431,7 @@ function refuse(
   { code, detail, afterUs, reason }: Reason,
 ): void {
   const soonestUs = afterUs ?? roomAfterUs(node, compute);
-  const retryAfterUs = isRetryable(code) ? Math.max(LEAST_RETRY_US, soonestUs) : 0;
+  const retryAfterUs = isRetryable(code) ? Math.max(MIN_JOB_RETRY_US, soonestUs) : 0;
   const { cluster } = node.config.manifest;
   const struck = reason === undefined ? [] : [{ peer: node.self, cluster, reason }];
   reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });

@@ -6,7 +6,7 @@ import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { POD_CHECK } from '../schema/kinds.ts';
 import { isRetryable, NOT_READY, type ErrorCode } from '../schema/outcomes.ts';
 import type { PodCheck, PodChecked } from '../schema/pod-records.ts';
-import { LEAST_RETRY_US, sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import { MIN_JOB_RETRY_US, sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
 import { discardJob } from './stopping.ts';
 
@@ -77,5 +77,5 @@ export function onConsentChecked(node: Node, now: Now, out: Outbox, envelope: En
 
 function endJob(node: Node, out: Outbox, job: Job, code: ErrorCode, detail: string): void {
   discardJob(node, node.compute!.jobs, out, job);
-  sendRefusal(node, out, job, code, isRetryable(code) ? LEAST_RETRY_US : 0, detail);
+  sendRefusal(node, out, job, code, isRetryable(code) ? MIN_JOB_RETRY_US : 0, detail);
 }

@@ -56,19 +56,19 @@ export function isSame(job: Job, envelope: Envelope): boolean {
 }
 
 /** Returns the queue position for a new job: behind all jobs that are running or have at least its priority. */
-export function placeFor(jobs: readonly Job[], priority: Priority | null): number {
+export function queuePositionFor(jobs: readonly Job[], priority: Priority | null): number {
   const place = jobs.findIndex((job) => !job.isStarted && orderOf(job.priority) > orderOf(priority));
   return place < 0 ? jobs.length : place;
 }
 
 /** Returns the index of the last queued job, which has the lowest priority, or −1 if none is queued. */
-export function leastProtected(jobs: readonly Job[]): number {
+export function lastQueuedIndex(jobs: readonly Job[]): number {
   return jobs.findLastIndex(({ isStarted }) => !isStarted);
 }
 
 /** Returns true if a queued job has a lower priority than `priority`, and so may be evicted. */
-export function mayTakePlace(jobs: readonly Job[], priority: Priority | null): boolean {
-  const last = jobs[leastProtected(jobs)];
+export function mayEvict(jobs: readonly Job[], priority: Priority | null): boolean {
+  const last = jobs[lastQueuedIndex(jobs)];
   return last !== undefined && orderOf(last.priority) > orderOf(priority);
 }
 
@@ -83,7 +83,7 @@ export function findJob(
 }
 
 /** The minimum retry delay in a refusal. */
-export const LEAST_RETRY_US = 100_000;
+export const MIN_JOB_RETRY_US = 100_000;
 
 export function sendRefusal(
   node: Node,

@@ -2,7 +2,7 @@ import { type Now } from '../kernel/time.ts';
 import { isDeparting } from '../membership/affiliation.ts';
 import { MAX_MODELS, type Load } from '../schema/manifest.ts';
 import type { Node } from './node.ts';
-import { movingModels } from '../models/model-host.ts';
+import { managedModels } from '../models/model-host.ts';
 import { freeBytes } from '../models/loading.ts';
 import type { Compute } from './compute.ts';
 
@@ -14,25 +14,25 @@ export function loadOf(node: Node, now: Now): Load {
     (sum, model) => (config.installedModels.includes(model.name) ? sum + model.requiredMemoryBytes : sum),
     0,
   );
-  const moving = movingModels(node, now);
+  const moving = managedModels(node, now);
   return {
     running: compute?.running ?? 0,
     queued: waiting,
     slots: compute === null ? 0 : config.slots,
-    room: compute === null ? 0 : roomIn(node, compute),
+    room: compute === null ? 0 : freeCapacity(node, compute),
     serviceUs: compute?.serviceUs ?? 0,
     freeMemoryBytes:
       node.models !== null
         ? freeBytes(node, node.models)
         : Math.max(0, (config.manifest.compute?.gpuMemoryBytes ?? 0) - reserved),
-    installedModels: withMoving(config.installedModels, moving.installed),
-    loadedModels: withMoving(config.installedModels, moving.loaded),
+    installedModels: withManaged(config.installedModels, moving.installed),
+    loadedModels: withManaged(config.installedModels, moving.loaded),
     draining: isDeparting(node),
   };
 }
 
 /** Returns true if a previously reported load is still accurate. The fields that it skips are fixed by configuration. */
-export function isLoadOf(node: Node, load: Load): boolean {
+export function isLoadCurrent(node: Node, load: Load): boolean {
   const { compute } = node;
   if (load.draining !== isDeparting(node)) return false;
   if (compute === null) return true;
@@ -43,12 +43,12 @@ export function isLoadOf(node: Node, load: Load): boolean {
 }
 
 /** Returns the sorted union of the configured (pinned) and the managed model names. */
-function withMoving(pinned: readonly string[], moving: readonly string[]): string[] {
+function withManaged(pinned: readonly string[], moving: readonly string[]): string[] {
   if (moving.length === 0) return pinned as string[];
   const all = new Set([...pinned, ...moving]);
   return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
 }
 
-export function roomIn(node: Node, compute: Compute): number {
+export function freeCapacity(node: Node, compute: Compute): number {
   return Math.max(0, node.config.slots + node.config.queueLimit - compute.jobs.length);
 }

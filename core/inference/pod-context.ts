@@ -33,7 +33,7 @@ export type Fetch = Of<typeof fetchShape>;
 export const fetchesShape = list(fetchShape, MAX_PODS_OF_REQUEST);
 
 /** The timeout for a pod read. The job's deadline may shorten it. */
-const PATIENCE_US = 10_000_000;
+const POD_READ_TIMEOUT_US = 10_000_000;
 
 export function createFetches({ pods }: RequestSpec): Fetch[] {
   return pods.map(() => ({ n: 0, askedUs: 0, isHere: false, freshUntilUs: 0, contents: [] }));
@@ -67,7 +67,7 @@ function askForPod(
   i: number,
 ): void {
   const { owner, number, plan, permission } = want.pods[i];
-  const timeLeftUs = Math.max(1, Math.min(PATIENCE_US, deadlineUs - now.monoUs));
+  const timeLeftUs = Math.max(1, Math.min(POD_READ_TIMEOUT_US, deadlineUs - now.monoUs));
   const body: PodRead = {
     owner,
     number,

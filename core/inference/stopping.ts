@@ -2,7 +2,14 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { ACCELERATOR } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
-import { isSame, LEAST_RETRY_US, sendRefusal, STOP_AND_ANSWER, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import {
+  isSame,
+  MIN_JOB_RETRY_US,
+  sendRefusal,
+  STOP_AND_ANSWER,
+  STOP_AND_DISCARD,
+  type Job,
+} from './jobs.ts';
 import type { Node } from './node.ts';
 
 /** Ending jobs early on a compute node (R5.3-6). A running job keeps its slot until the accelerator has answered. */
@@ -19,7 +26,7 @@ export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Enve
       out,
       job,
       NOT_READY,
-      LEAST_RETRY_US,
+      MIN_JOB_RETRY_US,
       'the job was dropped because its asker had stopped waiting',
     );
   } else if (job.isStarted) interrupt(node, out, job, STOP_AND_ANSWER);

@@ -12,9 +12,9 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from '../directory/node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { storeAgain, type Affiliation } from '../membership/affiliation.ts';
-import { onJoiningAlarm, onJoinOrder, onSeedDialled, onSponsorAnswer } from './joining.ts';
-import { onLeaveOrder } from './leaving.ts';
+import { retryAffiliationStore, type Affiliation } from '../membership/affiliation.ts';
+import { onJoiningAlarm, onJoinCommand, onSeedDialled, onSponsorAnswer } from './joining.ts';
+import { onLeaveCommand } from './leaving.ts';
 import { onApplicantDialled, onApplication, onApprove, onSponsorAlarm } from './sponsor.ts';
 
 /** Dispatches join and leave messages. Returns false if the envelope does not apply to this node. */
@@ -22,12 +22,12 @@ export function onAffiliation(node: Node, now: Now, out: Outbox, envelope: Envel
   switch (envelope.kind) {
     case kinds.JOIN: {
       const { application } = envelope.body as Join;
-      if (application === null) onJoinOrder(node, now, out, envelope);
+      if (application === null) onJoinCommand(node, now, out, envelope);
       else onApplication(node, now, out, envelope, application);
       return true;
     }
     case kinds.LEAVE:
-      onLeaveOrder(node, now, out, envelope);
+      onLeaveCommand(node, now, out, envelope);
       return true;
     case kinds.APPROVE:
       onApprove(node, now, out, envelope);
@@ -45,5 +45,5 @@ export function onAffiliation(node: Node, now: Now, out: Outbox, envelope: Envel
 export function onAffiliationAlarm(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
   onJoiningAlarm(node, now, out, affiliation);
   onSponsorAlarm(affiliation, now);
-  storeAgain(node, now, out, affiliation);
+  retryAffiliationStore(node, now, out, affiliation);
 }

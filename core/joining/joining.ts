@@ -15,8 +15,8 @@ import {
   answerJoined,
   certificateOf,
   DRAINING,
-  hasRunOut,
-  isOrderedBy,
+  isCertificateExpired,
+  mayCommand,
   storeAffiliation,
   type Affiliation,
   type Joining,
@@ -26,21 +26,21 @@ import { movePods } from '../pods/replication/handover.ts';
 import { startDetector, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
 import { renewOwn } from '../membership/expiry.ts';
-import { ownApplication, startPresence } from '../membership/announcing.ts';
+import { ownApplication, startHeartbeats } from '../membership/announcing.ts';
 
 /** The number of unanswered ticket polls after which an applicant tries another sponsor. */
-const MOST_SILENT = 3;
+const MAX_UNANSWERED_POLLS = 3;
 
 /** Handles the operator's join command (R5.1-2). For a member it is a no-op, except that a later certificate renews it. */
-export function onJoinOrder(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  if (!isOrderedBy(node, envelope.from)) {
+export function onJoinCommand(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+  if (!mayCommand(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
     const detail = 'only whoever runs this node tells it to join';
     reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, detail));
     return;
   }
   const order = envelope.body as Join;
-  if (order.certificate !== null && hasRunOut(order.certificate, now)) {
+  if (order.certificate !== null && isCertificateExpired(order.certificate, now)) {
     countRefusal(node, REFUSAL_LATE);
     reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, 'the certificate has run out'));
     return;
@@ -74,7 +74,7 @@ export function onJoinOrder(node: Node, now: Now, out: Outbox, envelope: Envelop
   affiliation.joining = joining;
   // The first node of a cluster has no seeds, so it joins on its own certificate.
   if (contacts.length === 0 && held !== null && isAdmitted)
-    settle(node, now, out, affiliation, joining, held);
+    completeJoin(node, now, out, affiliation, joining, held);
   else tryNext(node, now, out, affiliation, joining);
 }
 
@@ -149,7 +149,7 @@ function apply(node: Node, now: Now, out: Outbox, joining: Joining): void {
   joining.dueUs = now.monoUs + node.config.parameters.joinWaitUs;
   const held = joining.certificate ?? certificateOf(node);
   // Omit an expired certificate, so that the operators are asked to admit the node again.
-  const certificate = held === null || hasRunOut(held, now) ? null : held;
+  const certificate = held === null || isCertificateExpired(held, now) ? null : held;
   const body: Join = { application: ownApplication(node), certificate, seeds: [] };
   joining.n = send(node, out, JOIN, joining.asked, body);
 }
@@ -188,7 +188,7 @@ export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Env
   if (envelope.kind === JOINED) {
     const { certificate } = envelope.body as Joined;
     if (admit(node.pure, node.config.genesis, certificate, node.self, now) === null)
-      settle(node, now, out, affiliation, joining, certificate);
+      completeJoin(node, now, out, affiliation, joining, certificate);
     else {
       // The certificate is invalid here. Either the operators have changed, or the sponsor is faulty.
       node.hooks.onUnknownOperators(node, now, out, joining.asked);
@@ -216,7 +216,7 @@ export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Env
 export function onJoiningAlarm(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
   const { joining } = affiliation;
   if (joining === null || now.monoUs < joining.dueUs) return;
-  if (joining.pending === null || joining.silent >= MOST_SILENT)
+  if (joining.pending === null || joining.silent >= MAX_UNANSWERED_POLLS)
     tryNext(node, now, out, affiliation, joining);
   else {
     joining.silent++;
@@ -229,7 +229,7 @@ function isAwaited(node: Node, { n }: Joining, envelope: Envelope): boolean {
 }
 
 /** Completes the join: stores the certificate and starts heartbeats and failure detection. */
-function settle(
+function completeJoin(
   node: Node,
   now: Now,
   out: Outbox,
@@ -244,7 +244,7 @@ function settle(
   const others = node.known.filter(({ peer }) => peer !== sponsor);
   if (sponsor !== NOBODY) node.known = [{ peer: sponsor, address: '' }, ...others].slice(0, MAX_KNOWN);
   storeAffiliation(node, out, affiliation);
-  startPresence(node, now);
+  startHeartbeats(node, now);
   stopDetector(node);
   startDetector(node, now, out);
   answerJoined(node, out, joining.order);

@@ -10,8 +10,8 @@ import {
   certificateOf,
   DRAINING,
   GONE,
-  GONE_FOR_LONG,
-  isOrderedBy,
+  ALREADY_LEFT,
+  mayCommand,
   storeAffiliation,
   SPREADING,
   type Affiliation,
@@ -21,7 +21,7 @@ import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { endJoining } from './joining.ts';
 import { movePods, hasHandedOver, noteStaying } from '../pods/replication/handover.ts';
 import { MAX_STAYING, type Left } from '../membership/affiliation-bodies.ts';
-import { isDepartureSpread, sayDeparture, stopDetector } from '../membership/detector.ts';
+import { isDepartureSpread, announceDeparture, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
 
 /**
@@ -30,8 +30,8 @@ import { isStarted } from '../membership/members.ts';
  * The node stops accepting work, finishes open requests and hands over its pods, each within a time limit. It then
  * gossips the LEFT state, which overrides all other member states, so it is never suspected.
  */
-export function onLeaveOrder(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  if (!isOrderedBy(node, envelope.from)) {
+export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+  if (!mayCommand(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
     const detail = 'only whoever runs this node tells it to leave';
     reply(node, out, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
@@ -45,7 +45,7 @@ export function onLeaveOrder(node: Node, now: Now, out: Outbox, envelope: Envelo
     return;
   }
   if (leaving !== null || !isStarted(node)) {
-    if (leaving === null && certificateOf(node) !== null) stayAway(node, out, affiliation);
+    if (leaving === null && certificateOf(node) !== null) recordDeparture(node, out, affiliation);
     reply(node, out, envelope, LEFT, { staying: [], stayingCount: 0 } satisfies Left);
     return;
   }
@@ -78,7 +78,7 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
     leaving.stayingCount = staying.length;
     leaving.stage = SPREADING;
     leaving.untilUs = now.monoUs + node.config.parameters.leaveUs;
-    sayDeparture(node, now);
+    announceDeparture(node, now);
   } else if (leaving.stage === SPREADING && (isOver || isDepartureSpread(node))) {
     finish(node, out, affiliation, leaving);
   }
@@ -93,8 +93,8 @@ function isDrained({ gateway, compute, bridge, podClient }: Node): boolean {
 }
 
 /** A node whose admission has run out must not become a member again when its clock is corrected. */
-function stayAway(node: Node, out: Outbox, affiliation: Affiliation): void {
-  affiliation.leaving = { ...GONE_FOR_LONG };
+function recordDeparture(node: Node, out: Outbox, affiliation: Affiliation): void {
+  affiliation.leaving = { ...ALREADY_LEFT };
   storeAffiliation(node, out, affiliation);
 }
 

@@ -40,11 +40,11 @@ export class Deadlines {
       this.keys.push(key);
       this.dues.push(dueUs);
       this.places.set(key, this.keys.length - 1);
-      this.rise(this.keys.length - 1);
+      this.siftUp(this.keys.length - 1);
     } else {
       this.dues[place] = dueUs;
-      this.rise(place);
-      this.sink(this.places.get(key)!);
+      this.siftUp(place);
+      this.siftDown(this.places.get(key)!);
     }
   }
 
@@ -79,8 +79,8 @@ export class Deadlines {
     this.keys[place] = key;
     this.dues[place] = dueUs;
     places.set(key, place);
-    this.rise(place);
-    this.sink(places.get(key)!);
+    this.siftUp(place);
+    this.siftDown(places.get(key)!);
   }
 
   private isBefore(left: number, right: number): boolean {
@@ -95,7 +95,7 @@ export class Deadlines {
     this.places!.set(this.keys[right], right);
   }
 
-  private rise(place: number): void {
+  private siftUp(place: number): void {
     while (place > 0) {
       const parent = (place - 1) >> 1;
       if (!this.isBefore(place, parent)) return;
@@ -104,7 +104,7 @@ export class Deadlines {
     }
   }
 
-  private sink(place: number): void {
+  private siftDown(place: number): void {
     for (;;) {
       const left = 2 * place + 1;
       if (left >= this.keys.length) return;

@@ -139,13 +139,13 @@ export function hashDocument<T>(pure: Pure, shape: Shape<T>, value: T): string {
 export function writeDocument<T>(pure: Pure, shape: Shape<T>, value: T): string {
   const bytes = encoderOf(pure).view(shape, value);
   let text = '';
-  for (let from = 0; from < bytes.length; from += MAX_LETTERS)
-    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(from, from + MAX_LETTERS));
+  for (let from = 0; from < bytes.length; from += MAX_CHAR_CODES)
+    text += Reflect.apply(String.fromCharCode, null, bytes.subarray(from, from + MAX_CHAR_CODES));
   return text;
 }
 
 /** The chunk size for `String.fromCharCode`, because engines limit the number of call arguments. */
-const MAX_LETTERS = 4_096;
+const MAX_CHAR_CODES = 4_096;
 
 /** Reverses `writeDocument`. Returns null if the text does not match the shape. */
 export function readDocument<T>(ids: Ids, shape: Shape<T>, text: string): T | null {

@@ -1,22 +1,22 @@
 import { integer, list, record, text, type Of } from './shape.ts';
 
-const MAX_NEWS = 4_096;
+const MAX_GOSSIP_NAMES = 4_096;
 /** The gossip rounds per new document. Two reach nearly all members, and anti-entropy covers the rest. */
 const PASSES = 2;
 
 /** A queue of document names to gossip, each with its remaining rounds. */
-export const newsShape = list(record({ name: text(128), passes: integer }), MAX_NEWS);
-export type News = Of<typeof newsShape>;
+export const gossipListShape = list(record({ name: text(128), passes: integer }), MAX_GOSSIP_NAMES);
+export type GossipList = Of<typeof gossipListShape>;
 
-export function addNews(news: News, name: string): void {
-  if (news.length < MAX_NEWS) news.push({ name, passes: PASSES });
+export function addNews(news: GossipList, name: string): void {
+  if (news.length < MAX_GOSSIP_NAMES) news.push({ name, passes: PASSES });
 }
 
 /** Returns up to `most` names to gossip now, and the remaining queue. */
-export function takeNews(
-  news: News,
+export function takeGossip(
+  news: GossipList,
   most: number,
-): { readonly told: readonly string[]; readonly left: News } {
+): { readonly told: readonly string[]; readonly left: GossipList } {
   const told = news.slice(0, most);
   const again = told
     .filter(({ passes }) => passes > 1)

@@ -33,7 +33,7 @@ const LN_BILLIONTHS: readonly number[] = [
   2302585093, 2397895273, 2484906650, 2564949357, 2639057330, 2708050201, 2772588722, 2833213344,
 ];
 /** The largest argument that `lnBillionths` accepts. */
-export const MOST_LN = LN_BILLIONTHS.length;
+export const MAX_LN_ARGUMENT = LN_BILLIONTHS.length;
 
 /** 10^9 · ln n, rounded, for n in 1 … 17. */
 export function lnBillionths(n: number): number {

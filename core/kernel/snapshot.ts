@@ -47,7 +47,7 @@ interface Folded {
 }
 
 /** Adds a digest cache to `rank`. Do not share it between drivers, because digests depend on their peer numbering. */
-export function rememberFolds(rank: (peer: Peer) => number): Rank {
+export function withDigestCache(rank: (peer: Peer) => number): Rank {
   return Object.assign((peer: Peer) => rank(peer), { folded: new WeakMap<object, Folded>() });
 }
 
@@ -183,18 +183,18 @@ export function diffValues<T>(shape: Shape<T>, left: T, right: T, limit = 20): s
   return lines;
 }
 
-type Say = (line: string) => void;
+type Emit = (line: string) => void;
 
-function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Say): void {
+function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Emit): void {
   switch (shape.tag) {
     case 'optional':
-      if ((left === null) !== (right === null)) sayDifference(path, left, right, say);
+      if ((left === null) !== (right === null)) emitDifference(path, left, right, say);
       else if (left !== null) diff(shape.item, left, right, path, say);
       return;
     case 'list': {
       const [leftItems, rightItems] = [left as unknown[], right as unknown[]];
       if (leftItems.length !== rightItems.length)
-        sayDifference(`${path}.length`, leftItems.length, rightItems.length, say);
+        emitDifference(`${path}.length`, leftItems.length, rightItems.length, say);
       const common = Math.min(leftItems.length, rightItems.length);
       for (let i = 0; i < common; i++) diff(shape.item, leftItems[i], rightItems[i], `${path}[${i}]`, say);
       return;
@@ -228,7 +228,7 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Sa
       (left as Own).fold(leftDigest, identity);
       (right as Own).fold(rightDigest, identity);
       if (leftDigest.hex() !== rightDigest.hex())
-        sayDifference(path, leftDigest.hex(), rightDigest.hex(), say);
+        emitDifference(path, leftDigest.hex(), rightDigest.hex(), say);
       return;
     }
     case 'ref': {
@@ -239,15 +239,15 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Sa
       );
       for (const field of ['hash', 'sizeBytes', 'keyId'] as const) {
         if (leftRef[field] !== rightRef[field])
-          sayDifference(`${path}.${field}`, leftRef[field], rightRef[field], say);
+          emitDifference(`${path}.${field}`, leftRef[field], rightRef[field], say);
       }
       return;
     }
     default:
-      if (left !== right) sayDifference(path, left, right, say);
+      if (left !== right) emitDifference(path, left, right, say);
   }
 }
 
-function sayDifference(path: string, left: unknown, right: unknown, say: Say): void {
+function emitDifference(path: string, left: unknown, right: unknown, say: Emit): void {
   say(`${path}: ${JSON.stringify(left)} ≠ ${JSON.stringify(right)}`);
 }

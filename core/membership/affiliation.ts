@@ -73,13 +73,13 @@ export const leavingShape = record({
   stayingCount: integer,
 });
 /** The state of a node that has already left, such as after a restart. */
-export const GONE_FOR_LONG: Leaving = {
+export const ALREADY_LEFT: Leaving = {
   ...{ order: null, stage: GONE, untilUs: NEVER_US, podsUntilUs: 0, isLate: true },
   ...{ staying: [], stayingCount: 0 },
 };
 export type Leaving = Of<typeof leavingShape>;
 
-const MOST_CANDIDACIES = 4_096;
+const MAX_CANDIDACIES = 4_096;
 /** The maximum number of join commands that await a disk write. Older ones get no reply and must be repeated. */
 const MAX_UNANSWERED = 16;
 
@@ -93,7 +93,7 @@ export const affiliationShape = record({
   storeAtUs: integer,
   /** The callers that receive JOINED once the certificate is on disk. */
   unanswered: list(replyAddressShape, MAX_UNANSWERED),
-  candidacies: list(candidacyShape, MOST_CANDIDACIES),
+  candidacies: list(candidacyShape, MAX_CANDIDACIES),
   leaving: optional(leavingShape),
 });
 export type Affiliation = Of<typeof affiliationShape>;
@@ -122,12 +122,12 @@ export function laterOf(left: Certificate | null, right: Certificate | null): Ce
   return left.untilWallUs >= right.untilWallUs ? left : right;
 }
 
-export function hasRunOut({ untilWallUs }: Certificate, now: Now): boolean {
+export function isCertificateExpired({ untilWallUs }: Certificate, now: Now): boolean {
   return now.wallUs >= untilWallUs;
 }
 
 /** Adopts a new certificate and writes it to disk. */
-export function keepCertificate(node: Node, out: Outbox, certificate: Certificate): void {
+export function adoptCertificate(node: Node, out: Outbox, certificate: Certificate): void {
   const affiliation = affiliationOf(node);
   affiliation.certificate = certificate;
   storeAffiliation(node, out, affiliation);
@@ -143,7 +143,7 @@ export function hasLeft(node: Node): boolean {
 }
 
 /** Returns true if `from` is authorised to send operator commands to this node. */
-export function isOrderedBy(node: Node, from: Peer): boolean {
+export function mayCommand(node: Node, from: Peer): boolean {
   return node.config.orderedBy.includes(from);
 }
 
@@ -167,7 +167,7 @@ export function onAffiliationStored(node: Node, now: Now, out: Outbox, n: number
   if (affiliation === null || affiliation.storing !== n) return;
   affiliation.storing = 0;
   if (condition === DISK_FINE) {
-    for (const replyAddress of affiliation.unanswered.splice(0)) sayJoined(node, out, replyAddress);
+    for (const replyAddress of affiliation.unanswered.splice(0)) sendJoined(node, out, replyAddress);
     return;
   }
   note(node, out, null, NOTE_UNSTORED, node.self);
@@ -178,24 +178,24 @@ export function onAffiliationStored(node: Node, now: Now, out: Outbox, n: number
 export function answerJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
   const { affiliation } = node;
   const isStored = affiliation === null || (affiliation.storing === 0 && affiliation.storeAtUs === NEVER_US);
-  if (isStored) sayJoined(node, out, replyAddress);
+  if (isStored) sendJoined(node, out, replyAddress);
   else affiliation.unanswered = [...affiliation.unanswered, replyAddress].slice(-MAX_UNANSWERED);
 }
 
-function sayJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
+function sendJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
   const certificate = certificateOf(node);
   if (certificate !== null) replyTo(node, out, replyAddress, JOINED, { certificate } satisfies Joined);
 }
 
 /** Retries a failed write when its delay has passed. */
-export function storeAgain(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
+export function retryAffiliationStore(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
   if (now.monoUs >= affiliation.storeAtUs) storeAffiliation(node, out, affiliation);
 }
 
 export function restoreAffiliation(node: Node, { certificate, hasLeft: isGone }: AffiliationRecord): void {
   const affiliation = affiliationOf(node);
   affiliation.certificate = certificate;
-  affiliation.leaving = isGone ? { ...GONE_FOR_LONG } : null;
+  affiliation.leaving = isGone ? { ...ALREADY_LEFT } : null;
 }
 
 /** Returns the time of the next timer for joining, sponsoring or leaving. */

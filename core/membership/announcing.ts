@@ -11,7 +11,7 @@ import type { Application } from './affiliation-bodies.ts';
 
 /** Validates the node's own attestations, and schedules its first heartbeat after a random delay. */
 
-export function startPresence(node: Node, now: Now): void {
+export function startHeartbeats(node: Node, now: Now): void {
   node.presence.valid = validMask(node, node.config.manifest, node.config.attestations);
   const periodUs = node.config.parameters.heartbeatUs;
   node.presence.nextBeatUs = now.monoUs + 1 + drawBelow(node.random, Math.min(periodUs, 1 << 20));

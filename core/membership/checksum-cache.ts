@@ -10,7 +10,7 @@ const ranks = new Float64Array(2 * PLACES);
 const words = new Int32Array(ranks.buffer);
 
 /** Copies the cached checksum term of a member into `term`. Returns false on a cache miss. */
-export function recallTerm(member: Member, rank: number, term: Digest): boolean {
+export function readCachedTerm(member: Member, rank: number, term: Digest): boolean {
   const place = member.peer & (PLACES - 1);
   if (members[place] !== member || ranks[2 * place] !== rank) return false;
   term.high = words[4 * place + 2];
@@ -18,7 +18,7 @@ export function recallTerm(member: Member, rank: number, term: Digest): boolean 
   return true;
 }
 
-export function keepTerm(member: Member, rank: number, { high, low }: Digest): void {
+export function cacheTerm(member: Member, rank: number, { high, low }: Digest): void {
   const place = member.peer & (PLACES - 1);
   members[place] = member;
   ranks[2 * place] = rank;

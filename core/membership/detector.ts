@@ -4,7 +4,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { note, send } from '../base/send.ts';
-import { certificateOf, hasLeft, hasRunOut } from './affiliation.ts';
+import { certificateOf, hasLeft, isCertificateExpired } from './affiliation.ts';
 import {
   announceLeave,
   isLeaveSpread,
@@ -15,8 +15,8 @@ import {
 import { isOwnAdmitted } from './expiry.ts';
 import { onGossip } from './gossip-updates.ts';
 import { announceTo } from './announcing.ts';
-import { firstToHear } from './members.ts';
-import { onAck, onNack, onPing, onPingReq, tellDoubted } from './probe.ts';
+import { announcementTargets } from './members.ts';
+import { onAck, onNack, onPing, onPingReq, notifySuspect } from './probe.ts';
 import { onFindMembers, onMembers } from './push-pull.ts';
 
 /**
@@ -39,7 +39,7 @@ function mayStart(node: Node, now: Now): boolean {
 
 function begin(node: Node, now: Now, out: Outbox): void {
   if (node.config.detector === 'heartbeat') {
-    for (const index of firstToHear(node, node.config.indexNodes)) announceTo(node, out, index);
+    for (const index of announcementTargets(node, node.config.indexNodes)) announceTo(node, out, index);
   } else {
     routeKnown(node, out);
     startMembership(node, now, out);
@@ -79,14 +79,14 @@ export function onDetection(node: Node, now: Now, out: Outbox, envelope: Envelop
 
 export function onDetectorAlarm(node: Node, now: Now, out: Outbox): void {
   if (node.membership !== null) onMembershipAlarm(node, node.membership, now, out);
-  else if (isToResume(node, now)) begin(node, now, out);
+  else if (shouldResume(node, now)) begin(node, now, out);
 }
 
 /** Returns true if the certificate has become valid, such as after a clock correction. No join command is needed then. */
-function isToResume(node: Node, now: Now): boolean {
+function shouldResume(node: Node, now: Now): boolean {
   if (node.config.detector === 'heartbeat' || hasLeft(node)) return false;
   const certificate = certificateOf(node);
-  if (certificate === null || hasRunOut(certificate, now)) return false;
+  if (certificate === null || isCertificateExpired(certificate, now)) return false;
   return isOwnAdmitted(node, now);
 }
 
@@ -94,7 +94,7 @@ export function nextDetectorUs(node: Node): number {
   return node.membership === null ? NEVER_US : nextMembershipUs(node, node.membership);
 }
 
-export function sayDeparture(node: Node, now: Now): void {
+export function announceDeparture(node: Node, now: Now): void {
   if (node.membership !== null) announceLeave(node, node.membership, now);
 }
 
@@ -118,6 +118,6 @@ function routeKnown(node: Node, out: Outbox): void {
 }
 
 /** Handles a sign of life from outside SWIM. If the peer is suspected or dead here, it is notified so that it can refute. */
-export function hearOtherwise(node: Node, out: Outbox, peer: Peer): void {
-  if (node.membership !== null) tellDoubted(node, node.membership, out, peer);
+export function onSignOfLife(node: Node, out: Outbox, peer: Peer): void {
+  if (node.membership !== null) notifySuspect(node, node.membership, out, peer);
 }

@@ -7,9 +7,9 @@ import { note } from '../base/send.ts';
 import { admit, isAdmitted } from '../trust/admission.ts';
 import type { Certificate } from '../schema/admission-documents.ts';
 import { isRemoved } from '../trust/genesis.ts';
-import { certificateOf, keepCertificate } from './affiliation.ts';
+import { certificateOf, adoptCertificate } from './affiliation.ts';
 import { isLiveState, LEFT, memberShape, type Member } from './member.ts';
-import { changed, endSuspicion, forget, sayerOf, spread } from './updates.ts';
+import { notifyMemberChange, endSuspicion, forget, accuserOf, spread } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 
 /**
@@ -64,11 +64,11 @@ function expel(node: Node, membership: Membership, now: Now, out: Outbox, row: n
   note(node, out, null, NOTE_EXPIRED, peer);
   // The node is alone again, so it soon contacts the members that it used to know.
   if (table.liveCount < 2) membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
-  if (isLiveState(before)) changed(node, membership, peer, types, before, LEFT, now, out);
+  if (isLiveState(before)) notifyMemberChange(node, membership, peer, types, before, LEFT, now, out);
 }
 
 /** Merges a renewed certificate. The later expiry wins, regardless of the sender and of the member's state. */
-export function hearRenewal(
+export function mergeRenewal(
   node: Node,
   membership: Membership,
   now: Now,
@@ -83,14 +83,14 @@ export function hearRenewal(
     return;
   }
   // Other members may remember a renewal that this node's disk has lost.
-  if (row === 0) keepCertificate(node, out, certificate);
+  if (row === 0) adoptCertificate(node, out, certificate);
   takeRenewal(node, membership, now, row, certificate);
 }
 
 /** Adopts a valid renewal from the operator, and gossips it so that members learn of it before the old one expires. */
 export function renewOwn(node: Node, now: Now, out: Outbox, certificate: Certificate): void {
   if (certificate.untilWallUs <= (certificateOf(node)?.untilWallUs ?? 0)) return;
-  keepCertificate(node, out, certificate);
+  adoptCertificate(node, out, certificate);
   if (node.membership !== null) takeRenewal(node, node.membership, now, 0, certificate);
 }
 
@@ -105,7 +105,7 @@ function takeRenewal(
   const peer = table.peerAt(row);
   const said = node.pure.once(memberShape, { ...table.saidAt(row), certificate });
   table.renew(row, node.pure.rank(peer), said);
-  spread(node, membership, now, peer, sayerOf(node, membership, row) ?? peer, true);
+  spread(node, membership, now, peer, accuserOf(node, membership, row) ?? peer, true);
 }
 
 /** Returns true if the node's own certificate is valid now. */

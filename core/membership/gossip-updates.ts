@@ -2,14 +2,14 @@ import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { GOSSIP } from '../schema/kinds.ts';
-import { drawMembers } from './members.ts';
+import { sampleMembers } from './members.ts';
 import { MAX_GOSSIP_UPDATES, type GossipUpdates } from './member-messages.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { retransmitLimit } from './gossip.ts';
 import { roughSizeBytes, type Member } from './member.ts';
-import { hearOf } from './transitions.ts';
-import { memberAt, sayerOf } from './updates.ts';
+import { mergeUpdate } from './transitions.ts';
+import { memberAt, accuserOf } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 import { send } from '../base/send.ts';
 
@@ -41,7 +41,7 @@ export function takeUpdates(
   const items = new Array<Member>(Math.min(most, queue.size + told));
   let sizeBytes = 0;
   if (told === 1) {
-    items[0] = memberAt(table, aboutRow, sayerOf(node, membership, aboutRow), false);
+    items[0] = memberAt(table, aboutRow, accuserOf(node, membership, aboutRow), false);
     sizeBytes = roughSizeBytes(items[0]);
   }
   let count = told;
@@ -61,7 +61,7 @@ export function takeUpdates(
 }
 
 /** Merges the updates in a message. From a non-member, it accepts only ALIVE updates and updates about this node. */
-export function hearUpdates(
+export function mergeUpdates(
   node: Node,
   membership: Membership,
   now: Now,
@@ -79,7 +79,7 @@ export function hearUpdates(
   for (; i < items.length; i = table.skipHeard(items, i + 1)) {
     const told = items[i];
     if (isMember || told.peer === node.self || told.state === 0)
-      hearOf(node, membership, now, out, told, from);
+      mergeUpdate(node, membership, now, out, told, from);
     else countRefusal(node, REFUSAL_STRANGER);
   }
 }
@@ -93,7 +93,7 @@ export function onGossip(
 ): void {
   const row = membership.table.find(envelope.from);
   if (row >= 0) membership.table.see(row, now.monoUs, envelope.originBoot);
-  hearUpdates(node, membership, now, out, envelope.from, envelope.body as GossipUpdates);
+  mergeUpdates(node, membership, now, out, envelope.from, envelope.body as GossipUpdates);
 }
 
 export function nextGossipUs(membership: Membership): number {
@@ -104,7 +104,7 @@ export function nextGossipUs(membership: Membership): number {
 export function onGossipAlarm(node: Node, membership: Membership, now: Now, out: Outbox): void {
   if (now.monoUs < membership.nextGossipUs) return;
   const { gossipNodes, gossipUs } = node.config.parameters;
-  for (const to of drawMembers(node, gossipNodes)) {
+  for (const to of sampleMembers(node, gossipNodes)) {
     if (membership.queue.size === 0) break;
     const body = takeUpdates(node, membership, MAX_GOSSIP_UPDATES);
     send(node, out, GOSSIP, to, body);

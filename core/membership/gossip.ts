@@ -92,7 +92,7 @@ export class GossipQueue implements Own {
       this.size--;
       if (sent >> 1 < limit) this.insert(peer, from, sent, count - i - 1);
     }
-    this.letGo();
+    this.releaseBuffer();
   }
 
   clone(): GossipQueue {
@@ -142,7 +142,7 @@ export class GossipQueue implements Own {
     let kept = 0;
     for (let i = 0; i < this.size; i++) if (keeps(this.placeOf(i))) this.copy(i, kept++);
     this.size = kept;
-    this.letGo();
+    this.releaseBuffer();
   }
 
   private placeOf(i: number): number {
@@ -163,7 +163,7 @@ export class GossipQueue implements Own {
     this.write(to, this.items[place + PEER], this.items[place + FROM], this.items[place + SENT]);
   }
 
-  private letGo(): void {
+  private releaseBuffer(): void {
     if (this.size > 0 || this.items.length <= KEPT * ITEM) return;
     this.items = NO_ITEMS;
     this.first = 0;

@@ -2,7 +2,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
 import type { Node } from './node.ts';
 import { integer, list, peer, record, type Of } from '../kernel/shape.ts';
-import { PROBED_IN_VAIN, PROBED_INDIRECTLY, PROBED_LATE, PROBED_NEVER } from './probe-results.ts';
+import { PROBED_NO_REPLY, PROBED_INDIRECTLY, PROBED_LATE, PROBED_NEVER } from './probe-results.ts';
 import { isLiveState, MEMBER_STATES } from './member.ts';
 
 /** Adjusts the node's Lifeguard local health score, within [0, most]. A higher score means less healthy. */
@@ -127,7 +127,7 @@ function signOf(node: Node, now: Now, state: number, probed: number, seenUs: num
       return 'slow';
     case PROBED_INDIRECTLY:
       return 'one-way';
-    case PROBED_IN_VAIN:
+    case PROBED_NO_REPLY:
       return isHeard ? 'one-way' : 'silent';
     default:
       return 'well';

@@ -7,7 +7,7 @@ import type { Node } from './node.ts';
 import type { Seed } from '../schema/admission-documents.ts';
 import { changeScore } from './health.ts';
 import { ALIVE, LEFT, memberShape, type Member } from './member.ts';
-import { denied, spread } from './updates.ts';
+import { spreadRefutation, spread } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 
 /**
@@ -20,18 +20,24 @@ export const INCARNATIONS = 65_536;
  * The largest incarnation jump that is accepted. An honest member exceeds it only after a thousand unnoticed restarts,
  * and a Byzantine node needs millions of messages to exhaust the number range.
  */
-export const MAX_LEAP = 2 ** 26;
+export const MAX_INCARNATION_JUMP = 2 ** 26;
 /** Above this value, a node could no longer refute an update. */
-const MAX_INCARNATION = Number.MAX_SAFE_INTEGER - 2 * MAX_LEAP;
+const MAX_INCARNATION = Number.MAX_SAFE_INTEGER - 2 * MAX_INCARNATION_JUMP;
 
 export function membershipRecordOf(node: Node): DiskRecord {
   return recordOf({ membership: { incarnation: node.incarnation, known: node.known } });
 }
 
 /** Handles an update about this node, and refutes a wrong one with a higher incarnation. */
-export function hearOfSelf(node: Node, membership: Membership, now: Now, out: Outbox, told: Member): void {
+export function onUpdateAboutSelf(
+  node: Node,
+  membership: Membership,
+  now: Now,
+  out: Outbox,
+  told: Member,
+): void {
   const known = membership.table.incarnationAt(0);
-  // `MAX_LEAP` does not apply here: forged updates may have raised the incarnation, and only a higher one refutes them.
+  // `MAX_INCARNATION_JUMP` does not apply here: forged updates may have raised the incarnation, and only a higher one refutes them.
   if (membership.isLeaving || told.incarnation > MAX_INCARNATION) return;
   if (told.incarnation < known) {
     // The sender has missed this node's current state, so move that state to the front of the gossip queue.
@@ -51,7 +57,7 @@ function raise(node: Node, membership: Membership, now: Now, out: Outbox, incarn
     const said = node.pure.once(memberShape, { ...table.saidAt(0), incarnation });
     table.revive(0, node.pure.rank(node.self), said);
     membership.score = changeScore(membership.score, 1, healthMax);
-    denied(node, membership, now, out);
+    spreadRefutation(node, membership, now, out);
   } else if (membership.storing === 0) {
     node.incarnation = incarnation;
     save(node, membership, out);

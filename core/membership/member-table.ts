@@ -5,7 +5,7 @@ import { mixWord } from '../kernel/rng.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import type { Own } from '../kernel/shape.ts';
 import type { Certificate } from '../schema/admission-documents.ts';
-import { keepTerm, recallTerm } from './checksum-cache.ts';
+import { cacheTerm, readCachedTerm } from './checksum-cache.ts';
 import { ALIVE, isLiveState, type Member } from './member.ts';
 
 /** The 32-bit columns of a row. */
@@ -342,10 +342,10 @@ export class MemberTable implements Own {
   private describe(row: number, rank: number): void {
     const said = this.said[row];
     const isAsSaid = said.incarnation === this.incarnationAt(row);
-    if (isAsSaid && recallTerm(said, rank, this.term)) return;
+    if (isAsSaid && readCachedTerm(said, rank, this.term)) return;
     this.term.clear().integer(rank).integer(this.incarnationAt(row)).word(this.typesAt(row));
     this.term.text(this.addressAt(row)).integer(this.untilWallUsAt(row));
-    if (isAsSaid) keepTerm(said, rank, this.term);
+    if (isAsSaid) cacheTerm(said, rank, this.term);
   }
 
   private findNextExpiry(): void {

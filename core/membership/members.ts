@@ -51,7 +51,7 @@ export function memberStateOf(node: Node, peer: Peer): number | null {
 }
 
 /** Returns true if a peer is unknown or has left. It is always false with the `heartbeat` detector. */
-export function isNoMember(node: Node, peer: Peer): boolean {
+export function isNonMember(node: Node, peer: Peer): boolean {
   if (node.membership === null) return false;
   const state = memberStateOf(node, peer);
   return state === null || state === LEFT;
@@ -75,7 +75,7 @@ export function membersOf(node: Node, type: NodeType): Peer[] {
 }
 
 /** Samples up to `count` live members other than this node and `except`. The `heartbeat` detector samples index nodes. */
-export function drawMembers(node: Node, count: number, except: Peer = NOBODY): readonly Peer[] {
+export function sampleMembers(node: Node, count: number, except: Peer = NOBODY): readonly Peer[] {
   if (node.membership === null) {
     const known = indexNodesOf(node).filter((peer) => peer !== node.self && peer !== except);
     return drawSome(node.random, known, count);
@@ -102,7 +102,7 @@ export function drawMembers(node: Node, count: number, except: Peer = NOBODY): r
 }
 
 /** Samples the index nodes that receive an announcement and forward it (R5.2-3). An index node also includes itself. */
-export function firstToHear(node: Node, indexNodes: readonly Peer[]): Peer[] {
+export function announcementTargets(node: Node, indexNodes: readonly Peer[]): Peer[] {
   const others = indexNodes.filter((index) => index !== node.self);
   const drawn = [...drawSome(node.random, others, node.config.parameters.announceTo)];
   return !hasType(node.config.manifest, 'index') || others.length === indexNodes.length

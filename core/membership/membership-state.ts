@@ -38,14 +38,14 @@ export const MAX_RELAYS = 256;
 const departedShape = record({ peer, atUs: integer });
 
 /** The bound on member lists. The `maxMembers` parameter never exceeds it. */
-const MOST_MEMBERS = 1_000_000;
+const MEMBER_LIST_LIMIT = 1_000_000;
 
 /** One member's view of the cluster (R5.2-2). */
 export const membershipShape = record({
   table: own(() => new MemberTable()),
   queue: own(() => new GossipQueue()),
   /** The live index nodes, sorted by rank. */
-  indexNodes: list(peer, MOST_MEMBERS),
+  indexNodes: list(peer, MEMBER_LIST_LIMIT),
   startedUs: integer,
   isLeaving: flag,
   /** True once another member has sent this node its member table. */
@@ -57,9 +57,9 @@ export const membershipShape = record({
   probe: probeShape,
   nextProbeUs: integer,
   relays: list(relayShape, MAX_RELAYS),
-  suspicions: list(suspicionShape, MOST_MEMBERS),
+  suspicions: list(suspicionShape, MEMBER_LIST_LIMIT),
   /** Oldest first. */
-  departed: list(departedShape, MOST_MEMBERS),
+  departed: list(departedShape, MEMBER_LIST_LIMIT),
   outages: outagesShape,
   nextGossipUs: integer,
   nextSyncUs: integer,

@@ -14,9 +14,9 @@ import { ALIVE, LEFT, typesOf } from './member.ts';
 import { MemberTable } from './member-table.ts';
 import { nextGossipUs, onGossipAlarm } from './gossip-updates.ts';
 import { createMembership, type Membership } from './membership-state.ts';
-import { nextProbingUs, onProbeAlarm, startProbing, tellDoubted } from './probe.ts';
+import { nextProbingUs, onProbeAlarm, startProbing, notifySuspect } from './probe.ts';
 import type { Suspicion } from './suspicion.ts';
-import { spread, forgetOldest, changed } from './updates.ts';
+import { spread, forgetOldest, notifyMemberChange } from './updates.ts';
 import { declareDead } from './transitions.ts';
 
 /** Starts with only this node in the table, and asks seeds and remembered members for the rest. */
@@ -31,7 +31,7 @@ export function startMembership(node: Node, now: Now, out: Outbox): void {
   const membership = createMembership(table, now.monoUs);
   node.membership = membership;
   startProbing(node, membership, now);
-  changed(node, membership, node.self, types, null, ALIVE, now, out);
+  notifyMemberChange(node, membership, node.self, types, null, ALIVE, now, out);
   joinCluster(node, membership, now, out);
 }
 
@@ -71,7 +71,7 @@ function actsAtUs(node: Node, { dueUs, isWarned }: Suspicion): number {
 function warn(node: Node, membership: Membership, now: Now, out: Outbox, suspicion: Suspicion): void {
   suspicion.isWarned = true;
   suspicion.dueUs = Math.max(suspicion.dueUs, now.monoUs + node.config.parameters.probeTimeoutUs);
-  tellDoubted(node, membership, out, suspicion.peer);
+  notifySuspect(node, membership, out, suspicion.peer);
 }
 
 /** Gossips that this node is leaving. LEFT overrides the other states, so the node is not suspected afterwards. */

@@ -16,11 +16,11 @@ import { reply, send } from '../base/send.ts';
 import { changeScore, probeIntervalUs, scoreOfFailure } from './health.ts';
 import type { MemberTable } from './member-table.ts';
 import { ALIVE, LEFT } from './member.ts';
-import { PROBED_IN_TIME, PROBED_IN_VAIN, PROBED_INDIRECTLY, PROBED_LATE } from './probe-results.ts';
+import { PROBED_IN_TIME, PROBED_NO_REPLY, PROBED_INDIRECTLY, PROBED_LATE } from './probe-results.ts';
 import { accuse } from './transitions.ts';
 import { MAX_RELAYS, type Membership } from './membership-state.ts';
-import { drawMembers } from './members.ts';
-import { hearUpdates, MAX_PIGGYBACK, takeUpdates } from './gossip-updates.ts';
+import { sampleMembers } from './members.ts';
+import { mergeUpdates, MAX_PIGGYBACK, takeUpdates } from './gossip-updates.ts';
 
 /** A relay sends its NACK after this share of the probe timeout, so that the NACK arrives before the requester gives up. */
 const NACK_AFTER_PERCENT = 80;
@@ -41,7 +41,7 @@ export function onProbeAlarm(node: Node, membership: Membership, now: Now, out: 
   if (now.monoUs >= membership.nextProbeUs) {
     endProbe(node, membership, now, out);
     beginProbe(node, membership, now, out);
-  } else if (now.monoUs >= membership.probe.timeoutUs) askOthers(node, membership, out);
+  } else if (now.monoUs >= membership.probe.timeoutUs) requestIndirectProbes(node, membership, out);
 }
 
 /** Probes the next member of the round. Dead members are skipped, but suspects are probed. */
@@ -77,11 +77,11 @@ function nextOfRound(node: Node, { probe, table, isLeaving }: Membership): numbe
 }
 
 /** Asks other members to probe a target that has not answered in time. */
-function askOthers(node: Node, membership: Membership, out: Outbox): void {
+function requestIndirectProbes(node: Node, membership: Membership, out: Outbox): void {
   const { probe } = membership;
   const { indirectProbes, nacks } = node.config.parameters;
   probe.timeoutUs = NEVER_US;
-  const others = drawMembers(node, indirectProbes, probe.peer);
+  const others = sampleMembers(node, indirectProbes, probe.peer);
   for (const other of others) {
     out.send(PING_REQ, node.self, other, node.self, node.bootCount, probe.n, 1, { target: probe.peer });
   }
@@ -97,17 +97,17 @@ function endProbe(node: Node, membership: Membership, now: Now, out: Outbox): vo
   if (row < 0 || probe.isAcked) return;
   const change = scoreOfFailure(probe.nacksExpected, probe.nacks);
   membership.score = changeScore(membership.score, change, node.config.parameters.healthMax);
-  table.noteProbe(row, PROBED_IN_VAIN);
+  table.noteProbe(row, PROBED_NO_REPLY);
   accuse(node, membership, now, out, row, table.incarnationAt(row), node.self);
   // Notify the suspect now instead of at its next probe. If the fault was local, its refutation then arrives early.
-  tellDoubted(node, membership, out, target);
+  notifySuspect(node, membership, out, target);
 }
 
 /** Tells a member that it is considered suspect or dead, because only the member itself can refute that. */
-export function tellDoubted(node: Node, membership: Membership, out: Outbox, peer: Peer): void {
+export function notifySuspect(node: Node, membership: Membership, out: Outbox, peer: Peer): void {
   const { table } = membership;
   const row = table.find(peer);
-  if (row < 0 || node.config.parameters.buddy === 0 || !isDoubted(table, row)) return;
+  if (row < 0 || node.config.parameters.buddy === 0 || !isSuspectOrDead(table, row)) return;
   const body = takeUpdates(node, membership, MAX_PIGGYBACK, row);
   send(node, out, PING, peer, body);
 }
@@ -117,13 +117,13 @@ export function onPing(node: Node, membership: Membership, now: Now, out: Outbox
   const { from, origin } = envelope;
   const row = table.find(from);
   if (row >= 0) table.see(row, now.monoUs, origin === from ? envelope.originBoot : 0);
-  hearUpdates(node, membership, now, out, from, envelope.body as GossipUpdates);
-  const isToBeTold = row >= 0 && isDoubted(table, row);
+  mergeUpdates(node, membership, now, out, from, envelope.body as GossipUpdates);
+  const isToBeTold = row >= 0 && isSuspectOrDead(table, row);
   reply(node, out, envelope, ACK, takeUpdates(node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1, true));
 }
 
 /** Returns true if a member is suspect or dead. */
-export function isDoubted(table: MemberTable, row: number): boolean {
+export function isSuspectOrDead(table: MemberTable, row: number): boolean {
   const state = table.stateAt(row);
   return state !== ALIVE && state !== LEFT;
 }
@@ -137,8 +137,8 @@ export function onAck(node: Node, membership: Membership, now: Now, out: Outbox,
     return;
   }
   table.see(row, now.monoUs, 0);
-  hearUpdates(node, membership, now, out, from, envelope.body as GossipUpdates);
-  if (origin !== node.self) passOn(node, membership, out, envelope);
+  mergeUpdates(node, membership, now, out, from, envelope.body as GossipUpdates);
+  if (origin !== node.self) forwardAck(node, membership, out, envelope);
   else if (probe.peer !== NOBODY && probe.n === n && originBoot === node.bootCount)
     noteAnswer(node, membership, now, from);
 }
@@ -190,7 +190,7 @@ export function onNack(node: Node, { probe }: Membership, envelope: Envelope): v
 }
 
 /** Forwards the ACK of an indirect probe to the member that requested the probe. */
-function passOn(node: Node, { relays }: Membership, out: Outbox, envelope: Envelope): void {
+function forwardAck(node: Node, { relays }: Membership, out: Outbox, envelope: Envelope): void {
   const { from, origin, originBoot, n } = envelope;
   const place = relays.findIndex(
     (one) => one.n === n && one.target === from && one.origin === origin && one.originBoot === originBoot,

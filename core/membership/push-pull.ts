@@ -9,11 +9,11 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { rememberMembers } from './incarnation.ts';
 import { ALIVE, DEAD, LEFT, type Member } from './member.ts';
-import { hearOf } from './transitions.ts';
-import { hasRoom, memberAt, ownMember, sayerOf } from './updates.ts';
+import { mergeUpdate } from './transitions.ts';
+import { hasRoom, memberAt, ownMember, accuserOf } from './updates.ts';
 import type { Membership } from './membership-state.ts';
-import { drawMembers } from './members.ts';
-import { isDoubted } from './probe.ts';
+import { sampleMembers } from './members.ts';
+import { isSuspectOrDead } from './probe.ts';
 import { send } from '../base/send.ts';
 
 /** Up to 2^5 members, tables are synced at the base interval. Larger clusters sync less often. */
@@ -25,16 +25,16 @@ export function pushPullScale(members: number): number {
 }
 
 /** This long before a certificate expires, the node asks other members whether it was renewed. */
-const LAST_CALL_US = 5_000_000;
+const RENEWAL_CHECK_US = 5_000_000;
 
 /** The number of contacts that an isolated node asks at once. */
 const JOIN_ASKS = 3;
 /** The maximum number of times that the join backoff doubles. */
-const MOST_DOUBLINGS = 3;
+const MAX_DOUBLINGS = 3;
 
 /** Asks a few seeds or remembered members for their member tables, with exponential backoff. */
 export function joinCluster(node: Node, membership: Membership, now: Now, out: Outbox): void {
-  const known = acquaintancesOf(node);
+  const known = knownContactsOf(node);
   const { joinUs } = node.config.parameters;
   if (known.length === 0) {
     membership.nextSyncUs = NEVER_US;
@@ -45,12 +45,12 @@ export function joinCluster(node: Node, membership: Membership, now: Now, out: O
   for (let i = 0; i < Math.min(JOIN_ASKS, known.length); i++) {
     askMembers(node, membership, out, known[(first + i) % known.length]);
   }
-  membership.nextSyncUs = now.monoUs + joinUs * 2 ** Math.min(membership.joinTries, MOST_DOUBLINGS);
+  membership.nextSyncUs = now.monoUs + joinUs * 2 ** Math.min(membership.joinTries, MAX_DOUBLINGS);
   membership.joinTries++;
 }
 
 /** Returns the configured seeds and the members remembered from the previous boot. */
-export function acquaintancesOf(node: Node): Peer[] {
+export function knownContactsOf(node: Node): Peer[] {
   const peers: Peer[] = [];
   for (const { peer } of node.config.seeds) if (peer !== null && peer !== node.self) peers.push(peer);
   for (const { peer } of node.known) if (peer !== null && !peers.includes(peer)) peers.push(peer);
@@ -70,13 +70,13 @@ export function onPushPullAlarm(node: Node, membership: Membership, now: Now, ou
   const restUs = queue.restUs === 0 ? usualUs : Math.min(queue.restUs, usualUs);
   queue.restUs = 2 * restUs < usualUs ? 2 * restUs : 0;
   // Sync once more before a certificate expires, because gossip may have missed its renewal.
-  const lastCallUs = table.nextExpiryWallUs - LAST_CALL_US - now.wallUs;
+  const lastCallUs = table.nextExpiryWallUs - RENEWAL_CHECK_US - now.wallUs;
   membership.nextSyncUs = now.monoUs + (lastCallUs > 0 ? Math.min(restUs, lastCallUs) : restUs);
   if (membership.isLeaving) return;
   rememberMembers(node, membership, out);
-  for (const peer of drawMembers(node, 1)) askMembers(node, membership, out, peer);
+  for (const peer of sampleMembers(node, 1)) askMembers(node, membership, out, peer);
   for (const peer of findExpiring(membership, now)) askMembers(node, membership, out, peer);
-  const lost = drawLost(node, membership);
+  const lost = sampleUnreachable(node, membership);
   if (lost !== null) askMembers(node, membership, out, lost);
   for (const peer of findLeftSeeds(node, membership)) askMembers(node, membership, out, peer);
 }
@@ -93,16 +93,16 @@ function findLeftSeeds({ config }: Node, { table }: Membership): Peer[] {
 /** Returns a few live members whose certificates are about to expire. They are the best source for a renewal. */
 function findExpiring({ table }: Membership, now: Now): Peer[] {
   const expiring: Peer[] = [];
-  if (table.nextExpiryWallUs > now.wallUs + LAST_CALL_US) return expiring;
+  if (table.nextExpiryWallUs > now.wallUs + RENEWAL_CHECK_US) return expiring;
   for (let row = 1; row < table.count && expiring.length < JOIN_ASKS; row++)
-    if (table.isLiveAt(row) && table.untilWallUsAt(row) <= now.wallUs + LAST_CALL_US)
+    if (table.isLiveAt(row) && table.untilWallUsAt(row) <= now.wallUs + RENEWAL_CHECK_US)
       expiring.push(table.peerAt(row));
   return expiring;
 }
 
 /** Picks a random dead member or missing contact to sync with, in case a network partition has healed. */
-function drawLost(node: Node, { table, departed }: Membership): Peer | null {
-  const lost = acquaintancesOf(node).filter((peer) => table.find(peer) < 0);
+function sampleUnreachable(node: Node, { table, departed }: Membership): Peer | null {
+  const lost = knownContactsOf(node).filter((peer) => table.find(peer) < 0);
   for (const { peer } of departed) if (table.stateAt(table.find(peer)) === DEAD) lost.push(peer);
   return lost.length === 0 ? null : lost[drawBelow(node.random, lost.length)];
 }
@@ -111,7 +111,13 @@ function drawLost(node: Node, { table, departed }: Membership): Peer | null {
  * Asks an unknown sender for its table, subject to a rate limit. This node may have missed the sender's join, and a
  * real member replies with its certificate.
  */
-export function askStranger(node: Node, membership: Membership, now: Now, out: Outbox, from: Peer): void {
+export function queryUnknownSender(
+  node: Node,
+  membership: Membership,
+  now: Now,
+  out: Outbox,
+  from: Peer,
+): void {
   if (now.monoUs < membership.nextStrangerUs || membership.isLeaving) return;
   membership.nextStrangerUs = now.monoUs + node.config.parameters.joinUs;
   askMembers(node, membership, out, from);
@@ -143,14 +149,14 @@ export function onFindMembers(
     countRefusal(node, isOfCluster ? REFUSAL_FORGED : REFUSAL_MISPLACED);
     return;
   }
-  hearOf(node, membership, now, out, own, envelope.from);
+  mergeUpdate(node, membership, now, out, own, envelope.from);
   const row = table.find(own.peer);
   if (row >= 0) table.see(row, now.monoUs, envelope.originBoot);
   // A sender that was not admitted gets no information.
   if (row < 0) return;
   // The checksum does not distinguish suspect from alive, so a suspected sender gets the table anyway.
   const isSame = table.liveHigh === liveHigh && table.liveLow === liveLow;
-  if (isSame && !isDoubted(table, row)) return;
+  if (isSame && !isSuspectOrDead(table, row)) return;
   // During a mass start with a full gossip queue, do not request the table back, since most replies would be identical.
   const wantsBack = membership.queue.restUs === 0 || hasRoom(node, membership);
   sendTable(node, membership, out, envelope.from, wantsBack);
@@ -166,17 +172,17 @@ export function onMembers(
   const { rows, isLast, wantsBack, liveHigh, liveLow } = envelope.body as Members;
   const { table } = membership;
   const { from } = envelope;
-  if (table.find(from) < 0 && !acquaintancesOf(node).includes(from)) {
+  if (table.find(from) < 0 && !knownContactsOf(node).includes(from)) {
     // Accept rows from an unknown sender only after verifying its own certificate.
     const own = rows.find(({ peer, state }) => peer === from && state === ALIVE);
-    if (own !== undefined) hearOf(node, membership, now, out, own, from);
+    if (own !== undefined) mergeUpdate(node, membership, now, out, own, from);
     if (table.find(from) < 0) {
       countRefusal(node, REFUSAL_STRANGER);
       return;
     }
   }
   const wasAlone = table.liveCount < 2;
-  hearTable(node, membership, now, out, rows, from);
+  mergeTable(node, membership, now, out, rows, from);
   // A new member only needs to gossip about itself, because the others already know the rest.
   if (wasAlone) membership.queue.keepOnly(node.self);
   const isSame = table.liveHigh === liveHigh && table.liveLow === liveLow;
@@ -190,7 +196,7 @@ export function onMembers(
 }
 
 /** Merges another member's table. */
-function hearTable(
+function mergeTable(
   node: Node,
   membership: Membership,
   now: Now,
@@ -205,13 +211,13 @@ function hearTable(
   for (const told of rows) {
     // Fast path: a table that was copied from the sender has the same rows in the same order.
     if (next < table.count && table.saidAt(next) === told) next++;
-    else if (told.state === ALIVE) next = hearOf(node, membership, now, out, told, from) + 1;
+    else if (told.state === ALIVE) next = mergeUpdate(node, membership, now, out, told, from) + 1;
     else isAnyAccused = true;
   }
   // Merge suspicions last, when the accusers are already in the table.
   if (!isAnyAccused) return;
   for (const told of rows)
-    if (told.state !== ALIVE && hearOf(node, membership, now, out, told, from) < 0)
+    if (told.state !== ALIVE && mergeUpdate(node, membership, now, out, told, from) < 0)
       node.hooks.onAbsent(node, told.peer, told.types);
 }
 
@@ -223,7 +229,7 @@ function sendTable(node: Node, membership: Membership, out: Outbox, to: Peer, wa
     const end = Math.min(table.count, first + MAX_ROWS);
     const rows = new Array<Member>(end - first);
     for (let row = first; row < end; row++)
-      rows[row - first] = memberAt(table, row, sayerOf(node, membership, row), true);
+      rows[row - first] = memberAt(table, row, accuserOf(node, membership, row), true);
     const isLast = end === table.count;
     const body: Members = { rows, isLast, wantsBack, liveHigh: table.liveHigh, liveLow: table.liveLow };
     out.send(MEMBERS, node.self, to, node.self, node.bootCount, n, chunk, body);

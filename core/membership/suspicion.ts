@@ -1,4 +1,4 @@
-import { lnBillionths, log10Milli, MOST_LN } from '../kernel/logarithm.ts';
+import { lnBillionths, log10Milli, MAX_LN_ARGUMENT } from '../kernel/logarithm.ts';
 import { flag, integer, list, peer, record, upTo, type Of } from '../kernel/shape.ts';
 
 /** Returns the minimum suspicion timeout: mult × max(1, log10 N) × the probe interval (R5.2-2). */
@@ -9,7 +9,7 @@ export function suspicionTimeoutUs(mult: number, members: number, probeUs: numbe
 
 /** Returns the confirmations needed to reach the minimum timeout: mult − 2, or 0 if the cluster is too small. */
 export function confirmationsNeeded(mult: number, members: number): number {
-  const needed = Math.max(0, Math.min(mult, MOST_LN) - 2);
+  const needed = Math.max(0, Math.min(mult, MAX_LN_ARGUMENT) - 2);
   return members - 2 < needed ? 0 : needed;
 }
 
@@ -29,7 +29,7 @@ export function suspicionLastsUs(
   return Math.max(leastUs, Math.floor((mostUs - shorterUs) / 1_000) * 1_000);
 }
 
-export const MAX_ACCUSERS = MOST_LN;
+export const MAX_ACCUSERS = MAX_LN_ARGUMENT;
 
 /** An open suspicion. The member is declared dead at `dueUs`. */
 export const suspicionShape = record({

@@ -6,16 +6,23 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FULL, REFUSAL_MALFORMED, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { note, noteWhy } from '../base/send.ts';
 import { isAdmitted } from '../trust/admission.ts';
-import { hearRenewal } from './expiry.ts';
+import { mergeRenewal } from './expiry.ts';
 import { beginOutage, endOutage } from './health.ts';
-import { hearOfSelf, MAX_LEAP } from './incarnation.ts';
+import { onUpdateAboutSelf, MAX_INCARNATION_JUMP } from './incarnation.ts';
 import { ALIVE, DEAD, isLiveState, isNewer, LEFT, memberShape, SUSPECT, type Member } from './member.ts';
 import type { Membership } from './membership-state.ts';
 import { confirmationsNeeded, suspicionLastsUs, suspicionTimeoutUs } from './suspicion.ts';
-import { spread, spreadNewcomer, suspicionOf, endSuspicion, forgetOldest, changed } from './updates.ts';
+import {
+  spread,
+  spreadNewcomer,
+  suspicionOf,
+  endSuspicion,
+  forgetOldest,
+  notifyMemberChange,
+} from './updates.ts';
 
 /** Merges one update that `speaker` sent. Returns the row of its subject, or −1 if the subject is not a member. */
-export function hearOf(
+export function mergeUpdate(
   node: Node,
   membership: Membership,
   now: Now,
@@ -27,8 +34,8 @@ export function hearOf(
   const heard = table.findHeard(told);
   if (heard >= 0) return heard;
   if (told.peer === node.self) {
-    hearOfSelf(node, membership, now, out, told);
-    hearRenewal(node, membership, now, out, told);
+    onUpdateAboutSelf(node, membership, now, out, told);
+    mergeRenewal(node, membership, now, out, told);
     return 0;
   }
   let row = table.find(told.peer);
@@ -39,14 +46,14 @@ export function hearOf(
     if (row < 0) return -1;
   }
   // A member's own updates may jump by any amount, because it may have refuted forgeries that this node never saw.
-  const isTooHigh = told.incarnation > table.incarnationAt(row) + MAX_LEAP;
+  const isTooHigh = told.incarnation > table.incarnationAt(row) + MAX_INCARNATION_JUMP;
   if (isTooHigh && told.peer !== speaker) countRefusal(node, REFUSAL_MALFORMED);
-  else hearState(node, membership, now, out, row, told);
-  hearRenewal(node, membership, now, out, told);
+  else mergeState(node, membership, now, out, row, told);
+  mergeRenewal(node, membership, now, out, told);
   return row;
 }
 
-function hearState(
+function mergeState(
   node: Node,
   membership: Membership,
   now: Now,
@@ -84,13 +91,13 @@ export function addMember(node: Node, membership: Membership, now: Now, out: Out
   const isAlive = told.state === ALIVE && told.from === null;
   const row = table.add(node.pure.rank(peer), isAlive ? told : { ...told, state: ALIVE, from: null });
   spreadNewcomer(node, membership, now, peer);
-  resumeTalking(node, membership, now);
-  changed(node, membership, peer, types, null, ALIVE, now, out);
+  resumeTimers(node, membership, now);
+  notifyMemberChange(node, membership, peer, types, null, ALIVE, now, out);
   return row;
 }
 
 /** Restarts the sync and gossip timers, which stop while a node is alone. */
-function resumeTalking(node: Node, membership: Membership, now: Now): void {
+function resumeTimers(node: Node, membership: Membership, now: Now): void {
   const { syncUs, gossipUs } = node.config.parameters;
   if (membership.nextSyncUs === NEVER_US) membership.nextSyncUs = now.monoUs + syncUs;
   if (membership.nextGossipUs === NEVER_US && membership.queue.size > 0)
@@ -137,7 +144,7 @@ export function accuse(
   );
   const isNew = membership.queue.drop(peer);
   spread(node, membership, now, peer, accuser === NOBODY ? node.self : accuser, isNew);
-  changed(node, membership, peer, table.typesAt(row), state, SUSPECT, now, out);
+  notifyMemberChange(node, membership, peer, table.typesAt(row), state, SUSPECT, now, out);
 }
 
 /** Only a live member other than the suspect counts as an accuser. */
@@ -218,7 +225,7 @@ function depart(
   if (table.liveCount < 2) membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
   membership.queue.drop(peer);
   spread(node, membership, now, peer, state === DEAD ? node.self : peer);
-  changed(node, membership, peer, table.typesAt(row), before, state, now, out);
+  notifyMemberChange(node, membership, peer, table.typesAt(row), before, state, now, out);
 }
 
 /** Applies an ALIVE update with a higher incarnation. */
@@ -234,14 +241,15 @@ function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: 
   const isNew = membership.queue.drop(peer);
   // Include the certificate of a returning member, because nodes that joined during its absence do not know it.
   spread(node, membership, now, peer, peer, isNew || !isLiveState(before));
-  if (before !== ALIVE) changed(node, membership, peer, types, before, ALIVE, now, out);
+  if (before !== ALIVE) notifyMemberChange(node, membership, peer, types, before, ALIVE, now, out);
   // The member restarted with different roles before it was declared dead, so report it as new.
-  if (hasOtherRoles && isLiveState(before)) changed(node, membership, peer, types, null, ALIVE, now, out);
+  if (hasOtherRoles && isLiveState(before))
+    notifyMemberChange(node, membership, peer, types, null, ALIVE, now, out);
 }
 
 function comeBack(node: Node, membership: Membership, now: Now, peer: Peer): void {
   const place = membership.departed.findIndex((one) => one.peer === peer);
   if (place >= 0) membership.departed.splice(place, 1);
   endOutage(membership.outages, peer, now.monoUs);
-  resumeTalking(node, membership, now);
+  resumeTimers(node, membership, now);
 }

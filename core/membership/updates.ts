@@ -28,7 +28,7 @@ export function ownMember({ table }: Membership): Member {
 }
 
 /** Returns the accuser to name in an update: the first accuser of a suspect, or this node for a dead member. */
-export function sayerOf(node: Node, membership: Membership, row: number): Peer | null {
+export function accuserOf(node: Node, membership: Membership, row: number): Peer | null {
   const state = membership.table.stateAt(row);
   if (state === DEAD) return node.self;
   if (state !== SUSPECT) return null;
@@ -86,7 +86,7 @@ export function forget(node: Node, membership: Membership, peer: Peer): void {
   membership.queue.drop(peer);
 }
 
-export function changed(
+export function notifyMemberChange(
   node: Node,
   membership: Membership,
   peer: Peer,
@@ -110,7 +110,7 @@ function listIndexNodes(node: Node, membership: Membership, peer: Peer, isLive: 
 }
 
 /** Gossips this node's refutation and reports it to the observer. */
-export function denied(node: Node, membership: Membership, now: Now, out: Outbox): void {
+export function spreadRefutation(node: Node, membership: Membership, now: Now, out: Outbox): void {
   const isNew = membership.queue.drop(node.self);
   spread(node, membership, now, node.self, node.self, isNew);
   note(node, out, null, NOTE_REFUTED, node.self);

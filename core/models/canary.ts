@@ -10,7 +10,7 @@ import { CANARY, FIND_CANARY } from '../schema/kinds.ts';
 import type { Canary, FindCanary } from '../schema/model-bodies.ts';
 import { isAllowedHere } from './local-copies.ts';
 import { wouldFit } from './loading.ts';
-import { entryOf, MOST_POLLED, type Current, type ModelHost } from './model-state.ts';
+import { entryOf, MAX_POLLED, type Current, type ModelHost } from './model-state.ts';
 import { isCrowdedOut } from './next-pull.ts';
 import type { Node } from './node.ts';
 
@@ -42,7 +42,7 @@ export function isOwnTurn(
     if (isNew) current.waitUntilUs = current.pollUntilUs + node.config.parameters.canaryWaitUs;
     if (isNew) current.ahead = [];
     const body: FindCanary = { model, id: target };
-    for (const to of others.slice(0, MOST_POLLED)) send(node, out, FIND_CANARY, to, body);
+    for (const to of others.slice(0, MAX_POLLED)) send(node, out, FIND_CANARY, to, body);
   }
   return false;
 }
@@ -74,7 +74,7 @@ export function onCanary(node: Node, host: ModelHost, { from, body }: Envelope):
   if (!isWilling || current === undefined || current.pollFor !== id || current.waitUntilUs === 0) return;
   if (node.pure.rank(from) >= node.pure.rank(node.self)) return;
   current.isOvertaken = true;
-  if (current.ahead.includes(from) || current.ahead.length >= MOST_POLLED) return;
+  if (current.ahead.includes(from) || current.ahead.length >= MAX_POLLED) return;
   // Wait once per earlier candidate, or all nodes would try at once when the first one times out.
   if (current.ahead.length > 0) current.waitUntilUs += node.config.parameters.canaryWaitUs;
   current.ahead.push(from);

@@ -1,6 +1,6 @@
 /** The operator's model commands: check, pull, update and remove. Each is answered when it completes. */
 import type { Now } from '../kernel/time.ts';
-import { isOrderedBy } from '../membership/affiliation.ts';
+import { mayCommand } from '../membership/affiliation.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
@@ -18,7 +18,7 @@ import {
   UNKNOWN_MODEL,
   type ErrorCode,
 } from '../schema/outcomes.ts';
-import { eraseHeld, isAllowedHere, isWhole } from './local-copies.ts';
+import { deleteLocalCopy, isAllowedHere, hasCompleteCopy } from './local-copies.ts';
 import { isLoaded, unload, wouldFit } from './loading.ts';
 import {
   ORDER_CHECK,
@@ -38,19 +38,19 @@ const RETRY_US = 1_000_000;
 /** The time limit for other holders to confirm their copies during a removal. */
 const REMOVAL_US = 3_000_000;
 
-export function onModelOrder(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
-  if (!isOrderedBy(node, envelope.from)) {
+export function onModelCommand(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+  if (!mayCommand(node, envelope.from)) {
     refuse(node, out, envelope, NOT_ADMITTED, 'only whoever runs this node tells it what models to have');
     return;
   }
   const { order, model } = envelope.body as ModelOrder;
   if (order === ORDER_CHECK) reply(node, out, envelope, MODEL_STATE, stateOf(host, model));
   else if (order === ORDER_REMOVE) remove(node, host, now, out, envelope, model);
-  else have(node, host, now, out, envelope, model, order === ORDER_UPDATE);
+  else installOrUpdate(node, host, now, out, envelope, model, order === ORDER_UPDATE);
 }
 
 /** Handles the pull and update commands. */
-function have(
+function installOrUpdate(
   node: Node,
   host: ModelHost,
   now: Now,
@@ -113,19 +113,19 @@ function findFault(
     return { code: NO_CAPABLE_NODE, detail: `${model} does not fit into the accelerator's memory` };
   if (entry.sizeBytes > node.config.modelDiskBytes)
     return { code: NO_CAPABLE_NODE, detail: `${model} does not fit on the disk` };
-  return isWithout(node, host, model, now)
+  return hasNoUsableVersion(node, host, model, now)
     ? { code: NO_ELIGIBLE_NODE, detail: `${model} has been withdrawn, or has not proven itself` }
     : null;
 }
 
 /** Returns true if the node runs no version of the model and knows none that it may run. */
-function isWithout(node: Node, host: ModelHost, model: string, now: Now): boolean {
+function hasNoUsableVersion(node: Node, host: ModelHost, model: string, now: Now): boolean {
   const current = host.currents.get(model) ?? createCurrent();
   return current.id === '' && targetOf(node, host, model, current, now) === null;
 }
 
 /** Replies to the pending commands that have completed or failed. */
-export function settleOrders(node: Node, host: ModelHost, now: Now, out: Outbox): void {
+export function answerCommands(node: Node, host: ModelHost, now: Now, out: Outbox): void {
   for (const waiting of host.waiting.slice()) {
     const { owed, order, name } = waiting;
     const current = host.currents.get(name);
@@ -141,7 +141,7 @@ export function settleOrders(node: Node, host: ModelHost, now: Now, out: Outbox)
         REFUSED,
         refusal(NO_CAPABLE_NODE, `the new version of ${name} has not proven itself, and was rolled back`),
       );
-    else if (isWithout(node, host, name, now))
+    else if (hasNoUsableVersion(node, host, name, now))
       replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, `${name} has been withdrawn meanwhile`));
     else if (isCrowdedOut(node, host, targetOf(node, host, name, current, now) ?? current.id))
       replyTo(
@@ -157,7 +157,7 @@ export function settleOrders(node: Node, host: ModelHost, now: Now, out: Outbox)
 }
 
 function isDone(host: ModelHost, { id, isTrial }: Current, order: number, stable: string | null): boolean {
-  if (id === '' || !isWhole(host, id)) return false;
+  if (id === '' || !hasCompleteCopy(host, id)) return false;
   return order !== ORDER_UPDATE || (id === stable && !isTrial);
 }
 
@@ -212,7 +212,7 @@ function remove(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: En
 }
 
 /** Handles a holder's promise to keep its copy, and completes the removal once all guaranteed regions are covered. */
-export function onKeeper(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
+export function onKeepPromise(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
   const { removal } = host;
   const { id, keeps, region } = envelope.body as Holder;
   // A reply to an earlier boot belongs to an earlier removal.
@@ -245,11 +245,11 @@ function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: 
   current.pollFor = '';
   storeCurrent(node, out, model, current);
   if (host.pull !== null && entryOf(host, host.pull.id)?.name === model)
-    eraseHeld(node, host, out, host.pull.id);
+    deleteLocalCopy(node, host, out, host.pull.id);
   for (const one of [id, previous]) {
     if (one === '') continue;
     noteGone(node, host, out, model, one, 'removed by the operator');
-    eraseHeld(node, host, out, one);
+    deleteLocalCopy(node, host, out, one);
     unload(node, host, out, one);
   }
 }

@@ -4,15 +4,15 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { LOAD_MODEL, UNLOAD_MODEL } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { chunksOf, isWhole } from './local-copies.ts';
+import { chunksOf, hasCompleteCopy } from './local-copies.ts';
 import type { LoadModel, ModelLoaded } from '../schema/model-bodies.ts';
 import { entryOf, LEAVING, LOADED, LOADING, type Current, type ModelHost } from './model-state.ts';
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
 import { send } from '../base/send.ts';
 
 /** The initial and maximum delay of the exponential backoff after a failed load. */
-const FIRST_REST_US = 2_000_000;
-const MOST_REST_US = 600_000_000;
+const FIRST_BACKOFF_US = 2_000_000;
+const MAX_BACKOFF_US = 600_000_000;
 
 /** Returns true if a version is in the accelerator's memory (R7.2-3). */
 
@@ -21,14 +21,14 @@ export function isLoaded(host: ModelHost, id: string): boolean {
 }
 
 /** Returns true during the backoff after a failed load. */
-export function isResting({ setbacks }: ModelHost, id: string, now: Now): boolean {
+export function isInLoadBackoff({ setbacks }: ModelHost, id: string, now: Now): boolean {
   return now.monoUs < (setbacks.get(id)?.untilUs ?? 0);
 }
 
 const NONE: readonly string[] = [];
 
 /** Starts loading a version if needed. To make room it evicts idle versions that are not `spared`, least recently used first. */
-export function wantLoaded(
+export function ensureLoaded(
   node: Node,
   host: ModelHost,
   now: Now,
@@ -39,7 +39,8 @@ export function wantLoaded(
   const entry = entryOf(host, id);
   const known = host.loads.find((load) => load.id === id);
   if (known !== undefined && known.state !== LEAVING) known.lastUsedUs = now.monoUs;
-  if (entry === null || known !== undefined || !isWhole(host, id) || isResting(host, id, now)) return;
+  if (entry === null || known !== undefined || !hasCompleteCopy(host, id) || isInLoadBackoff(host, id, now))
+    return;
   const plan = planLoad(reservationsOf(node, host, spared), mostBytes(node), entry.requiredMemoryBytes);
   if (plan === null) return;
   for (const other of plan.unload) unload(node, host, out, other);
@@ -63,7 +64,7 @@ export function preload(node: Node, host: ModelHost, now: Now, out: Outbox, { id
   const spared = [...host.currents].flatMap(([name, other]) =>
     !isTrial || other.isTrial || isAskedFor(name) ? other.id : [],
   );
-  wantLoaded(node, host, now, out, id, spared);
+  ensureLoaded(node, host, now, out, id, spared);
 }
 
 /** Returns true if this much memory would be available after evicting all unpinned models. */
@@ -94,7 +95,7 @@ export function onModelLoaded(node: Node, host: ModelHost, now: Now, envelope: E
     // Unreadable chunks are fetched again, so this failure needs no backoff.
     if (isUnread) return error;
     const tries = (host.setbacks.get(id)?.tries ?? 0) + 1;
-    const restUs = Math.min(MOST_REST_US, FIRST_REST_US * 2 ** Math.min(tries - 1, 20));
+    const restUs = Math.min(MAX_BACKOFF_US, FIRST_BACKOFF_US * 2 ** Math.min(tries - 1, 20));
     host.setbacks.set(id, { tries, untilUs: now.monoUs + restUs });
   }
   return error;
@@ -108,7 +109,7 @@ export function onModelUnloaded(node: Node, host: ModelHost, envelope: Envelope)
 }
 
 /** Returns true if a running job uses the version. */
-export function isAtWork(node: Node, id: string): boolean {
+export function hasRunningJob(node: Node, id: string): boolean {
   return node.compute?.jobs.some((job) => job.isStarted && job.version === id) === true;
 }
 
@@ -116,7 +117,7 @@ function reservationsOf(node: Node, { loads }: ModelHost, spared = NONE): Reserv
   const reservations = loads.map(({ id, memoryBytes, state, lastUsedUs }): Reservation => ({
     id,
     memoryBytes,
-    isHeld: state === LOADING || isAtWork(node, id) || spared.includes(id),
+    isHeld: state === LOADING || hasRunningJob(node, id) || spared.includes(id),
     isLeaving: state === LEAVING,
     lastUsedUs,
   }));

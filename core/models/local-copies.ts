@@ -10,7 +10,7 @@ import { storeModels } from './model-store.ts';
 
 /** Returns true if every chunk of a version is on the local disk. */
 
-export function isWhole(host: ModelHost, id: string): boolean {
+export function hasCompleteCopy(host: ModelHost, id: string): boolean {
   return host.held.get(id)?.isWhole === true;
 }
 
@@ -29,7 +29,7 @@ export function chunksOf(host: ModelHost, id: string): Ref[] {
 }
 
 /** Returns the local copy of a version, creating an empty one if needed. Its full size counts against the disk quota. */
-export function openHeld(host: ModelHost, id: string, entry: ModelEntry): Held {
+export function openLocalCopy(host: ModelHost, id: string, entry: ModelEntry): Held {
   let held = host.held.get(id);
   if (held === undefined) {
     held = { pages: entry.pages.map(() => null), isWhole: false };
@@ -54,7 +54,7 @@ export function takePage(
 }
 
 /** Returns true if all chunks have arrived. */
-export function completes(held: Held): boolean {
+export function hasAllChunks(held: Held): boolean {
   return held.pages.every((page) => page !== null && page.count === page.hashes.hashes.length);
 }
 
@@ -76,7 +76,7 @@ export function storePage(
 }
 
 /** Restores a page from disk. `checkRestored` validates it later, once the entries are known. */
-export function restoreHeld(host: ModelHost, { id, page, hashes, chunks }: HeldRecord): void {
+export function restoreLocalCopy(host: ModelHost, { id, page, hashes, chunks }: HeldRecord): void {
   let held = host.held.get(id);
   if (held === undefined) host.held.set(id, (held = { pages: [], isWhole: false }));
   while (held.pages.length <= page) held.pages.push(null);
@@ -99,12 +99,12 @@ export function checkRestored(node: Node, host: ModelHost): void {
     held.pages.forEach((page, i) => {
       if (page !== null && hashOfPage(node.pure, page.hashes) !== entry.pages[i]) held.pages[i] = null;
     });
-    held.isWhole = completes(held);
+    held.isWhole = hasAllChunks(held);
   }
 }
 
 /** Deletes a complete or partial copy. */
-export function eraseHeld(node: Node, host: ModelHost, out: Outbox, id: string): void {
+export function deleteLocalCopy(node: Node, host: ModelHost, out: Outbox, id: string): void {
   const held = host.held.get(id);
   if (held === undefined) return;
   const records = held.pages.map((_, page): { key: string; record: ModelRecord | null } => ({

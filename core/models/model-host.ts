@@ -6,26 +6,26 @@ import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { onCanary, onFindCanary } from './canary.ts';
 import { idOfEntry } from './hashes.ts';
-import { checkRestored, eraseHeld, isWhole, restoreHeld } from './local-copies.ts';
+import { checkRestored, deleteLocalCopy, hasCompleteCopy, restoreLocalCopy } from './local-copies.ts';
 import { onChunkWanted, onFindHolders, onPageWanted } from './serving.ts';
-import { isLoaded, onModelLoaded, onModelUnloaded, wantLoaded } from './loading.ts';
+import { isLoaded, onModelLoaded, onModelUnloaded, ensureLoaded } from './loading.ts';
 import type { ModelLoaded } from '../schema/model-bodies.ts';
 import { noteStarted } from './model-notes.ts';
 import type { ModelRecord } from '../schema/model-record.ts';
 import { createModelHost, createTally, keysInOrder, type ModelHost } from './model-state.ts';
-import { onKeeper, onModelOrder, onRemovalAlarm, settleOrders } from './commands.ts';
+import { onKeepPromise, onModelCommand, onRemovalAlarm, answerCommands } from './commands.ts';
 import { keepsRegistry, onModelNews, onModelRound, onRoundAlarm } from './registry.ts';
 import {
   createCurrent,
   loseCurrent,
-  onLookAlarm,
+  onRolloutAlarm,
   onVerdictSigned,
-  pass,
+  endTrial,
   storeCurrent,
   versionFor,
 } from './rollout.ts';
-import { resumePassing } from './relay.ts';
-import { onModelStock, onStockStored } from './upload.ts';
+import { resumeRelays } from './relay.ts';
+import { onModelUpload, onUploadStored } from './upload.ts';
 import {
   nextPullUs,
   onChunk,
@@ -55,7 +55,7 @@ export function restoreModel(node: Node, record: ModelRecord): void {
   if (channel !== null) registry.channels.set(channel.name, channel);
   if (withdrawal !== null) registry.withdrawals.set(withdrawal.id, withdrawal);
   if (verdict !== null) registry.verdicts.set(verdict.id, verdict);
-  if (held !== null) restoreHeld(host, held);
+  if (held !== null) restoreLocalCopy(host, held);
   if (current !== null) {
     const { name, ...kept } = current;
     host.currents.set(name, { ...createCurrent(), ...kept });
@@ -69,7 +69,7 @@ export function startModels(node: Node, now: Now, out: Outbox): void {
   }
   const host = (node.models ??= createModelHost());
   checkRestored(node, host);
-  resumePassing(node, host, now);
+  resumeRelays(node, host, now);
   for (const name of node.compute === null ? [] : node.config.wantedModels) {
     if (host.currents.has(name)) continue;
     const current = createCurrent();
@@ -78,8 +78,8 @@ export function startModels(node: Node, now: Now, out: Outbox): void {
   }
   for (const current of host.currents.values()) {
     // If a crash or disk corruption damaged the current version, fall back to the previous one and fetch it again.
-    if (current.id !== '' && !isWhole(host, current.id)) {
-      current.id = isWhole(host, current.previous) ? current.previous : '';
+    if (current.id !== '' && !hasCompleteCopy(host, current.id)) {
+      current.id = hasCompleteCopy(host, current.previous) ? current.previous : '';
       current.previous = '';
       current.isTrial = false;
     }
@@ -104,7 +104,7 @@ export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope):
       onFindHolders(node, host, now, out, envelope);
       return true;
     case kinds.HOLDER:
-      onKeeper(node, host, out, envelope);
+      onKeepPromise(node, host, out, envelope);
       onHolder(node, host, now, out, envelope);
       return true;
     case kinds.FIND_CANARY:
@@ -126,14 +126,14 @@ export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope):
       onChunk(node, host, now, out, envelope);
       return true;
     case kinds.MODEL_STOCK:
-      onModelStock(node, host, now, out, envelope);
+      onModelUpload(node, host, now, out, envelope);
       return true;
     case kinds.CONTENT_FALSE:
       if (envelope.from !== NETWORK) return false;
       onFalseContent(node, host, now, out, envelope);
       return true;
     case kinds.MODEL:
-      onModelOrder(node, host, now, out, envelope);
+      onModelCommand(node, host, now, out, envelope);
       return true;
     case kinds.MODEL_LOADED:
     case kinds.MODEL_UNLOADED:
@@ -156,15 +156,15 @@ function onLoadEnded(node: Node, host: ModelHost, now: Now, out: Outbox, envelop
     if (current.id !== id) continue;
     if (isUnread) loseCurrent(node, host, out, name, current);
     else if (current.isTrial && host.signing === null)
-      pass(node, host, now, out, name, current, false, 'the accelerator does not load it');
+      endTrial(node, host, now, out, name, current, false, 'the accelerator does not load it');
   }
-  if (isUnread) eraseHeld(node, host, out, id);
+  if (isUnread) deleteLocalCopy(node, host, out, id);
 }
 
 /** Handles the disk's reply. Only pulls and uploads wait for their writes. */
 export function onModelStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const host = node.models!;
-  if (!onPullStored(node, host, now, out, n, condition)) onStockStored(node, host, now, out, n, condition);
+  if (!onPullStored(node, host, now, out, n, condition)) onUploadStored(node, host, now, out, n, condition);
 }
 
 /** Handles the signature for a verdict. Returns false if no verdict is waiting for it. */
@@ -178,8 +178,8 @@ export function onModelsAlarm(node: Node, now: Now, out: Outbox): void {
   onRoundAlarm(node, host, now, out);
   onRemovalAlarm(node, host, now, out);
   onPullAlarm(node, host, now, out);
-  onLookAlarm(node, host, now, out);
-  settleOrders(node, host, now, out);
+  onRolloutAlarm(node, host, now, out);
+  answerCommands(node, host, now, out);
 }
 
 export function nextModelsUs(node: Node): number {
@@ -199,7 +199,7 @@ export function findVersion(node: Node, model: string, now: Now): string | null 
 export function isReadyToRun(node: Node, now: Now, out: Outbox, id: string): boolean {
   if (id === '') return true;
   const host = node.models!;
-  wantLoaded(node, host, now, out, id);
+  ensureLoaded(node, host, now, out, id);
   return isLoaded(host, id);
 }
 
@@ -226,7 +226,7 @@ export function countJob(
 const NO_NAMES: readonly string[] = [];
 
 /** Returns the sorted names of the managed (unpinned) models that are installed here, and of those that are loaded. */
-export function movingModels(
+export function managedModels(
   node: Node,
   now: Now,
 ): { installed: readonly string[]; loaded: readonly string[] } {

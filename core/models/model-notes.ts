@@ -53,7 +53,7 @@ export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: stri
 }
 
 /** Reports a rollback. Call it before changing `current`. */
-export function noteBack(
+export function noteRollback(
   node: Node,
   host: ModelHost,
   out: Outbox,

@@ -51,7 +51,7 @@ export const heldShape = record({
 export type Held = Of<typeof heldShape>;
 
 /** The maximum number of nodes polled in a canary election. */
-export const MOST_POLLED = 64;
+export const MAX_POLLED = 64;
 
 export const currentShape = record({
   /** The running version, or '' if there is none. */
@@ -69,7 +69,7 @@ export const currentShape = record({
   /** The time at which this node stops waiting for the verdict of earlier candidates. */
   waitUntilUs: integer,
   /** The willing candidates with a lower rank. */
-  ahead: list(peer, MOST_POLLED),
+  ahead: list(peer, MAX_POLLED),
   /** The last version that was reported as too large for the accelerator. */
   unfit: versionId,
 });
@@ -102,7 +102,7 @@ export type LoadState = Of<typeof loadStateShape>;
 const MAX_LOADS = 64;
 
 /** The backoff state after failed loads: the number of consecutive failures, and the time of the next attempt. */
-const setbackShape = record({ tries: integer, untilUs: integer });
+const loadBackoffShape = record({ tries: integer, untilUs: integer });
 
 export const MAX_HOLDERS = 32;
 /** An outstanding request for a chunk or a page of chunk hashes. */
@@ -139,7 +139,7 @@ export const removalShape = record({
 });
 
 export const MAX_ASKERS = 32;
-const passingShape = record({
+const relayedCopyShape = record({
   /** The copy is deleted if no request for it arrives by this time. */
   untilUs: integer,
   /** True if the local cluster wants the version. Only then is it fetched from a peer cluster, so it crosses one border only. */
@@ -148,8 +148,8 @@ const passingShape = record({
   askers: list(peer, MAX_ASKERS),
 });
 
-const stockingShape = record({ owed: replyAddressShape, id: versionId, page: integer, n: integer });
-export const MAX_STOCKING = 16;
+const uploadShape = record({ owed: replyAddressShape, id: versionId, page: integer, n: integer });
+export const MAX_UPLOADS = 16;
 
 const waitingShape = record({ owed: replyAddressShape, order: integer, name });
 export const MAX_WAITING = 16;
@@ -161,14 +161,14 @@ export const modelHostShape = record({
   currents: table(name, currentShape),
   tallies: table(versionId, tallyShape),
   loads: list(loadStateShape, MAX_LOADS),
-  setbacks: table(versionId, setbackShape),
+  setbacks: table(versionId, loadBackoffShape),
   pull: optional(pullShape),
   /** The holders that served corrupt data. They are not asked again. */
   liars: list(peer, MAX_HOLDERS),
   /** The versions that a bridge holds or fetches in order to relay them. */
-  passing: table(versionId, passingShape),
+  passing: table(versionId, relayedCopyShape),
   /** Uploaded pages whose disk writes are pending. */
-  stocking: list(stockingShape, MAX_STOCKING),
+  stocking: list(uploadShape, MAX_UPLOADS),
   removal: optional(removalShape),
   /** Operator commands that are answered on completion. */
   waiting: list(waitingShape, MAX_WAITING),

@@ -1,7 +1,7 @@
 import type { Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
-import { eraseHeld, heldBytes } from './local-copies.ts';
+import { deleteLocalCopy, heldBytes } from './local-copies.ts';
 import { entryOf, keysInOrder, type Held, type ModelHost, type Pull } from './model-state.ts';
 import { startPull, stopPull } from './pull.ts';
 
@@ -19,7 +19,7 @@ export function choosePull(
 ): void {
   const { pull } = host;
   const at = pull === null ? -1 : due.indexOf(pull.id);
-  const isStuck = pull !== null && due.length > 1 && isInVain(pull, now.monoUs + withinUs);
+  const isStuck = pull !== null && due.length > 1 && isPullStalled(pull, now.monoUs + withinUs);
   if (at >= 0 && !isStuck) return;
   stopPull(host);
   // Carry the backoff over, so that rotating between unavailable versions does not increase the query rate.
@@ -33,7 +33,7 @@ export function choosePull(
 }
 
 /** Returns true if two searches, one including bridges, found no holder, and the next search is due by `untilUs`. */
-export function isInVain({ holders, wanted, tries, restUntilUs }: Pull, untilUs: number): boolean {
+export function isPullStalled({ holders, wanted, tries, restUntilUs }: Pull, untilUs: number): boolean {
   return (
     tries > 1 && holders.length === 0 && wanted.length === 0 && restUntilUs > 0 && restUntilUs <= untilUs
   );
@@ -44,7 +44,7 @@ export function isCrowdedOut(node: Node, host: ModelHost, id: string): boolean {
   const entry = entryOf(host, id);
   if (entry === null || host.held.has(id) || host.pull !== null || host.removal !== null) return false;
   if ([...host.currents.values()].some(({ isTrial, previous }) => isTrial || previous !== '')) return false;
-  if (host.passing.size > 0 || [...host.held.keys()].some((other) => isLeftOver(host, other))) return false;
+  if (host.passing.size > 0 || [...host.held.keys()].some((other) => isObsolete(host, other))) return false;
   return heldBytes(host) + entry.sizeBytes > node.config.modelDiskBytes;
 }
 
@@ -54,13 +54,13 @@ function makeRoom(node: Node, host: ModelHost, out: Outbox, id: string, due: rea
   const isRoom = (): boolean => heldBytes(host) + neededBytes <= node.config.modelDiskBytes;
   for (const other of keysInOrder(host.held)) {
     if (isRoom()) return true;
-    if (!due.includes(other) && isLeftOver(host, other)) eraseHeld(node, host, out, other);
+    if (!due.includes(other) && isObsolete(host, other)) deleteLocalCopy(node, host, out, other);
   }
   return isRoom();
 }
 
 /** Returns true if a local copy is of a superseded version and is not needed for anything. */
-function isLeftOver(
+function isObsolete(
   { registry, held, currents, passing, kept, stocking, removal }: ModelHost,
   id: string,
 ): boolean {
@@ -69,14 +69,14 @@ function isLeftOver(
   const pointed = pointer && registry.entries.get(pointer.id);
   if (entry === undefined || pointed === undefined || entry === pointed) return false;
   // Keep an uploaded version that is newer than the stable one, because it will probably be released next.
-  if (entry.version >= pointed.version && !isBrokenOff(held.get(id)!)) return false;
+  if (entry.version >= pointed.version && !isInterruptedPull(held.get(id)!)) return false;
   if (pointer!.previous === id || passing.has(id) || kept.has(id) || removal?.id === id) return false;
   if (stocking.some((one) => one.id === id)) return false;
   return [...currents.values()].every((current) => current.id !== id && current.previous !== id);
 }
 
 /** Returns true if the copy comes from an interrupted pull. Uploads always consist of complete pages. */
-function isBrokenOff({ pages }: Held): boolean {
+function isInterruptedPull({ pages }: Held): boolean {
   return (
     pages.every((page) => page === null) ||
     pages.some((page) => page !== null && page.count < page.have.length)

@@ -1,6 +1,6 @@
 import type { Now } from '../kernel/time.ts';
 import { type ModelEntry, MAX_PAGE } from '../schema/model-documents.ts';
-import { openHeld } from './local-copies.ts';
+import { openLocalCopy } from './local-copies.ts';
 import type { ModelHost, Pull, Wanted } from './model-state.ts';
 
 /**
@@ -8,7 +8,7 @@ import type { ModelHost, Pull, Wanted } from './model-state.ts';
  * verified and stored before another is requested, so a crash loses at most `pullInFlight` chunks.
  */
 export function startPull(host: ModelHost, now: Now, id: string, entry: ModelEntry, tries: number): void {
-  openHeld(host, id, entry);
+  openLocalCopy(host, id, entry);
   host.pull = { id, holders: [], wanted: [], nextAskUs: now.monoUs, restUntilUs: 0, tries };
 }
 

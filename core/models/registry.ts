@@ -5,7 +5,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { hasType } from '../schema/manifest.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import { doesExport, sideOf } from '../peering/peering.ts';
-import { isHeard } from '../peering/sessions.ts';
+import { isSessionLive } from '../peering/sessions.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { MODEL_NEWS, MODEL_ROUND } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
@@ -18,7 +18,7 @@ import {
   type Withdrawal,
 } from '../schema/model-documents.ts';
 import { channelHash, findEntryFault, idOfEntry, verdictHash, withdrawalHash } from './hashes.ts';
-import { MAX_TOLD, type ModelNews, type ModelRound } from '../schema/model-bodies.ts';
+import { MAX_MODEL_DOCUMENTS, type ModelNews, type ModelRound } from '../schema/model-bodies.ts';
 import {
   channelKey,
   entryKey,
@@ -44,7 +44,7 @@ export function keepsRegistry({ config }: Node): boolean {
 }
 
 /** Merges an entry. Returns its id if it is valid and new, or null. */
-export function learnEntry(node: Node, registry: Registry, entry: ModelEntry): string | null {
+export function mergeEntry(node: Node, registry: Registry, entry: ModelEntry): string | null {
   const { signature, ...terms } = entry;
   const id = idOfEntry(node.pure, terms);
   if (registry.entries.has(id)) return null;
@@ -52,7 +52,7 @@ export function learnEntry(node: Node, registry: Registry, entry: ModelEntry): s
   return isSound && put(node, registry.entries, id, entry) ? id : null;
 }
 
-export function learnChannel(node: Node, registry: Registry, channel: Channel): boolean {
+export function mergeChannel(node: Node, registry: Registry, channel: Channel): boolean {
   const { signature, ...terms } = channel;
   const known = registry.channels.get(channel.name);
   if (known !== undefined && !goesBefore(channel, known)) return false;
@@ -67,7 +67,7 @@ function goesBefore(one: Channel, other: Channel): boolean {
   return one.id !== other.id ? one.id < other.id : one.signature < other.signature;
 }
 
-export function learnWithdrawal(node: Node, registry: Registry, withdrawal: Withdrawal): boolean {
+export function mergeWithdrawal(node: Node, registry: Registry, withdrawal: Withdrawal): boolean {
   const { signature, ...terms } = withdrawal;
   const known = registry.withdrawals.get(withdrawal.id);
   if (known !== undefined) {
@@ -79,7 +79,7 @@ export function learnWithdrawal(node: Node, registry: Registry, withdrawal: With
 }
 
 /** Merges a verdict. Only verdicts of this cluster's compute nodes are accepted. */
-export function learnVerdict(node: Node, registry: Registry, verdict: Verdict): boolean {
+export function mergeVerdict(node: Node, registry: Registry, verdict: Verdict): boolean {
   const { signature, ...terms } = verdict;
   const known = registry.verdicts.get(verdict.id);
   if (known !== undefined) {
@@ -96,7 +96,7 @@ function isPublished(node: Node, publisher: Peer, hash: string, signature: strin
 
 /** A full table rejects new keys, but still updates existing ones. */
 function put<V>(node: Node, into: Map<string, V>, key: string, value: V): boolean {
-  if (into.size >= MAX_TOLD && !into.has(key)) {
+  if (into.size >= MAX_MODEL_DOCUMENTS && !into.has(key)) {
     countRefusal(node, REFUSAL_FULL);
     return false;
   }
@@ -108,40 +108,40 @@ function put<V>(node: Node, into: Map<string, V>, key: string, value: V): boolea
 export function onModelNews(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const news = envelope.body as ModelNews;
   const { registry } = host;
-  const told = learnNews(node, host, out, news);
+  const told = mergeModelDocuments(node, host, out, news);
   if (countNews(told) > 0) {
-    tell(node, out, drawKeepers(node, node.config.parameters.gossipNodes), told, false);
-    tellPeers(node, out, told, now);
+    sendDocuments(node, out, sampleKeepers(node, node.config.parameters.gossipNodes), told, false);
+    sendToPeeredCluster(node, out, told, now);
     host.nextLookUs = now.monoUs;
   }
   if (!news.asks) return;
   const others = without(allOf(registry), news);
-  if (countNews(others) > 0) tell(node, out, [envelope.from], others, false);
+  if (countNews(others) > 0) sendDocuments(node, out, [envelope.from], others, false);
 }
 
 /** Merges documents and stores the new ones on disk. Returns the new ones. */
-export function learnNews(node: Node, host: ModelHost, out: Outbox, news: ModelNews): ModelNews {
+export function mergeModelDocuments(node: Node, host: ModelHost, out: Outbox, news: ModelNews): ModelNews {
   const { registry } = host;
   const kept: { key: string; record: ModelRecord }[] = [];
   const keep = (key: string, sort: Partial<ModelRecord>): void =>
     void kept.push({ key, record: modelRecordOf(sort) });
   const entries = news.entries.filter((entry) => {
-    const id = learnEntry(node, registry, entry);
+    const id = mergeEntry(node, registry, entry);
     if (id !== null) keep(entryKey(id), { entry });
     return id !== null;
   });
   const channels = news.channels.filter((channel) => {
-    const isNew = learnChannel(node, registry, channel);
+    const isNew = mergeChannel(node, registry, channel);
     if (isNew) keep(channelKey(channel.name), { channel });
     return isNew;
   });
   const withdrawals = news.withdrawals.filter((withdrawal) => {
-    const isNew = learnWithdrawal(node, registry, withdrawal);
+    const isNew = mergeWithdrawal(node, registry, withdrawal);
     if (isNew) keep(withdrawalKey(withdrawal.id), { withdrawal });
     return isNew;
   });
   const verdicts = news.verdicts.filter((verdict) => {
-    const isNew = learnVerdict(node, registry, verdict);
+    const isNew = mergeVerdict(node, registry, verdict);
     if (isNew) keep(verdictKey(verdict.id), { verdict });
     return isNew;
   });
@@ -155,38 +155,38 @@ export function onRoundAlarm(node: Node, host: ModelHost, now: Now, out: Outbox)
   host.nextRoundUs = now.monoUs + node.config.parameters.modelRoundUs;
   host.handed = host.handed >> 1;
   const body: ModelRound = { sum: sumOf(host.registry) };
-  for (const to of drawKeepers(node, 1)) send(node, out, MODEL_ROUND, to, body);
-  if (node.bridge !== null) tellPeers(node, out, allOf(host.registry), now);
+  for (const to of sampleKeepers(node, 1)) send(node, out, MODEL_ROUND, to, body);
+  if (node.bridge !== null) sendToPeeredCluster(node, out, allOf(host.registry), now);
 }
 
 export function onModelRound(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
   if ((envelope.body as ModelRound).sum === sumOf(host.registry)) return;
-  tell(node, out, [envelope.from], allOf(host.registry), true);
+  sendDocuments(node, out, [envelope.from], allOf(host.registry), true);
 }
 
 /** Gossips a verdict of this node. */
 export function spreadVerdict(node: Node, out: Outbox, verdict: Verdict): void {
   const news = { entries: [], channels: [], withdrawals: [], verdicts: [verdict], asks: false };
-  tell(node, out, drawKeepers(node, node.config.parameters.gossipNodes), news, false);
+  sendDocuments(node, out, sampleKeepers(node, node.config.parameters.gossipNodes), news, false);
 }
 
-function tell(node: Node, out: Outbox, to: readonly Peer[], news: ModelNews, asks: boolean): void {
+function sendDocuments(node: Node, out: Outbox, to: readonly Peer[], news: ModelNews, asks: boolean): void {
   const body: ModelNews = { ...news, asks };
   for (const one of to) send(node, out, MODEL_NEWS, one, body);
 }
 
 /** Sends the documents of exported models to one peered bridge. Verdicts never leave the cluster. */
-function tellPeers(node: Node, out: Outbox, news: ModelNews, now: Now): void {
+function sendToPeeredCluster(node: Node, out: Outbox, news: ModelNews, now: Now): void {
   const { bridge } = node;
   if (bridge === null) return;
-  const heard = bridge.sessions.sessions.filter((session) => isHeard(node, session, now));
+  const heard = bridge.sessions.sessions.filter((session) => isSessionLive(node, session, now));
   for (const session of drawSome(node.random, heard, 1)) {
     const { peering } = bridge.agreements.held.get(session.genesis)!;
     const side = sideOf(peering, bridge.agreements.own)!;
     const entries = news.entries.filter(({ name }) => doesExport(side, name));
     const channels = news.channels.filter(({ name }) => doesExport(side, name));
     const told = { entries, channels, withdrawals: news.withdrawals, verdicts: [], asks: false };
-    if (countNews(told) > 0) tell(node, out, [session.peer], told, false);
+    if (countNews(told) > 0) sendDocuments(node, out, [session.peer], told, false);
   }
 }
 
@@ -199,7 +199,7 @@ export function memoryOf({ config, models }: Node, model: string): number | null
 }
 
 /** Samples live members that keep a registry. */
-function drawKeepers(node: Node, count: number): readonly Peer[] {
+function sampleKeepers(node: Node, count: number): readonly Peer[] {
   const members = new Set(KEEPERS.flatMap((type) => liveMembersOf(node, type)));
   members.delete(node.self);
   const others = [...members].sort((left, right) => node.pure.rank(left) - node.pure.rank(right));

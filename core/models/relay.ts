@@ -2,7 +2,7 @@ import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { agreementWith } from '../peering/agreements.ts';
 import { doesExport, otherSideOf, sideOf } from '../peering/peering.ts';
-import { isHeard, sessionWith, type SessionState } from '../peering/sessions.ts';
+import { isSessionLive, sessionWith, type SessionState } from '../peering/sessions.ts';
 import { hasMemberType } from '../membership/members.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { HOLDER } from '../schema/kinds.ts';
@@ -11,7 +11,7 @@ import { isRegionAllowed } from '../schema/regions.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/permissions.ts';
 import type { ModelEntry } from '../schema/model-documents.ts';
-import { eraseHeld, isWhole } from './local-copies.ts';
+import { deleteLocalCopy, hasCompleteCopy } from './local-copies.ts';
 import type { Holder } from '../schema/model-bodies.ts';
 import { entryOf, keysInOrder, MAX_ASKERS, type ModelHost } from './model-state.ts';
 import { stopPull } from './pull.ts';
@@ -27,12 +27,12 @@ import { send } from '../base/send.ts';
  */
 
 /** The maximum number of versions that a bridge relays at once. */
-const MAX_PASSING = 64;
+const MAX_RELAYED_VERSIONS = 64;
 
 /** Returns true if `to` may receive a copy: always within the cluster, and across a border only if the peering exports it. */
-export function mayGoTo(node: Node, host: ModelHost, now: Now, to: Peer, id: string): boolean {
+export function maySendCopy(node: Node, host: ModelHost, now: Now, to: Peer, id: string): boolean {
   const session = sessionOver(node, to);
-  return session === null || isHandedOver(node, host, now, session, id);
+  return session === null || isVersionExported(node, host, now, session, id);
 }
 
 /** Returns the session with a foreign bridge. Null means that the peer is local, because unknown senders are rejected earlier. */
@@ -41,7 +41,7 @@ function sessionOver({ bridge, membership }: Node, peer: Peer): SessionState | n
   return sessionWith(bridge.sessions, peer);
 }
 
-function isHandedOver(
+function isVersionExported(
   node: Node,
   host: ModelHost,
   now: Now,
@@ -55,26 +55,26 @@ function isHandedOver(
 }
 
 /** Starts or extends the relaying of a version that this bridge was asked for. */
-export function wantToPass(node: Node, host: ModelHost, now: Now, from: Peer, id: string): void {
+export function requestRelay(node: Node, host: ModelHost, now: Now, from: Peer, id: string): void {
   if (node.bridge === null || entryOf(host, id) === null) return;
-  if (!mayGoTo(node, host, now, from, id) || !mayDo(ownTrust(node, now), 'seed-model')) return;
+  if (!maySendCopy(node, host, now, from, id) || !mayDo(ownTrust(node, now), 'seed-model')) return;
   const known = host.passing.get(id);
-  if (known === undefined && (isWhole(host, id) || host.passing.size >= MAX_PASSING)) return;
+  if (known === undefined && (hasCompleteCopy(host, id) || host.passing.size >= MAX_RELAYED_VERSIONS)) return;
   const isForOwn = known?.isForOwn === true || sessionOver(node, from) === null;
   const askers = known?.askers ?? [];
-  if (!isWhole(host, id) && !askers.includes(from) && askers.length < MAX_ASKERS) askers.push(from);
+  if (!hasCompleteCopy(host, id) && !askers.includes(from) && askers.length < MAX_ASKERS) askers.push(from);
   host.passing.set(id, { untilUs: now.monoUs + node.config.parameters.passModelUs, isForOwn, askers });
   if (known === undefined || known.isForOwn !== isForOwn) host.nextLookUs = now.monoUs;
 }
 
 /** Extends the life of a relayed copy, so that it does not expire during a long download. */
-export function keepPassing(node: Node, host: ModelHost, now: Now, id: string): void {
+export function extendRelay(node: Node, host: ModelHost, now: Now, id: string): void {
   const passing = host.passing.get(id);
   if (passing !== undefined) passing.untilUs = now.monoUs + node.config.parameters.passModelUs;
 }
 
 /** Notifies the waiting nodes that the copy is complete, so that they need not poll again. */
-export function tellAskers(node: Node, host: ModelHost, now: Now, out: Outbox, id: string): void {
+export function notifyWaiters(node: Node, host: ModelHost, now: Now, out: Outbox, id: string): void {
   const passing = host.passing.get(id);
   if (passing === undefined) return;
   const { region } = node.config.manifest;
@@ -83,31 +83,31 @@ export function tellAskers(node: Node, host: ModelHost, now: Now, out: Outbox, i
   const isKnown = (peer: Peer): boolean =>
     node.membership === null || node.membership.table.find(peer) >= 0 || sessionOver(node, peer) !== null;
   for (const to of passing.askers)
-    if (isKnown(to) && mayGoTo(node, host, now, to, id)) send(node, out, HOLDER, to, body);
+    if (isKnown(to) && maySendCopy(node, host, now, to, id)) send(node, out, HOLDER, to, body);
   passing.askers = [];
 }
 
 /** After a boot, treats all copies on a bridge that is not a compute node as relayed copies. */
-export function resumePassing(node: Node, host: ModelHost, now: Now): void {
+export function resumeRelays(node: Node, host: ModelHost, now: Now): void {
   if (node.bridge === null || node.compute !== null) return;
   const untilUs = now.monoUs + node.config.parameters.passModelUs;
   for (const id of host.held.keys()) host.passing.set(id, { untilUs, isForOwn: false, askers: [] });
 }
 
 /** Drops expired relays, and returns the sorted versions that still need fetching. */
-export function duePassing(node: Node, host: ModelHost, now: Now, out: Outbox): string[] {
+export function dueRelays(node: Node, host: ModelHost, now: Now, out: Outbox): string[] {
   return keysInOrder(host.passing).filter((id) => {
-    if (now.monoUs < host.passing.get(id)!.untilUs) return !isWhole(host, id);
+    if (now.monoUs < host.passing.get(id)!.untilUs) return !hasCompleteCopy(host, id);
     host.passing.delete(id);
     if (host.pull?.id === id) stopPull(host);
     const isRun = [...host.currents.values()].some((current) => current.id === id || current.previous === id);
-    if (!isRun) eraseHeld(node, host, out, id);
+    if (!isRun) deleteLocalCopy(node, host, out, id);
     return false;
   });
 }
 
 /** Returns the foreign bridges that may hold and export a version, if the local cluster wants it. */
-export function findBeyond(node: Node, host: ModelHost, now: Now, id: string): Peer[] {
+export function findForeignSources(node: Node, host: ModelHost, now: Now, id: string): Peer[] {
   const { bridge } = node;
   const entry = entryOf(host, id);
   if (bridge === null || entry === null) return [];
@@ -115,11 +115,11 @@ export function findBeyond(node: Node, host: ModelHost, now: Now, id: string): P
   const isRun = host.currents.get(entry.name)?.isWanted === true;
   if (!isRun && host.passing.get(id)?.isForOwn === false) return [];
   return bridge.sessions.sessions
-    .filter((session) => isHeard(node, session, now) && isHadFrom(node, session, entry, now))
+    .filter((session) => isSessionLive(node, session, now) && isImportableFrom(node, session, entry, now))
     .map(({ peer }) => peer);
 }
 
-function isHadFrom(node: Node, session: SessionState, entry: ModelEntry, now: Now): boolean {
+function isImportableFrom(node: Node, session: SessionState, entry: ModelEntry, now: Now): boolean {
   const agreement = agreementWith(node, node.bridge!.agreements, session.genesis, now);
   if (agreement === null || !isRegionAllowed(entry.regions, session.region)) return false;
   return doesExport(otherSideOf(agreement.peering, node.bridge!.agreements.own)!, entry.name);
@@ -129,5 +129,5 @@ function isHadFrom(node: Node, session: SessionState, entry: ModelEntry, now: No
 export function canHold(node: Node, host: ModelHost, now: Now, peer: Peer, id: string): boolean {
   if (node.membership === null) return true;
   if (hasMemberType(node, peer, 'compute') || hasMemberType(node, peer, 'bridge')) return true;
-  return findBeyond(node, host, now, id).includes(peer);
+  return findForeignSources(node, host, now, id).includes(peer);
 }

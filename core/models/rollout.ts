@@ -6,12 +6,20 @@ import type { Channel } from '../schema/model-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { isOwnTurn } from './canary.ts';
 import { verdictHash } from './hashes.ts';
-import { eraseHeld, isAllowedHere, isWhole } from './local-copies.ts';
-import { isAtWork, isLoaded, isResting, preload, unload, wantLoaded, wouldFit } from './loading.ts';
+import { deleteLocalCopy, isAllowedHere, hasCompleteCopy } from './local-copies.ts';
+import {
+  hasRunningJob,
+  isLoaded,
+  isInLoadBackoff,
+  preload,
+  unload,
+  ensureLoaded,
+  wouldFit,
+} from './loading.ts';
 import {
   compareTallies,
   nameVersion,
-  noteBack,
+  noteRollback,
   noteGone,
   noteProven,
   noteRefused,
@@ -29,9 +37,9 @@ import {
   type ModelTally,
 } from './model-state.ts';
 import { storeModels } from './model-store.ts';
-import { choosePull, isInVain } from './next-pull.ts';
-import { learnVerdict, spreadVerdict } from './registry.ts';
-import { duePassing } from './relay.ts';
+import { choosePull, isPullStalled } from './next-pull.ts';
+import { mergeVerdict, spreadVerdict } from './registry.ts';
+import { dueRelays } from './relay.ts';
 
 /**
  * Canary rollout and rollback (R7.2-1, R7.2-2).
@@ -41,7 +49,7 @@ import { duePassing } from './relay.ts';
  */
 
 /** The interval between rollout checks. */
-const LOOK_US = 1_000_000;
+const ROLLOUT_CHECK_US = 1_000_000;
 
 export function createCurrent(): Current {
   return {
@@ -59,21 +67,21 @@ export function createCurrent(): Current {
   };
 }
 
-export function onLookAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
+export function onRolloutAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
   if (now.monoUs < host.nextLookUs) return;
   const due = new Set<string>();
   for (const name of keysInOrder(host.currents))
-    for (const id of look(node, host, now, out, name, host.currents.get(name)!)) due.add(id);
-  for (const id of duePassing(node, host, now, out)) if (isFit(node, host, id, now)) due.add(id);
-  choosePull(node, host, now, out, [...due], LOOK_US);
+    for (const id of advanceRollout(node, host, now, out, name, host.currents.get(name)!)) due.add(id);
+  for (const id of dueRelays(node, host, now, out)) if (mayStoreCopy(node, host, id, now)) due.add(id);
+  choosePull(node, host, now, out, [...due], ROLLOUT_CHECK_US);
   const isIdle = host.currents.size === 0 && host.passing.size === 0;
-  host.nextLookUs = isIdle ? NEVER_US : now.monoUs + LOOK_US;
+  host.nextLookUs = isIdle ? NEVER_US : now.monoUs + ROLLOUT_CHECK_US;
   sweepLoads(node, host, out);
   for (const [id, untilUs] of [...host.kept]) if (now.monoUs >= untilUs) host.kept.delete(id);
 }
 
 /** Advances the rollout of one model. Returns the versions to fetch, in order of preference. */
-function look(
+function advanceRollout(
   node: Node,
   host: ModelHost,
   now: Now,
@@ -82,12 +90,12 @@ function look(
   current: Current,
 ): readonly string[] {
   if (current.id !== '' && isWithdrawn(host, current.id, now))
-    stepBack(node, host, now, out, name, current, 'its publisher has withdrawn it');
+    rollBack(node, host, now, out, name, current, 'its publisher has withdrawn it');
   else if (current.id !== '' && isBad(host, current.id))
-    stepBack(node, host, now, out, name, current, 'it failed its canary trial');
+    rollBack(node, host, now, out, name, current, 'it failed its canary trial');
   if (!current.isWanted) return NONE;
   if (current.isTrial) {
-    judge(node, host, now, out, name, current);
+    evaluateTrial(node, host, now, out, name, current);
     return NONE;
   }
   const pointer = host.registry.channels.get(name);
@@ -102,15 +110,15 @@ function look(
   // No trial is needed for a first installation, a return to the previous version, or a proven version.
   const isFree = current.id === '' || target === current.previous || isProven(host, pointer, target);
   if (!isFree && !isOwnTurn(node, now, out, name, current, target)) return NONE;
-  if (isWhole(host, target)) {
+  if (hasCompleteCopy(host, target)) {
     switchTo(node, host, now, out, name, target, !isFree);
     return NONE;
   }
   const { id } = pointer;
   if (current.id !== '' || id === target || !isUsable(node, host, id, now)) return [target];
   // If nothing runs here and no holder of the previous version can be found, use the new one.
-  if (!isWhole(host, id)) return [target, id];
-  if (host.pull?.id !== target || !isInVain(host.pull, now.monoUs + LOOK_US)) return [target];
+  if (!hasCompleteCopy(host, id)) return [target, id];
+  if (host.pull?.id !== target || !isPullStalled(host.pull, now.monoUs + ROLLOUT_CHECK_US)) return [target];
   switchTo(node, host, now, out, name, id, false);
   return NONE;
 }
@@ -150,7 +158,7 @@ export function targetOf(
 
 /** Returns true if a version is allowed here, fits in memory and has no bad verdict. */
 export function isUsable(node: Node, host: ModelHost, id: string, now: Now): boolean {
-  if (!isFit(node, host, id, now) || isBad(host, id) || !isApproved(node, host, id)) return false;
+  if (!mayStoreCopy(node, host, id, now) || isBad(host, id) || !isApproved(node, host, id)) return false;
   return wouldFit(node, entryOf(host, id)!.requiredMemoryBytes);
 }
 
@@ -166,7 +174,7 @@ function isApproved({ config }: Node, host: ModelHost, id: string): boolean {
 }
 
 /** Returns true if this node may store a copy of the version. */
-function isFit(node: Node, host: ModelHost, id: string, now: Now): boolean {
+function mayStoreCopy(node: Node, host: ModelHost, id: string, now: Now): boolean {
   const entry = entryOf(host, id);
   return entry !== null && !isWithdrawn(host, id, now) && isAllowedHere(node, entry);
 }
@@ -200,14 +208,14 @@ function switchTo(
 ): void {
   const current = host.currents.get(name)!;
   noteRuns(node, host, out, name, id, isTrial);
-  if (current.previous !== '' && current.previous !== id) eraseHeld(node, host, out, current.previous);
+  if (current.previous !== '' && current.previous !== id) deleteLocalCopy(node, host, out, current.previous);
   current.previous = current.id;
   current.id = id;
   current.isTrial = isTrial;
   current.sinceUs = 0;
   host.tallies.set(id, createTally());
   storeCurrent(node, out, name, current);
-  wantLoaded(node, host, now, out, id);
+  ensureLoaded(node, host, now, out, id);
 }
 
 export function storeCurrent(node: Node, out: Outbox, name: string, current: Current): void {
@@ -217,7 +225,7 @@ export function storeCurrent(node: Node, out: Outbox, name: string, current: Cur
 }
 
 /** Rolls back to the previous version if it is still usable, and deletes the abandoned one. */
-function stepBack(
+function rollBack(
   node: Node,
   host: ModelHost,
   now: Now,
@@ -227,8 +235,8 @@ function stepBack(
   why: string,
 ): void {
   const { id, previous } = current;
-  const isLeft = previous !== '' && isWhole(host, previous) && isUsable(node, host, previous, now);
-  noteBack(node, host, out, name, current, isLeft ? previous : '', why);
+  const isLeft = previous !== '' && hasCompleteCopy(host, previous) && isUsable(node, host, previous, now);
+  noteRollback(node, host, out, name, current, isLeft ? previous : '', why);
   current.id = isLeft ? previous : '';
   // The last canary poll is outdated now. A pending update command for another version stays in effect.
   if (current.pollFor === id || current.waitUntilUs > 0) current.pollFor = '';
@@ -237,8 +245,8 @@ function stepBack(
   current.previous = isKept ? id : '';
   current.isTrial = false;
   storeCurrent(node, out, name, current);
-  if (!isKept) eraseHeld(node, host, out, id);
-  if (current.id !== '') wantLoaded(node, host, now, out, current.id);
+  if (!isKept) deleteLocalCopy(node, host, out, id);
+  if (current.id !== '') ensureLoaded(node, host, now, out, current.id);
 }
 
 function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean {
@@ -247,8 +255,8 @@ function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean 
 
 /** Handles an unreadable current version: the previous one runs until it has been fetched again. */
 export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
-  const left = isWhole(host, current.previous) ? current.previous : '';
-  noteBack(node, host, out, name, current, left, 'its chunks cannot be read from the disk any more');
+  const left = hasCompleteCopy(host, current.previous) ? current.previous : '';
+  noteRollback(node, host, out, name, current, left, 'its chunks cannot be read from the disk any more');
   current.id = left;
   current.pollFor = '';
   current.previous = '';
@@ -260,10 +268,10 @@ export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: stri
 function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Current): void {
   if (current.id === '') return;
   if (host.loads.every(({ id }) => id !== current.id)) preload(node, host, now, out, current);
-  if (current.previous === '' || !isLoaded(host, current.id) || isAtWork(node, current.previous)) return;
+  if (current.previous === '' || !isLoaded(host, current.id) || hasRunningJob(node, current.previous)) return;
   const name = entryOf(host, current.id)?.name ?? '';
   noteGone(node, host, out, name, current.previous, `${nameVersion(host, current.id)} replaced it`);
-  eraseHeld(node, host, out, current.previous);
+  deleteLocalCopy(node, host, out, current.previous);
   host.tallies.delete(current.previous);
   current.previous = '';
 }
@@ -275,11 +283,18 @@ function sweepLoads(node: Node, host: ModelHost, out: Outbox): void {
   for (const of of [host.tallies, host.setbacks])
     for (const id of [...of.keys()]) if (!running.has(id)) of.delete(id);
   for (const { id } of host.loads.slice())
-    if (!running.has(id) && !isAtWork(node, id)) unload(node, host, out, id);
+    if (!running.has(id) && !hasRunningJob(node, id)) unload(node, host, out, id);
 }
 
 /** The canary's health check (R7.2-1). After enough jobs or time, it compares failure rate and speed with the old version. */
-function judge(node: Node, host: ModelHost, now: Now, out: Outbox, name: string, current: Current): void {
+function evaluateTrial(
+  node: Node,
+  host: ModelHost,
+  now: Now,
+  out: Outbox,
+  name: string,
+  current: Current,
+): void {
   if (host.signing !== null) return;
   if (!isLoaded(host, current.id)) {
     preload(node, host, now, out, current);
@@ -292,7 +307,7 @@ function judge(node: Node, host: ModelHost, now: Now, out: Outbox, name: string,
   const isDue = tried.jobs >= trialJobs || now.monoUs - current.sinceUs >= trialUs;
   const isWorse = isWorseThan(node, tried, before);
   if (!isDue && !(isWorse && tried.failures >= trialFailures)) return;
-  pass(node, host, now, out, name, current, !isWorse, compareTallies(tried, before));
+  endTrial(node, host, now, out, name, current, !isWorse, compareTallies(tried, before));
 }
 
 const NO_JOBS: ModelTally = createTally();
@@ -317,7 +332,7 @@ function ratioOf(tokens: number, before: number): number {
 }
 
 /** Ends a trial. This node acts on the verdict immediately, and gossips it once it is signed. */
-export function pass(
+export function endTrial(
   node: Node,
   host: ModelHost,
   now: Now,
@@ -334,7 +349,7 @@ export function pass(
   if (isGood) {
     noteProven(node, host, out, name, current.id, figures);
     storeCurrent(node, out, name, current);
-  } else stepBack(node, host, now, out, name, current, `canary trial failed on this node: ${figures}`);
+  } else rollBack(node, host, now, out, name, current, `canary trial failed on this node: ${figures}`);
 }
 
 /** Stores and gossips a signed verdict. Returns false if no verdict is waiting for this signature. */
@@ -350,7 +365,7 @@ export function onVerdictSigned(
   if (signing === null || signing.n !== n) return false;
   host.signing = null;
   const verdict = { ...signing.terms, signature };
-  if (!learnVerdict(node, host.registry, verdict)) return true;
+  if (!mergeVerdict(node, host.registry, verdict)) return true;
   storeModels(node, out, [{ key: verdictKey(verdict.id), record: modelRecordOf({ verdict }) }]);
   spreadVerdict(node, out, verdict);
   host.nextLookUs = now.monoUs;
@@ -363,13 +378,13 @@ export function versionFor(node: Node, host: ModelHost, model: string, now: Now)
   if (current === undefined || current.id === '') return null;
   const isLoading = host.loads.some(({ id, state }) => id === current.id && state === LOADING);
   const { previous } = current;
-  const isLate = isLoading || isResting(host, current.id, now);
+  const isLate = isLoading || isInLoadBackoff(host, current.id, now);
   // While the new version is loading, the previous one serves requests.
   if (isLate && previous !== '' && isLoaded(host, previous) && !isWithdrawn(host, previous, now))
     return previous;
-  if (isWithdrawn(host, current.id, now) || !isWhole(host, current.id)) return null;
+  if (isWithdrawn(host, current.id, now) || !hasCompleteCopy(host, current.id)) return null;
   // The node may have less memory than when it installed the version. Requests would then wait until their deadlines.
   if (!wouldFit(node, entryOf(host, current.id)?.requiredMemoryBytes ?? 0)) return null;
   // During the load backoff, refuse requests so that they go to other nodes.
-  return isResting(host, current.id, now) ? null : current.id;
+  return isInLoadBackoff(host, current.id, now) ? null : current.id;
 }

@@ -5,8 +5,8 @@ import type { Node } from './node.ts';
 import { reply } from '../base/send.ts';
 import type { ChunkBrought, ChunkWanted, FindHolders, Holder, PageBrought } from '../schema/model-bodies.ts';
 import { entryOf, type ModelHost } from './model-state.ts';
-import { keepPassing, wantToPass, mayGoTo } from './relay.ts';
-import { isWhole, refOfChunk } from './local-copies.ts';
+import { extendRelay, requestRelay, maySendCopy } from './relay.ts';
+import { hasCompleteCopy, refOfChunk } from './local-copies.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/permissions.ts';
@@ -14,7 +14,7 @@ import { mayDo } from '../trust/permissions.ts';
 /** Tells the caller whether this node can serve a version, and promises to keep the copy for a while if asked to. */
 export function onFindHolders(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { id, isToKeep, isToPass } = envelope.body as FindHolders;
-  if (isToPass) wantToPass(node, host, now, envelope.from, id);
+  if (isToPass) requestRelay(node, host, now, envelope.from, id);
   const has = maySeed(node, host, now, envelope.from, id);
   // A node that is about to remove its own copy promises nothing. Otherwise two could rely on each other, and both
   // remove theirs.
@@ -48,15 +48,15 @@ export function onChunkWanted(node: Node, host: ModelHost, now: Now, out: Outbox
     return;
   }
   host.handed++;
-  keepPassing(node, host, now, id);
+  extendRelay(node, host, now, id);
   const body: ChunkBrought = { id, page, place, chunk };
   reply(node, out, envelope, CHUNK, body);
 }
 
 /** Returns true if this node has a complete copy, is trusted to serve it (R8.1-2), and may send it to `to`. */
 function maySeed(node: Node, host: ModelHost, now: Now, to: Peer, id: string): boolean {
-  if (!mayGoTo(node, host, now, to, id)) return false;
-  return isWhole(host, id) && mayDo(ownTrust(node, now), 'seed-model');
+  if (!maySendCopy(node, host, now, to, id)) return false;
+  return hasCompleteCopy(host, id) && mayDo(ownTrust(node, now), 'seed-model');
 }
 
 function denyHolding(node: Node, host: ModelHost, out: Outbox, envelope: Envelope, id: string): void {

@@ -10,11 +10,11 @@ import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { note, send } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { MAX_PAGE, type ModelEntry } from '../schema/model-documents.ts';
-import { completes, refOfChunk, storePage, takePage } from './local-copies.ts';
+import { hasAllChunks, refOfChunk, storePage, takePage } from './local-copies.ts';
 import type { ChunkBrought, ContentFalse, FindHolders, Holder, PageBrought } from '../schema/model-bodies.ts';
 import { notePulled } from './model-notes.ts';
 import { entryOf, MAX_HOLDERS, type ModelHost, type Pull, type Wanted } from './model-state.ts';
-import { canHold, findBeyond, tellAskers } from './relay.ts';
+import { canHold, findForeignSources, notifyWaiters } from './relay.ts';
 import { stopPull, forget } from './pull.ts';
 
 export function nextPullUs({ pull }: ModelHost): number {
@@ -156,10 +156,10 @@ export function onPullStored(
     pull.holders = [];
     return true;
   }
-  if (pull.wanted.every(({ storing }) => storing === 0) && completes(held)) {
+  if (pull.wanted.every(({ storing }) => storing === 0) && hasAllChunks(held)) {
     held.isWhole = true;
     notePulled(node, host, out, pull);
-    tellAskers(node, host, now, out, pull.id);
+    notifyWaiters(node, host, now, out, pull.id);
     stopPull(host);
     host.nextLookUs = now.monoUs;
     return true;
@@ -237,7 +237,7 @@ function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: 
     liveMembersOf(node, 'compute').filter((peer) => isAskable(node, host, peer)),
     node.config.parameters.askHolders,
   );
-  const beyond = isBridge ? findBeyond(node, host, now, pull.id) : [];
+  const beyond = isBridge ? findForeignSources(node, host, now, pull.id) : [];
   const bridges = isAskingBridges
     ? liveMembersOf(node, 'bridge').filter((peer) => !others.includes(peer))
     : [];

@@ -21,23 +21,23 @@ import {
 import { countOnPage } from '../schema/model-documents.ts';
 import { hashOfPage, idOfEntry } from './hashes.ts';
 import {
-  completes,
+  hasAllChunks,
   heldBytes,
   isAllowedHere,
-  isWhole,
-  openHeld,
+  hasCompleteCopy,
+  openLocalCopy,
   refOfChunk,
   storePage,
   takePage,
 } from './local-copies.ts';
 import type { Holder, Stock } from '../schema/model-bodies.ts';
-import { MAX_STOCKING, type ModelHost } from './model-state.ts';
-import { learnNews } from './registry.ts';
+import { MAX_UPLOADS, type ModelHost } from './model-state.ts';
+import { mergeModelDocuments } from './registry.ts';
 import { stopPull } from './pull.ts';
 
 const RETRY_US = 1_000_000;
 
-export function onModelStock(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onModelUpload(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const body = envelope.body as Stock;
   const { entry, page } = body;
   const id = idOfEntry(node.pure, entry);
@@ -47,7 +47,13 @@ export function onModelStock(node: Node, host: ModelHost, now: Now, out: Outbox,
   };
   if (envelope.from !== entry.publisher)
     return refuse(NOT_ADMITTED, 'only the publisher of a version puts it on a disk');
-  learnNews(node, host, out, { entries: [entry], channels: [], withdrawals: [], verdicts: [], asks: false });
+  mergeModelDocuments(node, host, out, {
+    entries: [entry],
+    channels: [],
+    withdrawals: [],
+    verdicts: [],
+    asks: false,
+  });
   if (!host.registry.entries.has(id))
     return refuse(NOT_ADMITTED, 'nobody publishes models here under this name, or the entry is not sound');
   if (!isAllowedHere(node, entry))
@@ -55,12 +61,12 @@ export function onModelStock(node: Node, host: ModelHost, now: Now, out: Outbox,
   const neededBytes = host.held.has(id) ? 0 : entry.sizeBytes;
   if (heldBytes(host) + neededBytes > node.config.modelDiskBytes)
     return refuse(NO_CAPABLE_NODE, 'there is no room for it among the models of this node');
-  if (host.stocking.length >= MAX_STOCKING) return refuse(OVERLOADED, 'too much is being put here');
-  if (!isTrue(node, body))
+  if (host.stocking.length >= MAX_UPLOADS) return refuse(OVERLOADED, 'too much is being put here');
+  if (!isValidUpload(node, body))
     return refuse(NOT_ADMITTED, 'these are not the chunks that its publisher has signed');
-  const held = openHeld(host, id, entry);
+  const held = openLocalCopy(host, id, entry);
   const known = held.pages[page];
-  if (known !== null && known.count === known.have.length && !isStocking(host, id, page)) {
+  if (known !== null && known.count === known.have.length && !isUploading(host, id, page)) {
     reply(node, out, envelope, HOLDER, holderOf(node, host, id));
     return;
   }
@@ -74,7 +80,7 @@ export function onModelStock(node: Node, host: ModelHost, now: Now, out: Outbox,
 }
 
 /** Handles the disk's reply for an uploaded page. */
-export function onStockStored(
+export function onUploadStored(
   node: Node,
   host: ModelHost,
   now: Now,
@@ -92,7 +98,7 @@ export function onStockStored(
     replyTo(node, out, owed, REFUSED, { ...refusal(OVERLOADED), detail: 'the disk has not kept it' });
     return;
   }
-  if (completes(held) && !host.stocking.some((one) => one.id === id)) {
+  if (hasAllChunks(held) && !host.stocking.some((one) => one.id === id)) {
     held.isWhole = true;
     // The upload has made a concurrent pull unnecessary.
     if (host.pull?.id === id) stopPull(host);
@@ -101,12 +107,12 @@ export function onStockStored(
   replyTo(node, out, owed, HOLDER, holderOf(node, host, id));
 }
 
-function isStocking({ stocking }: ModelHost, id: string, page: number): boolean {
+function isUploading({ stocking }: ModelHost, id: string, page: number): boolean {
   return stocking.some((one) => one.id === id && one.page === page);
 }
 
 /** Returns true if the page matches the signed entry, and the attached chunks match the page. */
-function isTrue(node: Node, { entry, page, hashes, chunks }: Stock): boolean {
+function isValidUpload(node: Node, { entry, page, hashes, chunks }: Stock): boolean {
   if (hashOfPage(node.pure, hashes) !== entry.pages[page]) return false;
   if (hashes.hashes.length !== countOnPage(entry, page) || chunks.length !== hashes.hashes.length)
     return false;
@@ -119,7 +125,7 @@ function isTrue(node: Node, { entry, page, hashes, chunks }: Stock): boolean {
 
 function holderOf(node: Node, host: ModelHost, id: string): Holder {
   const { region } = node.config.manifest;
-  return { id, region, isWhole: isWhole(host, id), keeps: false, busy: host.handed };
+  return { id, region, isWhole: hasCompleteCopy(host, id), keeps: false, busy: host.handed };
 }
 
 function refusal(code: ErrorCode) {

@@ -1,6 +1,6 @@
 import { onAgentStored } from '../agents/agent-host.ts';
-import { takeAsker, type Asker } from '../base/device-calls.ts';
-import { onKeepsakesStored } from '../directory/persistence.ts';
+import { takeDeviceCaller, type DeviceCaller } from '../base/device-calls.ts';
+import { onIndexStateStored } from '../directory/persistence.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
 import { onAffiliationStored } from '../membership/affiliation.ts';
@@ -15,10 +15,10 @@ import type { Node } from './node-state.ts';
 /** Replies from the disk and KEYS devices are routed to the subsystem that made the call. */
 
 type OnStored = (node: Node, now: Now, out: Outbox, n: number, condition: number) => void;
-const ON_STORED: Readonly<Record<Asker, OnStored>> = {
+const ON_STORED: Readonly<Record<DeviceCaller, OnStored>> = {
   affiliation: onAffiliationStored,
   agents: onAgentStored,
-  directory: onKeepsakesStored,
+  directory: onIndexStateStored,
   features: onFeatureStored,
   'known-hosts': onWitnessStored,
   membership: onMembershipStored,
@@ -27,26 +27,26 @@ const ON_STORED: Readonly<Record<Asker, OnStored>> = {
 };
 
 type OnSigned = (node: Node, now: Now, out: Outbox, n: number, signature: string) => boolean;
-const ON_SIGNED: Readonly<Partial<Record<Asker, OnSigned>>> = {
+const ON_SIGNED: Readonly<Partial<Record<DeviceCaller, OnSigned>>> = {
   features: onFeatureSigned,
   models: onModelSigned,
   pods: onPodSigned,
 };
 
 export function onStored(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  const asker = takeAsker(node, envelope);
+  const asker = takeDeviceCaller(node, envelope);
   if (asker !== null) ON_STORED[asker](node, now, out, envelope.n, (envelope.body as Stored).condition);
 }
 
 /** Routes a signature. Returns false if no subsystem is waiting for it. */
 export function onSigned(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
-  const asker = takeAsker(node, envelope);
+  const asker = takeDeviceCaller(node, envelope);
   if (asker === null) return false;
   return ON_SIGNED[asker]!(node, now, out, envelope.n, (envelope.body as Signed).signature);
 }
 
 /** Rebuilds the map of pending device calls for a node that was restored from a file. */
-export function findAskers({
+export function findDeviceCallers({
   affiliation,
   agents,
   features,
@@ -55,9 +55,9 @@ export function findAskers({
   models,
   podClient,
   pods,
-}: Node): Map<number, Asker> {
-  const askers = new Map<number, Asker>();
-  const note = (asker: Asker, numbers: Iterable<number | undefined>): void => {
+}: Node): Map<number, DeviceCaller> {
+  const askers = new Map<number, DeviceCaller>();
+  const note = (asker: DeviceCaller, numbers: Iterable<number | undefined>): void => {
     for (const n of numbers) if (n !== undefined && n !== 0) askers.set(n, asker);
   };
   note('affiliation', [affiliation?.storing]);

@@ -1,6 +1,6 @@
 import { assert } from '../kernel/assert.ts';
 import { added, record, type Shape } from '../kernel/shape.ts';
-import { FOR_ALL, type Features, type OwnFeatures } from '../feature/node.ts';
+import { SHARED_FIELDS, type Features, type OwnFeatures } from '../feature/node.ts';
 import { FEATURES } from './features.ts';
 
 /** The disk key prefixes that other subsystems use; see `disk-records.ts`. */
@@ -11,7 +11,7 @@ const ON_DISKS = [
 
 /** Asserts that feature names are valid and unique, because a collision would overwrite state or disk records. */
 export function checkNames(names: readonly string[]): void {
-  const taken = [...Object.keys(FOR_ALL), ...ON_DISKS];
+  const taken = [...Object.keys(SHARED_FIELDS), ...ON_DISKS];
   for (const name of names) {
     assert(
       /^[a-z][a-z-]{0,31}$/.test(name),
@@ -26,13 +26,13 @@ checkNames(FEATURES.map(({ name }) => name));
 
 /** The state of all features, by name. A null state does not affect the digest. */
 export const featuresShape = record({
-  ...FOR_ALL,
+  ...SHARED_FIELDS,
   ...Object.fromEntries(FEATURES.map(({ name, state }) => [name, added(state as Shape)])),
 });
 
 /** The immutable initial state that all nodes share. */
 export const NO_FEATURES = Object.fromEntries(
-  [...Object.keys(FOR_ALL), ...FEATURES.map(({ name }) => name)].map((name) => [name, null]),
+  [...Object.keys(SHARED_FIELDS), ...FEATURES.map(({ name }) => name)].map((name) => [name, null]),
 ) as Features;
 
 export function ownFeatures(node: { features: Features }): OwnFeatures {

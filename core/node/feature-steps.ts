@@ -4,7 +4,7 @@ import { DISK_FINE } from '../schema/disk-conditions.ts';
 import type { DiskRecord } from '../schema/disk-records.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { Step, type Feature } from '../feature/feature.ts';
-import { endWrite, nextWriteUs, writeAgain } from '../feature/feature-writes.ts';
+import { endWrite, nextWriteUs, retryWrites } from '../feature/feature-writes.ts';
 import { readDocument } from '../kernel/document-codec.ts';
 import { NO_FEATURES, ownFeatures } from './feature-states.ts';
 import { FEATURES } from './features.ts';
@@ -58,7 +58,7 @@ export function startFeatures(node: Node, now: Now, out: Outbox): void {
 export function wakeFeatures(node: Node, now: Now, out: Outbox): void {
   // Fast path: in a large federation, most nodes wake every second with no feature work due.
   if (now.monoUs < nextFeaturesUs(node)) return;
-  writeAgain(node, now, out);
+  retryWrites(node, now, out);
   for (const feature of WAKING)
     if (now.monoUs >= nextFeatureUs(feature, node)) feature.onWake?.(new Step(feature, node, now, out));
 }

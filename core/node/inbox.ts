@@ -8,7 +8,7 @@ import { KINDS } from './protocol.ts';
 export const INBOX_LIMITS: readonly number[] = [Infinity, 4_096, 2_048, 1_024, 512, 256];
 
 /** After this many envelopes, a due alarm runs even if more are waiting. */
-export const STEPS_A_TURN = 64;
+export const STEPS_PER_TURN = 64;
 
 /**
  * A busy node's priority queue, used by both drivers. Classes are served in this order: devices, membership, control,

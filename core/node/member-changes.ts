@@ -6,7 +6,7 @@ import { startExchange } from '../directory/anti-entropy.ts';
 import { bitOfType, isLiveState } from '../membership/member.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { dropMember } from '../directory/registry.ts';
-import { missHost } from '../pods/metadata/lease.ts';
+import { noteAbsentHost } from '../pods/metadata/lease.ts';
 import { witnessPodHost } from '../pods/metadata/witness.ts';
 import { indexNodesOf } from '../membership/members.ts';
 
@@ -31,7 +31,7 @@ export function onMemberChanged(
 }
 
 export function onAbsent(node: Node, peer: Peer, types: number): void {
-  if (node.pods !== null && (types & bitOfType('pod-host')) !== 0) missHost(node.pods, peer);
+  if (node.pods !== null && (types & bitOfType('pod-host')) !== 0) noteAbsentHost(node.pods, peer);
 }
 
 /** Announces this node to the first few index nodes, which forward it (R5.2-3). Others request it on a heartbeat. */

@@ -6,7 +6,7 @@ import type { MemberTable } from '../membership/member-table.ts';
 import { membershipShape } from '../membership/membership-state.ts';
 import { affiliationShape } from '../membership/affiliation.ts';
 import { createPresence, presenceShape } from '../base/presence.ts';
-import type { Asker } from '../base/device-calls.ts';
+import type { DeviceCaller } from '../base/device-calls.ts';
 import { modelHostShape } from '../models/model-state.ts';
 import { agentHostShape } from '../agents/agent-state.ts';
 import { bridgeShape } from '../requests/bridge.ts';
@@ -80,7 +80,7 @@ export interface Node extends Of<typeof nodeStateShape> {
   config: NodeConfig;
   readonly pure: Pure;
   readonly hooks: FeatureHooks;
-  askers: Map<number, Asker> | null;
+  askers: Map<number, DeviceCaller> | null;
 }
 
 /** An immutable empty list, shared by all nodes that remember no members. */

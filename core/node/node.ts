@@ -8,7 +8,7 @@
 import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { isTurnedAway } from './sender-filter.ts';
+import { rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
 import { onAffiliation, onAffiliationAlarm } from '../joining/joining-messages.ts';
 import { nextDetectorUs, onDetection, onDetectorAlarm } from '../membership/detector.ts';
@@ -16,14 +16,14 @@ import { isIndexNode } from '../membership/members.ts';
 import { expireMembers } from '../membership/expiry.ts';
 import { progressLeaving } from '../joining/leaving.ts';
 import { createPresence } from '../base/presence.ts';
-import { onPresenceAlarm } from '../directory/heartbeat.ts';
+import { onHeartbeatAlarm } from '../directory/heartbeat.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { hasType } from '../schema/manifest.ts';
 import { onClusterNews, onFindClusters, onPeering } from '../peering/border.ts';
 import { onDirectory } from '../directory/anti-entropy.ts';
 import { onEvidence, onRows } from '../directory/registry.ts';
 import { onExports, onSession } from '../peering/sessions.ts';
-import { onTrustSaid, sayTestimony } from '../directory/trust-reports.ts';
+import { onTrustMessage, sendOwnTestimony } from '../directory/trust-reports.ts';
 import * as relay from '../agents/agent-relay.ts';
 import * as models from '../models/model-host.ts';
 import * as agents from '../agents/agent-host.ts';
@@ -37,11 +37,11 @@ import { nextPodsUs, receiveKeys, receivePodRefusal, receivePods, wakePods } fro
 import {
   findAwaiting,
   onAnswer,
-  onBegun,
+  onAgentStarted,
   onFound,
   onPiece,
   onRefused,
-  onUnreached,
+  onPeerUnreachable,
   onWorking,
 } from '../requests/search.ts';
 import type { Search, Searcher } from '../requests/search-state.ts';
@@ -55,10 +55,10 @@ import { onJobPiece } from '../inference/job-pieces.ts';
 import { abandonSender } from '../requests/cancellation.ts';
 import { receiveCancel, receiveResend } from './streams.ts';
 import { refusalOfKind } from './protocol.ts';
-import { askDiskAgain, load, receiveWhileStarting } from './startup.ts';
+import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
 
 export interface Boot {
-  /** Must exceed the number of every earlier boot, even after a disk loss; see `numberBoot`. */
+  /** Must exceed the number of every earlier boot, even after a disk loss; see `nextBootNumber`. */
   readonly bootCount: number;
   /** Four fresh 32-bit words to seed the random generator. */
   readonly seedWords: readonly number[];
@@ -97,7 +97,7 @@ export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): 
   else if (node.phase !== READY) receiveWhileStarting(node, now, envelope, out);
   else {
     expireMembers(node, now, out);
-    if (!isTurnedAway(node, now, out, envelope) && !receiveByRole(node, now, envelope, out))
+    if (!rejectsSender(node, now, out, envelope) && !receiveByRole(node, now, envelope, out))
       countRefusal(node, refusalOfKind(envelope.kind));
   }
   if (isDeparting(node)) progressLeaving(node, now, out);
@@ -108,7 +108,7 @@ export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): 
 export function wake(node: Node, now: Now, out: Outbox): void {
   if (node.phase === READY) {
     expireMembers(node, now, out);
-    onPresenceAlarm(node, now, out);
+    onHeartbeatAlarm(node, now, out);
     onDetectorAlarm(node, now, out);
     if (node.affiliation !== null) onAffiliationAlarm(node, now, out, node.affiliation);
     if (node.gateway !== null) gateways.onGatewayAlarm(node, node.gateway, now, out);
@@ -120,7 +120,7 @@ export function wake(node: Node, now: Now, out: Outbox): void {
     if (isDeparting(node)) progressLeaving(node, now, out);
     wakePods(node, now, out);
     wakeFeatures(node, now, out);
-  } else if (now.monoUs >= node.retryAtUs) askDiskAgain(node, out);
+  } else if (now.monoUs >= node.retryAtUs) retryDiskOperation(node, out);
   setAlarm(node);
 }
 
@@ -134,7 +134,8 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
       return true;
     case kinds.RUN:
       if (compute === null) return false;
-      if (envelope.from === node.self && !agents.isWanted(node, envelope)) countRefusal(node, REFUSAL_LATE);
+      if (envelope.from === node.self && !agents.isStepWanted(node, envelope))
+        countRefusal(node, REFUSAL_LATE);
       else computes.onRun(node, compute, now, out, envelope, agents.termsOfStep(node, envelope));
       return true;
     case kinds.CANCEL:
@@ -180,12 +181,12 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
     case kinds.MANIFEST_WANTED:
       if (!isIndexNode(node, envelope.from)) return false;
       announceTo(node, out, envelope.from);
-      sayTestimony(node, now, out, envelope.from);
+      sendOwnTestimony(node, now, out, envelope.from);
       return true;
     case kinds.TESTIMONY:
     case kinds.TESTIMONY_SUM:
     case kinds.LEVEL:
-      return onTrustSaid(node, now, out, envelope);
+      return onTrustMessage(node, now, out, envelope);
     case kinds.SESSION:
       if (bridge === null) return false;
       onSession(node, bridge, now, out, envelope);
@@ -223,13 +224,13 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
     case kinds.AGENT_STOP:
     case kinds.AGENTS:
     case kinds.STEP:
-      if (gateway !== null && envelope.from === envelope.origin) relay.onAsked(node, out, envelope);
-      else if (compute !== null) agents.onAsked(node, now, out, envelope);
+      if (gateway !== null && envelope.from === envelope.origin) relay.relayFromOwner(node, out, envelope);
+      else if (compute !== null) agents.onAgentQuery(node, now, out, envelope);
       else return false;
       return true;
     case kinds.STEP_RESULT:
     case kinds.AGENTS_FOUND:
-      return gateway !== null && relay.onSaidToOwner(node, out, envelope);
+      return gateway !== null && relay.relayToOwner(node, out, envelope);
     case kinds.STORED:
       if (envelope.from !== DISK) return false;
       onStored(node, now, out, envelope);
@@ -278,9 +279,9 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
 /** Handles a refused connection: requests that wait for the peer proceed immediately, as after a timeout. */
 function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, peer: Peer | null): void {
   if (peer === null) return;
-  if (gateway !== null) onUnreached(gateway.searcher, now, peer);
+  if (gateway !== null) onPeerUnreachable(gateway.searcher, now, peer);
   if (bridge !== null)
-    for (const searcher of [bridge.outward, bridge.inward]) onUnreached(searcher, now, peer);
+    for (const searcher of [bridge.outward, bridge.inward]) onPeerUnreachable(searcher, now, peer);
   if (podClient !== null) onPodHostUnreached(podClient, now, peer);
 }
 
@@ -288,11 +289,11 @@ function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, pee
 function receiveAnswer(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
   if (envelope.from === node.self && agents.onStepAnswered(node, now, out, envelope)) return;
   if (receivePodRefusal(node, now, out, envelope)) return;
-  if (node.compute !== null && computes.onPodGiven(node, node.compute, now, out, envelope)) return;
+  if (node.compute !== null && computes.onPodReadResult(node, node.compute, now, out, envelope)) return;
   if (receiveForSearch(node, now, envelope, out)) return;
   if (envelope.kind === kinds.WORKING) abandonSender(node, out, envelope);
   const isOfAgent = envelope.kind === kinds.AGENT_STATE && node.gateway !== null;
-  if (!isOfAgent || !relay.onSaidToOwner(node, out, envelope)) countRefusal(node, REFUSAL_LATE);
+  if (!isOfAgent || !relay.relayToOwner(node, out, envelope)) countRefusal(node, REFUSAL_LATE);
 }
 
 function receivePiece(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
@@ -343,7 +344,7 @@ function outcomeOf(
     case kinds.ANSWER:
       return onAnswer(searcher, search, now, envelope);
     case kinds.AGENT_STATE:
-      return onBegun(searcher, search, envelope);
+      return onAgentStarted(searcher, search, envelope);
     default:
       return onRefused(node, searcher, search, now, out, envelope);
   }

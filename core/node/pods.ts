@@ -21,7 +21,7 @@ import {
   onPodRequest,
 } from '../pods/client/client.ts';
 import { createPodClient } from '../pods/client/state.ts';
-import { onPodGiven } from '../inference/compute.ts';
+import { onPodReadResult } from '../inference/compute.ts';
 import { reply } from '../base/send.ts';
 import { onConsentChecked } from '../inference/consent-watch.ts';
 import { hasMemberType } from '../membership/members.ts';
@@ -58,7 +58,7 @@ export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelop
     if (isAnswer && onPodAnswer(node, podClient, now, out, envelope)) return true;
   }
   if (kind === POD_FOUND && node.compute !== null && from === node.self && origin === node.self)
-    return onPodGiven(node, node.compute, now, out, envelope);
+    return onPodReadResult(node, node.compute, now, out, envelope);
   return pods !== null && onPods(node, pods, now, out, envelope);
 }
 

@@ -197,7 +197,7 @@ const FOR_MEMBERS: readonly number[] = [
 const KIND_COUNT = TYPES.length * 32;
 
 /** Returns the unused operation numbers of a message type. */
-export function freeOf(entries: readonly (KindEntry | undefined)[], type: number): number[] {
+export function freeOperationsOf(entries: readonly (KindEntry | undefined)[], type: number): number[] {
   return Array.from({ length: 32 }, (_, operation) => operation).filter(
     (operation) => entries[type * 32 + operation] === undefined,
   );
@@ -212,7 +212,7 @@ export function addKind(
   const other = entries[kind];
   assert(
     other === undefined,
-    `${other?.name} and ${name} both have number ${kind}; unused ${TYPES[typeOfKind(kind)]} operations: ${freeOf(entries, typeOfKind(kind)).join(', ')}`,
+    `${other?.name} and ${name} both have number ${kind}; unused ${TYPES[typeOfKind(kind)]} operations: ${freeOperationsOf(entries, typeOfKind(kind)).join(', ')}`,
   );
   entries[kind] = {
     kind,

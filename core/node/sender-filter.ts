@@ -17,9 +17,9 @@ import type { Node } from './node-state.ts';
 import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY } from '../schema/outcomes.ts';
-import { certificateOf, hasLeft, hasRunOut } from '../membership/affiliation.ts';
+import { certificateOf, hasLeft, isCertificateExpired } from '../membership/affiliation.ts';
 import { LEFT } from '../membership/member.ts';
-import { acquaintancesOf, askStranger } from '../membership/push-pull.ts';
+import { knownContactsOf, queryUnknownSender } from '../membership/push-pull.ts';
 import { sessionWith } from '../peering/sessions.ts';
 
 const REQUEST = TYPES.indexOf('REQUEST');
@@ -32,20 +32,20 @@ const AGAIN_US = 500_000;
  * Rejects member-only messages if the sender or this node is not a member. Requests get NOT_ADMITTED, which is final,
  * or NOT_READY if a retry could succeed. The heartbeat detector has no member list, so it rejects nothing.
  */
-export function isTurnedAway(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function rejectsSender(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { kind, from } = envelope;
   if (kind === PING && node.membership !== null && node.membership.table.find(from) < 0)
-    askStranger(node, node.membership, now, out, from);
+    queryUnknownSender(node, node.membership, now, out, from);
   if (KINDS[kind]?.isForMembers !== true || from === node.self || node.config.detector !== 'swim')
     return false;
   if (node.membership === null) {
     if (isUnderWay(node, envelope)) return false;
-    turnAway(node, now, out, envelope, REFUSAL_OUTSIDE);
+    rejectEnvelope(node, now, out, envelope, REFUSAL_OUTSIDE);
     return true;
   }
   if (isFromMember(node, envelope)) return false;
-  turnAway(node, now, out, envelope, REFUSAL_STRANGER);
-  if (node.membership.table.find(from) < 0) askStranger(node, node.membership, now, out, from);
+  rejectEnvelope(node, now, out, envelope, REFUSAL_STRANGER);
+  if (node.membership.table.find(from) < 0) queryUnknownSender(node, node.membership, now, out, from);
   return true;
 }
 
@@ -72,23 +72,23 @@ function isFromMember(node: Node, envelope: Envelope): boolean {
 }
 
 /** Returns true if the member table may be incomplete, because the node has just started or cannot reach its contacts. */
-function isYoung(node: Node, now: Now): boolean {
+function mayLackMembers(node: Node, now: Now): boolean {
   const { startedUs, table, isTold } = node.membership!;
   if (isTold) return false;
   // A restarted node may have heard from one member while its disk has lost the others.
   const mayLack = table.liveCount <= 1 || node.bootCount > 1;
   const isNew = now.monoUs < startedUs + node.config.parameters.warmUs && mayLack;
-  return isNew || acquaintancesOf(node).some((peer) => table.find(peer) < 0);
+  return isNew || knownContactsOf(node).some((peer) => table.find(peer) < 0);
 }
 
-function turnAway(node: Node, now: Now, out: Outbox, envelope: Envelope, why: number): void {
+function rejectEnvelope(node: Node, now: Now, out: Outbox, envelope: Envelope, why: number): void {
   countRefusal(node, why);
   const { kind } = envelope;
   if (typeOfKind(kind) !== REQUEST && !ASKING.includes(kind)) return;
   const isStranger = why === REFUSAL_STRANGER;
   const certificate = isStranger ? null : certificateOf(node);
-  const isOver = certificate !== null && hasRunOut(certificate, now);
-  const isNew = isStranger && isYoung(node, now);
+  const isOver = certificate !== null && isCertificateExpired(certificate, now);
+  const isNew = isStranger && mayLackMembers(node, now);
   // The caller is not at fault in these cases, so let it retry on another node.
   const isElsewhere = isNew || (!isStranger && (hasLeft(node) || isOver));
   const code = isElsewhere ? NOT_READY : NOT_ADMITTED;

@@ -4,7 +4,7 @@ import { hasLeft, restoreAffiliation } from '../membership/affiliation.ts';
 import { startDetector } from '../membership/detector.ts';
 import { INCARNATIONS, membershipRecordOf } from '../membership/incarnation.ts';
 import { restoreIndexNode } from '../directory/persistence.ts';
-import { startPresence } from '../membership/announcing.ts';
+import { startHeartbeats } from '../membership/announcing.ts';
 import { hashManifest } from '../schema/manifest-hash.ts';
 import * as models from '../models/model-host.ts';
 import * as agents from '../agents/agent-host.ts';
@@ -65,7 +65,7 @@ export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, o
   } else if (node.phase === SIGNING && envelope.kind === kinds.SIGNED) {
     node.signature = (envelope.body as kinds.Signed).signature;
     node.phase = READY;
-    if (!hasLeft(node)) startPresence(node, now);
+    if (!hasLeft(node)) startHeartbeats(node, now);
     startDetector(node, now, out);
     if (node.index !== null) indexes.startIndexNode(node, node.index, now);
     if (node.bridge !== null) bridges.startBridge(node, node.bridge, now, out);
@@ -94,7 +94,7 @@ function onLoaded(
     retryLater(node, now, out);
     return;
   }
-  if (node.pods !== null) podHosts.noteRotten(node.pods, corrupt);
+  if (node.pods !== null) podHosts.noteCorrupt(node.pods, corrupt);
   if (corrupt.length > 0) note(node, out, null, kinds.NOTE_CORRUPT, node.self);
   for (const { key, record } of entries) restore(node, now, out, key, record);
   if (next !== '') {
@@ -161,7 +161,7 @@ function retryLater(node: Node, now: Now, out: Outbox): void {
 }
 
 /** Retries the disk operation that failed during startup. */
-export function askDiskAgain(node: Node, out: Outbox): void {
+export function retryDiskOperation(node: Node, out: Outbox): void {
   node.retryAtUs = NEVER_US;
   if (node.phase === LOADING) load(node, out, '');
   else storeNode(node, out);

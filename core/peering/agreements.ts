@@ -34,14 +34,14 @@ export function createAgreements(): Agreements {
 
 export function startAgreements(node: Node, agreements: Agreements): void {
   agreements.own = genesisHash(node.pure, node.config.genesis);
-  for (const agreed of node.config.peerings) takePeering(node, agreements, agreed, null);
+  for (const agreed of node.config.peerings) mergePeering(node, agreements, agreed, null);
 }
 
 /**
  * Merges a peering that is newer than the stored one and signed by this cluster's operators. `other` is the other
  * side's genesis record, if known. Returns true if anything changed.
  */
-export function takePeering(
+export function mergePeering(
   node: Node,
   agreements: Agreements,
   { peering, revocation }: AgreedPeering,
@@ -51,7 +51,7 @@ export function takePeering(
   const before = key === undefined ? undefined : agreements.held.get(key);
   if (before !== undefined && before.peering.version > peering.version) return false;
   if (before !== undefined && before.peering.version === peering.version)
-    return takeRevocation(node, before, revocation, other);
+    return mergeRevocation(node, before, revocation, other);
   const isNoRoom = before === undefined && agreements.held.size >= node.config.parameters.maxPeerings;
   const isSigned = (genesis: Genesis): boolean => isSignedBySide(node.pure, peering, genesis);
   if (key === undefined || isNoRoom) {
@@ -65,11 +65,11 @@ export function takePeering(
   const hash = peeringHash(node.pure, peering);
   const agreement: Agreement = { peering, hash, isProven: other !== null, revocation: null };
   agreements.held.set(key, agreement);
-  takeRevocation(node, agreement, revocation, other);
+  mergeRevocation(node, agreement, revocation, other);
   return true;
 }
 
-function takeRevocation(
+function mergeRevocation(
   node: Node,
   agreement: Agreement,
   revocation: AgreedPeering['revocation'],
@@ -87,7 +87,7 @@ function takeRevocation(
 }
 
 /** Verifies the other side's signatures once its genesis record is known, and drops the peering if they are invalid. */
-export function proveAgreement(node: Node, agreements: Agreements, key: string, other: Genesis): void {
+export function verifyAgreement(node: Node, agreements: Agreements, key: string, other: Genesis): void {
   const agreement = agreements.held.get(key);
   if (agreement === undefined || agreement.isProven) return;
   agreement.isProven = isSignedBySide(node.pure, agreement.peering, other);

@@ -20,27 +20,27 @@ import {
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { noteAlone, reply } from '../base/send.ts';
-import { agreementWith, proveAgreement, startAgreements, takePeering } from './agreements.ts';
+import { agreementWith, verifyAgreement, startAgreements, mergePeering } from './agreements.ts';
 import {
   ageOf,
   byKey,
-  hearNews,
+  mergeClusterRecords,
   keysOfRound,
   onDirectoryAlarm,
   recordOf,
   spendCheck,
   startClusterDirectory,
-  tellClusters,
-  type Hearing,
+  sendClusterRecords,
+  type MergeContext,
 } from './cluster-directory.ts';
 import { otherSideOf } from './peering.ts';
 import {
   alignSessions,
   onSessionsAlarm,
   startSessions,
-  tellExports,
-  tellPeering,
-  tellRoute,
+  broadcastExports,
+  sendPeering,
+  sendRoute,
   type Border,
   type SessionState,
 } from './sessions.ts';
@@ -50,34 +50,42 @@ export function startBorder(node: Node, border: Border, now: Now, out: Outbox): 
   startAgreements(node, agreements);
   startClusterDirectory(node, directory, agreements.own, now);
   startSessions(node, sessions, now);
-  for (const { peer, address } of node.config.seedBridges) tellRoute(node, out, peer, address);
-  tellClusters(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
+  for (const { peer, address } of node.config.seedBridges) sendRoute(node, out, peer, address);
+  sendClusterRecords(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
   const { bridges = [], genesis } = node.config.record ?? {};
   if (bridges.length === 1) noteAlone(node, out, node.self, `bridge of ${genesis!.cluster}`);
 }
 
 export function onBorderAlarm(node: Node, border: Border, now: Now, out: Outbox): void {
   if (now.monoUs >= border.sessions.nextBeatUs) {
-    askOnward(node, border, now, out);
+    requestMissingRecords(node, border, now, out);
     onSessionsAlarm(node, border, now, out);
   }
   const { directory } = border;
   const isIdle = now.monoUs < directory.nextNewsUs && now.monoUs < directory.nextRoundUs;
   if (!isIdle)
-    onDirectoryAlarm(node, directory, hearingOf(node, border), now, out, receiversOf(node, border));
+    onDirectoryAlarm(node, directory, mergeContextOf(node, border), now, out, receiversOf(node, border));
 }
 
 /** Merges cluster records from another bridge, and replies with the known records if it asked for them. */
 export function onClusterNews(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
   const { directory, agreements } = border;
   const { records, asks } = envelope.body as ClusterNews;
-  const hearing = hearingOf(node, border);
-  const learnt = hearNews(node, directory, hearing, now, out, envelope.from, records);
+  const hearing = mergeContextOf(node, border);
+  const learnt = mergeClusterRecords(node, directory, hearing, now, out, envelope.from, records);
   const peered = learnt.filter((key) => agreements.held.has(key));
-  for (const key of peered) proveAgreement(node, agreements, key, recordOf(directory, key)!.genesis);
+  for (const key of peered) verifyAgreement(node, agreements, key, recordOf(directory, key)!.genesis);
   if (peered.length > 0) alignSessions(node, border, now, out);
   if (!asks || !spendCheck(node, directory, hearing, now, envelope.from)) return;
-  tellClusters(node, directory, now, out, [envelope.from], keysOfRound(directory, agreements.own), false);
+  sendClusterRecords(
+    node,
+    directory,
+    now,
+    out,
+    [envelope.from],
+    keysOfRound(directory, agreements.own),
+    false,
+  );
 }
 
 /** Merges a received peering. Only its signatures matter, not its sender. */
@@ -86,17 +94,17 @@ export function onPeering(node: Node, border: Border, now: Now, out: Outbox, env
   const body = envelope.body as PeeringNews;
   const key = otherSideOf(body.peering, agreements.own)?.genesis;
   const record = key === undefined ? null : recordOf(directory, key);
-  if (!spendCheck(node, directory, hearingOf(node, border), now, envelope.from)) return;
+  if (!spendCheck(node, directory, mergeContextOf(node, border), now, envelope.from)) return;
   // Reject a peering with an unknown cluster, because its signatures cannot be verified yet.
   if (record === null) countRefusal(node, REFUSAL_MISPLACED);
-  else if (takePeering(node, agreements, body, record.genesis)) {
+  else if (mergePeering(node, agreements, body, record.genesis)) {
     const agreement = agreements.held.get(key!)!;
     // Notify the local bridges and the existing sessions. Other bridges get the peering when their session opens.
     const told = [...(recordOf(directory, agreements.own)?.bridges ?? []), ...sessionsOf(border, key!)];
     for (const { peer } of told)
-      if (peer !== node.self && peer !== envelope.from) tellPeering(node, out, peer, agreement);
+      if (peer !== node.self && peer !== envelope.from) sendPeering(node, out, peer, agreement);
     alignSessions(node, border, now, out);
-    tellExports(node, border, out);
+    broadcastExports(node, border, out);
   }
 }
 
@@ -145,7 +153,7 @@ export function receiversOf(node: Node, { directory, agreements, sessions }: Bor
   return [...receivers];
 }
 
-function hearingOf(node: Node, border: Border): Hearing {
+function mergeContextOf(node: Node, border: Border): MergeContext {
   const { agreements } = border;
   const known = receiversOf(node, border);
   return {
@@ -156,8 +164,8 @@ function hearingOf(node: Node, border: Border): Hearing {
 }
 
 /** While the record of a peered cluster is missing, asks all gossip targets for it at each session heartbeat. */
-function askOnward(node: Node, border: Border, now: Now, out: Outbox): void {
+function requestMissingRecords(node: Node, border: Border, now: Now, out: Outbox): void {
   const { agreements, directory } = border;
   if ([...agreements.held.keys()].every((key) => directory.entries.has(key))) return;
-  tellClusters(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
+  sendClusterRecords(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
 }

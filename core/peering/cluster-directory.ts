@@ -12,7 +12,7 @@ import { findRecordFault } from './cluster-record.ts';
 import { compareVersions } from '../schema/manifest.ts';
 
 /** A discovered cluster. Discovery grants no trust; see `agreements.ts` (R5.1-5). */
-const heardShape = record({
+const discoveredShape = record({
   record: shared(clusterRecordShape),
   /** The peer that sent the record (or this node), and the number of hops that it has travelled. */
   source: peer,
@@ -21,11 +21,11 @@ const heardShape = record({
   heardUs: integer,
   ageUs: integer,
 });
-export type Heard = Of<typeof heardShape>;
+export type DiscoveredCluster = Of<typeof discoveredShape>;
 
 export const clusterDirectoryShape = record({
   /** Keyed by the hash of the genesis record. */
-  entries: table(text(128), heardShape),
+  entries: table(text(128), discoveredShape),
   /** The keys of the records that await forwarding, oldest first. */
   news: list(text(128), 65_536),
   nextNewsUs: integer,
@@ -63,7 +63,7 @@ export function startClusterDirectory(node: Node, directory: ClusterDirectory, o
 }
 
 /** The context that is needed to merge cluster records. */
-export interface Hearing {
+export interface MergeContext {
   readonly own: string;
   /** Returns true if the sender is one of this bridge's gossip targets, and so has its own rate limit. */
   isKnown(sender: Peer): boolean;
@@ -72,10 +72,10 @@ export interface Hearing {
 }
 
 /** Merges cluster records. Returns the keys of those that are new or have a new version. */
-export function hearNews(
+export function mergeClusterRecords(
   node: Node,
   directory: ClusterDirectory,
-  hearing: Hearing,
+  hearing: MergeContext,
   now: Now,
   out: Outbox,
   sender: Peer,
@@ -99,8 +99,8 @@ export function hearNews(
 function refresh(
   node: Node,
   directory: ClusterDirectory,
-  hearing: Hearing,
-  known: Heard,
+  hearing: MergeContext,
+  known: DiscoveredCluster,
   key: string,
   item: NewsItem,
   now: Now,
@@ -110,7 +110,7 @@ function refresh(
   if (item.hops < known.hops) {
     // The record first came by a longer path and may have hit the hop limit early, so forward it again.
     known.hops = item.hops;
-    tellOn(node, directory, key, item.hops);
+    queueRecord(node, directory, key, item.hops);
   }
   if (item.ageUs >= ageOf(known, now)) return;
   directory.entries.set(key, {
@@ -125,7 +125,7 @@ function refresh(
 function take(
   node: Node,
   directory: ClusterDirectory,
-  hearing: Hearing,
+  hearing: MergeContext,
   key: string,
   item: NewsItem,
   now: Now,
@@ -153,12 +153,12 @@ function take(
     heardUs: now.monoUs,
     ageUs: item.ageUs,
   });
-  tellOn(node, directory, key, hops);
+  queueRecord(node, directory, key, hops);
   return true;
 }
 
 /** Queues a record for forwarding, unless it has reached the hop limit. */
-function tellOn(node: Node, directory: ClusterDirectory, key: string, hops: number): void {
+function queueRecord(node: Node, directory: ClusterDirectory, key: string, hops: number): void {
   if (hops < node.config.parameters.clusterHops && !directory.news.includes(key)) directory.news.push(key);
 }
 
@@ -166,7 +166,7 @@ function tellOn(node: Node, directory: ClusterDirectory, key: string, hops: numb
 export function spendCheck(
   node: Node,
   directory: ClusterDirectory,
-  hearing: Hearing,
+  hearing: MergeContext,
   now: Now,
   from: Peer,
 ): boolean {
@@ -185,7 +185,13 @@ export function spendCheck(
 }
 
 /** Returns true if there is room for a record. In a full directory, a peered cluster evicts the oldest unpeered one. */
-function makeRoom(node: Node, directory: ClusterDirectory, hearing: Hearing, key: string, now: Now): boolean {
+function makeRoom(
+  node: Node,
+  directory: ClusterDirectory,
+  hearing: MergeContext,
+  key: string,
+  now: Now,
+): boolean {
   if (directory.entries.size < node.config.parameters.maxClusters) return true;
   if (!hearing.isPeered(key)) return false;
   let oldest: string | null = null;
@@ -202,24 +208,24 @@ function makeRoom(node: Node, directory: ClusterDirectory, hearing: Hearing, key
 export function onDirectoryAlarm(
   node: Node,
   directory: ClusterDirectory,
-  hearing: Hearing,
+  hearing: MergeContext,
   now: Now,
   out: Outbox,
   receivers: readonly Peer[],
 ): void {
   const { clusterNewsUs, clusterRoundUs } = node.config.parameters;
   if (now.monoUs >= directory.nextNewsUs) {
-    tellClusters(node, directory, now, out, receivers, directory.news.splice(0, MAX_ROUND), false);
+    sendClusterRecords(node, directory, now, out, receivers, directory.news.splice(0, MAX_ROUND), false);
     directory.nextNewsUs = directory.news.length > 0 ? now.monoUs + clusterNewsUs : NEVER_US;
   }
   if (now.monoUs < directory.nextRoundUs) return;
   directory.nextRoundUs = now.monoUs + clusterRoundUs;
   forgetOld(node, directory, hearing, now);
-  tellClusters(node, directory, now, out, receivers, keysOfRound(directory, hearing.own), false);
+  sendClusterRecords(node, directory, now, out, receivers, keysOfRound(directory, hearing.own), false);
 }
 
 /** Sends cluster records to bridges. With `asks`, the receivers reply with the records that they know. */
-export function tellClusters(
+export function sendClusterRecords(
   node: Node,
   directory: ClusterDirectory,
   now: Now,
@@ -254,12 +260,12 @@ export function keysOfRound(directory: ClusterDirectory, own: string): string[] 
   return [own, ...others.slice(from), ...others.slice(0, from)].slice(0, MAX_ROUND);
 }
 
-export function ageOf({ heardUs, ageUs }: Heard, now: Now): number {
+export function ageOf({ heardUs, ageUs }: DiscoveredCluster, now: Now): number {
   return Math.min(OLD_US, ageUs + (now.monoUs - heardUs));
 }
 
 /** Returns the entries sorted by key, for determinism. */
-export function byKey(directory: ClusterDirectory): [string, Heard][] {
+export function byKey(directory: ClusterDirectory): [string, DiscoveredCluster][] {
   return [...directory.entries].sort(([left], [right]) => (left < right ? -1 : 1));
 }
 
@@ -268,7 +274,7 @@ export function recordOf(directory: ClusterDirectory, key: string): ClusterRecor
 }
 
 /** Drops the records that have not been refreshed for `clusterForgetUs`, except those of peered clusters. */
-function forgetOld(node: Node, directory: ClusterDirectory, hearing: Hearing, now: Now): void {
+function forgetOld(node: Node, directory: ClusterDirectory, hearing: MergeContext, now: Now): void {
   for (const [key, heard] of byKey(directory)) {
     const isKept = key === hearing.own || hearing.isPeered(key);
     if (!isKept && ageOf(heard, now) >= node.config.parameters.clusterForgetUs) forget(directory, key);

@@ -104,7 +104,7 @@ export function alignSessions(node: Node, border: Border, now: Now, out: Outbox)
   for (const session of opened) {
     route(node, out, session.peer, recordOf(border.directory, session.genesis)!);
     const agreement = border.agreements.held.get(session.genesis)!;
-    tellPeering(node, out, session.peer, agreement);
+    sendPeering(node, out, session.peer, agreement);
     beat(node, border, session, now, out);
   }
 }
@@ -123,7 +123,7 @@ export function onSessionsAlarm(node: Node, border: Border, now: Now, out: Outbo
   sessions.beats++;
   for (const session of sessions.sessions) {
     beat(node, border, session, now, out);
-    if (!session.isUp || isHeard(node, session, now)) continue;
+    if (!session.isUp || isSessionLive(node, session, now)) continue;
     session.isUp = false;
     note(node, out, null, NOTE_SESSION_DOWN, session.peer);
   }
@@ -155,7 +155,7 @@ export function onSession(node: Node, border: Border, now: Now, out: Outbox, env
     ({ peer, genesis }) => peer === envelope.from && genesis === body.genesis,
   );
   if (session === undefined) {
-    correct(node, border, out, envelope.from);
+    sendRevocation(node, border, out, envelope.from);
     countRefusal(node, REFUSAL_UNPEERED);
     return;
   }
@@ -171,34 +171,34 @@ export function onSession(node: Node, border: Border, now: Now, out: Outbox, env
     session.rttUs = session.rttUs === 0 ? rttUs : session.rttUs + Math.round((rttUs - session.rttUs) / 8);
   }
   const agreement = border.agreements.held.get(session.genesis)!;
-  if (body.peeringVersion < agreement.peering.version) tellPeering(node, out, session.peer, agreement);
+  if (body.peeringVersion < agreement.peering.version) sendPeering(node, out, session.peer, agreement);
   if (body.heardVersion !== border.sessions.ownVersion) sendExports(node, border, out, session);
 }
 
 /** Sends the revocation to a bridge that still uses a revoked peering. */
-function correct(node: Node, { agreements, directory }: Border, out: Outbox, from: Peer): void {
+function sendRevocation(node: Node, { agreements, directory }: Border, out: Outbox, from: Peer): void {
   for (const key of peeredKeys(agreements)) {
     const agreement = agreements.held.get(key)!;
     if (agreement.revocation === null) continue;
     const isOf = recordOf(directory, key)?.bridges.some(({ peer }) => peer === from) === true;
-    if (isOf) tellPeering(node, out, from, agreement);
+    if (isOf) sendPeering(node, out, from, agreement);
   }
 }
 
 /** Gives the driver a bridge's address from its signed cluster record. */
 function route(node: Node, out: Outbox, to: Peer, { bridges }: ClusterRecord): void {
-  tellRoute(node, out, to, bridges.find(({ peer }) => peer === to)!.address);
+  sendRoute(node, out, to, bridges.find(({ peer }) => peer === to)!.address);
 }
 
 /** Gives the driver a peer's address. If the address is empty, the driver must find it by other means. */
-export function tellRoute(node: Node, out: Outbox, to: Peer, address: string): void {
+export function sendRoute(node: Node, out: Outbox, to: Peer, address: string): void {
   if (address === '') return;
   const body: Route = { peer: to, address };
   send(node, out, ROUTE, NETWORK, body);
 }
 
 /** Sends a peering together with its revocation, if any. */
-export function tellPeering(node: Node, out: Outbox, to: Peer, { peering, revocation }: Agreement): void {
+export function sendPeering(node: Node, out: Outbox, to: Peer, { peering, revocation }: Agreement): void {
   const body = { peering, revocation } as PeeringNews;
   send(node, out, PEERING, to, body);
 }
@@ -228,11 +228,11 @@ export function setOffers(node: Node, border: Border, out: Outbox, offered: read
     offered.every((model, i) => model === sessions.ownModels[i]);
   if (isSame) return;
   sessions.ownModels = offered as string[];
-  tellExports(node, border, out);
+  broadcastExports(node, border, out);
 }
 
 /** Raises the export version and sends the exports to all peered bridges. */
-export function tellExports(node: Node, border: Border, out: Outbox): void {
+export function broadcastExports(node: Node, border: Border, out: Outbox): void {
   border.sessions.ownVersion++;
   for (const session of border.sessions.sessions) sendExports(node, border, out, session);
 }
@@ -264,8 +264,8 @@ export function isExportedTo(
 }
 
 /** Picks one random live bridge of each peered cluster. */
-export function drawPeeredBridges(node: Node, now: Now): Peer[] {
-  const heard = (node.bridge?.sessions.sessions ?? []).filter((session) => isHeard(node, session, now));
+export function samplePeeredBridges(node: Node, now: Now): Peer[] {
+  const heard = (node.bridge?.sessions.sessions ?? []).filter((session) => isSessionLive(node, session, now));
   const clusters = [...new Set(heard.map(({ genesis }) => genesis))];
   return clusters.map((cluster) => {
     const bridges = heard.filter(({ genesis }) => genesis === cluster);
@@ -274,6 +274,6 @@ export function drawPeeredBridges(node: Node, now: Now): Peer[] {
 }
 
 /** Returns true if the session has not timed out. */
-export function isHeard(node: Node, session: SessionState, now: Now): boolean {
+export function isSessionLive(node: Node, session: SessionState, now: Now): boolean {
   return session.lastHeardUs > 0 && now.monoUs - session.lastHeardUs < node.config.parameters.sessionSilentUs;
 }

@@ -13,7 +13,14 @@ import {
   OVERLOADED,
   type ErrorCode,
 } from '../schema/outcomes.ts';
-import { eligiblePlaces, isAlive, mayBeSecond, mayHold, mayLead, ownPlace } from './replication/placement.ts';
+import {
+  eligiblePlaces,
+  isAlive,
+  mayBeSecond,
+  mayHold,
+  mayBePrimary,
+  ownPlace,
+} from './replication/placement.ts';
 import type { PodHost } from './state.ts';
 
 export interface Fault {
@@ -52,7 +59,7 @@ export function refuse(node: Node, out: Outbox, envelope: Envelope, wrong: Fault
 }
 
 /** Returns null if this host is the pod's primary: the first eligible host that is not suspected. */
-export function findPlaceFault(
+export function findPrimaryFault(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -67,7 +74,7 @@ export function findPlaceFault(
     return fault(NO_CAPABLE_NODE, 'its policy asks for encryption, which this host does not declare');
   if (!isDurablePlace(rule, region))
     return fault(NO_CAPABLE_NODE, 'its policy wants the primary in another region');
-  if (!mayHold(rule, own) || !mayLead(rule, own))
+  if (!mayHold(rule, own) || !mayBePrimary(rule, own))
     return fault(NO_CAPABLE_NODE, `a host of level ${own.level} may not be the primary of a pod`);
   const places = eligiblePlaces(node, pods.peerHosts, now, pod, rule);
   const first = places.find(({ peer }) => isAlive(node, peer));

@@ -15,11 +15,11 @@ import { diskFault, fault, refuse } from './errors.ts';
 import { onKeyed, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
 import {
   isPeerHost,
-  meetHosts,
+  addKnownHosts,
   onLease,
   onLeased,
   onRenewAlarm,
-  startTaking,
+  scheduleReady,
   lacksMetadata,
 } from './metadata/lease.ts';
 import {
@@ -27,12 +27,12 @@ import {
   learnMetadata,
   NO_CONSENT_LOG,
   onEntryStored,
-  pastOf,
+  countersWriteOf,
   queueTask,
   save,
-  tellTask,
+  replyTask,
 } from './metadata/metadata.ts';
-import { countAnew } from './replication/counters.ts';
+import { resetCounters } from './replication/counters.ts';
 import {
   ABSENCE_KEY,
   KNOWN_HOSTS_KEY,
@@ -45,16 +45,16 @@ import {
   type PodRead,
 } from '../schema/pod-records.ts';
 import { onPodConsent } from './access/consent.ts';
-import { onPodDelete, onPodRead, onPodRule, onPodWrite } from './operations/requests.ts';
+import { onPodDelete, onPodRead, onPodPolicy, onPodWrite } from './operations/requests.ts';
 import {
   contentsFingerprintOf,
   createEntry,
   DELETING,
-  GO_ON,
-  MAX_ROTTEN,
+  CONTINUE_OPERATION,
+  MAX_CORRUPT,
   fingerprintOf,
-  TELL_KEPT,
-  TELL_METADATA,
+  ACK_REPLICA,
+  ACK_METADATA,
   type PodEntry,
   type PodHost,
   type Task,
@@ -62,11 +62,11 @@ import {
 import {
   confirmationOf,
   finishMetadata,
-  hearConfirmation,
+  onConfirmation,
   onCertificateSigned,
 } from './metadata/confirmations.ts';
 import { refuseOperation } from './operations/operations.ts';
-import { onKept, onWorksAlarm, proceedOperation } from './operations/progress.ts';
+import { onReplicaAck, onOperationsAlarm, proceedOperation } from './operations/progress.ts';
 import { send } from '../base/send.ts';
 
 /**
@@ -84,7 +84,7 @@ import { send } from '../base/send.ts';
 /** Restores one disk record. */
 export function restorePods(node: Node, pods: PodHost, key: string, record: DiskRecord): void {
   if (record.circle !== null) {
-    meetHosts(node, pods, record.circle.hosts);
+    addKnownHosts(node, pods, record.circle.hosts);
     pods.seenWallUs = record.circle.seenWallUs;
     pods.isCircleStored = true;
   }
@@ -122,7 +122,7 @@ function entryOf(pods: PodHost, pod: string): PodEntry {
 }
 
 /** Queues unreadable records for erasure. Other hosts have the data, and the pod may have been deleted. */
-export function noteRotten(pods: PodHost, keys: readonly string[]): void {
+export function noteCorrupt(pods: PodHost, keys: readonly string[]): void {
   // The unreadable record may have said that this host is in quarantine.
   if (keys.includes(ABSENCE_KEY)) {
     pods.isQuarantined = true;
@@ -131,7 +131,7 @@ export function noteRotten(pods: PodHost, keys: readonly string[]): void {
   for (const key of keys) {
     const prefix = [podKey(''), pastKey('')].find((start) => key.startsWith(start));
     const pod = key.slice(prefix?.length);
-    if (prefix !== undefined && !pods.rotten.includes(pod) && pods.rotten.length < MAX_ROTTEN)
+    if (prefix !== undefined && !pods.rotten.includes(pod) && pods.rotten.length < MAX_CORRUPT)
       pods.rotten.push(pod);
   }
 }
@@ -144,8 +144,8 @@ export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): voi
     entry.inUseUntilUs = now.monoUs + podLeaseUs;
   }
   startKeys(node, out);
-  eraseRotten(node, pods, now, out);
-  startTaking(node, pods, now);
+  eraseCorrupt(node, pods, now, out);
+  scheduleReady(node, pods, now);
   storeKnownHosts(node, pods, now, out);
   pods.nextRenewUs = now.monoUs;
   pods.nextRepairUs = now.monoUs + podRepairUs;
@@ -153,11 +153,13 @@ export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): voi
 }
 
 /** Erases unreadable records, and restarts this host's counters for those pods in a new epoch. */
-function eraseRotten(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+function eraseCorrupt(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   const writes = pods.rotten.flatMap((pod) => {
     const entry = entryOf(pods, pod);
-    countAnew(node, entry, now);
-    return entry.copy === null ? [{ key: podKey(pod), record: null }, pastOf(entry)] : [pastOf(entry)];
+    resetCounters(node, entry, now);
+    return entry.copy === null
+      ? [{ key: podKey(pod), record: null }, countersWriteOf(entry)]
+      : [countersWriteOf(entry)];
   });
   for (let i = 0; i < writes.length; i += MAX_DISK_WRITES) {
     const some = { writes: writes.slice(i, i + MAX_DISK_WRITES) };
@@ -200,7 +202,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
       return true;
     case kinds.POD_KEPT: {
       const entry = onPodKept(node, pods, now, out, envelope);
-      if (entry !== null) onKept(node, pods, entry, now, out);
+      if (entry !== null) onReplicaAck(node, pods, entry, now, out);
       return true;
     }
     case kinds.POD_KEY_COPY:
@@ -213,8 +215,8 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
       const { pod, circle } = envelope.body as PodMetadataKept;
       const entry = pods.entries.get(pod);
       if (entry === undefined) return true;
-      meetHosts(node, pods, circle);
-      hearConfirmation(node, pods, entry, envelope, now, out);
+      addKnownHosts(node, pods, circle);
+      onConfirmation(node, pods, entry, envelope, now, out);
       return true;
     }
     default:
@@ -250,7 +252,7 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
   if (envelope.kind === kinds.POD_WRITE) onPodWrite(node, pods, now, out, envelope);
   else if (envelope.kind === kinds.POD_READ) onPodRead(node, pods, now, out, envelope);
   else if (envelope.kind === kinds.POD_DELETE) onPodDelete(node, pods, now, out, envelope);
-  else if (envelope.kind === kinds.POD_RULE) onPodRule(node, pods, now, out, envelope);
+  else if (envelope.kind === kinds.POD_RULE) onPodPolicy(node, pods, now, out, envelope);
   else onPodConsent(node, pods, now, out, envelope);
 }
 
@@ -262,8 +264,8 @@ function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
   const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq;
   const isDone =
     isStored && entry.wanted === entry.copy && (entry.law.deletion === null || isClean(pods, entry));
-  const task = tellTask(TELL_METADATA, envelope.from, envelope.originBoot, envelope.n, seq);
-  if (isDone) act(node, pods, entry, task, DISK_FINE, now, out);
+  const task = replyTask(ACK_METADATA, envelope.from, envelope.originBoot, envelope.n, seq);
+  if (isDone) runTask(node, pods, entry, task, DISK_FINE, now, out);
   else if (queueTask(entry, task) && entry.destroying === 0) save(node, entry, out);
 }
 
@@ -280,14 +282,14 @@ export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condit
   const entry = pods.entries.get(pods.index.takeStored(n) ?? '');
   if (entry === undefined) return;
   for (const task of onEntryStored(node, pods, entry, now, out, isFine))
-    act(node, pods, entry, task, condition, now, out);
+    runTask(node, pods, entry, task, condition, now, out);
   if (isFine && entry.law.deletion !== null) finishDeletions(node, pods, entry, now, out);
 }
 
 /** Continues the local and remote deletions that were waiting for this host to erase the pod. */
 function finishDeletions(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
   if (entry.storing === 0 && isClean(pods, entry))
-    for (const task of entry.queued.splice(0)) act(node, pods, entry, task, DISK_FINE, now, out);
+    for (const task of entry.queued.splice(0)) runTask(node, pods, entry, task, DISK_FINE, now, out);
   for (const operation of pods.works.entries())
     if (operation.pod === entry.pod && operation.what === DELETING)
       finishMetadata(node, pods, operation, entry, now, out);
@@ -320,7 +322,7 @@ export function onPodSigned(node: Node, _now: Now, out: Outbox, n: number, signa
   return onCertificateSigned(node, node.pods!, out, n, signature);
 }
 
-function act(
+function runTask(
   node: Node,
   pods: PodHost,
   entry: PodEntry,
@@ -329,7 +331,7 @@ function act(
   now: Now,
   out: Outbox,
 ): void {
-  if (task.what === GO_ON) {
+  if (task.what === CONTINUE_OPERATION) {
     const operation = pods.works.entries().find(({ key }) => key === task.key);
     if (operation === undefined) return;
     if (condition === DISK_FINE) proceedOperation(node, pods, operation, now, out);
@@ -338,21 +340,21 @@ function act(
   }
   // After a failed write, send nothing. The other host will retry.
   if (condition !== DISK_FINE) return;
-  if (task.what === TELL_KEPT) {
+  if (task.what === ACK_REPLICA) {
     if (entry.copy === null || entry.law.deletion !== null) return;
     const { pod, keys } = entry;
     const body = { pod, revision: task.revision, keeping: KEPT, keys: [...keys], law: null };
-    tell(node, out, task, kinds.POD_KEPT, body);
+    sendTaskReply(node, out, task, kinds.POD_KEPT, body);
   } else if (entry.storedLawSeq < entry.lawSeq) {
     // A confirmation covers all metadata known here, so newer metadata must be on disk first.
     if (queueTask(entry, task)) save(node, entry, out);
   } else if (entry.law.deletion !== null && !isClean(pods, entry)) {
     // Confirm a deletion only after the keys and the replica are gone.
     queueTask(entry, task);
-  } else tell(node, out, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, now));
+  } else sendTaskReply(node, out, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, now));
 }
 
-function tell(node: Node, out: Outbox, { to, boot, n }: Task, kind: number, body: unknown): void {
+function sendTaskReply(node: Node, out: Outbox, { to, boot, n }: Task, kind: number, body: unknown): void {
   out.send(kind, node.self, to, to, boot, n, 0, body);
 }
 
@@ -379,7 +381,7 @@ export function onPodHostAlarm(node: Node, pods: PodHost, now: Now, out: Outbox)
   reconcile(node, pods, now, out);
   const isTimeOld = now.wallUs - pods.seenWallUs > recordIntervalUs(node);
   if (!pods.isCircleStored || isTimeOld) storeKnownHosts(node, pods, now, out);
-  onWorksAlarm(node, pods, now, out);
+  onOperationsAlarm(node, pods, now, out);
   onRepairAlarm(node, pods, now, out);
 }
 

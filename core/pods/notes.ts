@@ -40,7 +40,7 @@ import {
   rankPlaces,
   type Place,
 } from './replication/placement.ts';
-import { awaitedFor, GO_ON, ruleOf, type PodEntry, type PodHost, type Task } from './state.ts';
+import { awaitedFor, CONTINUE_OPERATION, ruleOf, type PodEntry, type PodHost, type Task } from './state.ts';
 
 /** Reports pod placement and its reasons to the observer. Nothing here affects the host's behaviour. */
 
@@ -112,8 +112,8 @@ export function noteStored(
 ): void {
   if (had === (entry.copy !== null)) return;
   if (!had) {
-    const bringer = tasks.find(({ what }) => what !== GO_ON);
-    const isOwners = tasks.some(({ what }) => what === GO_ON);
+    const bringer = tasks.find(({ what }) => what !== CONTINUE_OPERATION);
+    const isOwners = tasks.some(({ what }) => what === CONTINUE_OPERATION);
     noteWhy(node, out, NOTE_POD_KEPT, entry.pod, isOwners ? node.self : (bringer?.to ?? node.self), '');
   } else noteWhy(node, out, NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
 }
@@ -130,7 +130,7 @@ function reasonGone(node: Node, entry: PodEntry, isOver: boolean): string {
 }
 
 /** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
-export function noteAstray(node: Node, entry: PodEntry, now: Now, out: Outbox): void {
+export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox): void {
   const rule = ruleOf(entry.law);
   const here = { ...ownPlace(node, now), isLeaving: false };
   if (entry.copy === null || rule === null || mayHold(rule, here)) {

@@ -28,7 +28,7 @@ import {
   MAX_KNOWN_HOSTS,
   MAX_SPENT,
   podCopyShape,
-  podLawShape,
+  podMetadataShape,
   storedPodReadShape,
   spentShape,
   wrappedKeyShape,
@@ -37,9 +37,9 @@ import {
 import { MAX_VERSIONS, versionShape } from '../schema/pod-version.ts';
 
 /** Tasks to run after a pod's write: acknowledge a replica, continue an operation or confirm metadata. */
-export const TELL_KEPT = 0;
-export const GO_ON = 1;
-export const TELL_METADATA = 2;
+export const ACK_REPLICA = 0;
+export const CONTINUE_OPERATION = 1;
+export const ACK_METADATA = 2;
 const taskShape = record({
   what: upTo(2),
   /** For GO_ON, the operation's key. */
@@ -53,10 +53,10 @@ const taskShape = record({
 export type Task = Of<typeof taskShape>;
 const MAX_TASKS = 256;
 /** Maximum unreadable pods erased per boot. */
-export const MAX_ROTTEN = 1_024;
+export const MAX_CORRUPT = 1_024;
 
 /** Another host's replication state: the local revision that it acknowledged, and the time of the last send. */
-const otherShape = record({
+const replicaPeerShape = record({
   revision: integer,
   toldUs: integer,
   /** Start of the period in which it has accepted nothing. 0 once it has acknowledged the replica. */
@@ -66,11 +66,11 @@ const otherShape = record({
   keyToldUs: integer,
 });
 
-export function createOther(): Of<typeof otherShape> {
-  return { revision: 0, toldUs: NEVER_TOLD_US, idleUs: 0, keys: [], keyToldUs: 0 };
+export function createReplicaPeer(): Of<typeof replicaPeerShape> {
+  return { revision: 0, toldUs: NEVER_SENT_US, idleUs: 0, keys: [], keyToldUs: 0 };
 }
 /** Far enough in the past to send immediately, even just after boot. */
-const NEVER_TOLD_US = -1_000_000;
+const NEVER_SENT_US = -1_000_000;
 
 /** The time at which a metadata update reached a majority. */
 const spreadShape = record({ said: text(128), sinceUs: integer });
@@ -79,7 +79,7 @@ const MAX_SPREAD = 8;
 /** A host's state for one pod: its metadata (`law`) and its replica (`copy`), if any. */
 export const podEntryShape = record({
   pod: podId,
-  law: shared(podLawShape),
+  law: shared(podMetadataShape),
   /** This host's sequence number for the last metadata change; see lease.ts. */
   lawSeq: integer,
   /** Sequence numbers of the stored metadata and of the metadata being written. */
@@ -100,7 +100,7 @@ export const podEntryShape = record({
   /** Tasks waiting for the current write, and for the next one. */
   flying: list(taskShape, MAX_TASKS),
   queued: list(taskShape, MAX_TASKS),
-  others: table(peer, otherShape),
+  others: table(peer, replicaPeerShape),
   /** Hash of the placement last reported to the observer, or 0. */
   placed: integer,
   /** Ids of the pod's keys on this host. `minting` and `destroying` are pending KEYS request ids, or 0. */
@@ -153,7 +153,7 @@ export const peerHostsShape = table(peer, peerHostShape);
 export type PeerHosts = Map<Peer, PeerHost>;
 
 export const WRITING = 0;
-export const RULING = 1;
+export const SETTING_POLICY = 1;
 export const DELETING = 2;
 export const READING = 3;
 /** A consent update. */
@@ -193,13 +193,13 @@ export type Operation = Of<typeof operationShape>;
 
 /** Purposes of a key request: wait for creation, give to a gateway, add to a read, send to a host, import. */
 export const WAITING = 0;
-export const GIVING = 1;
-export const FINDING = 2;
-export const HANDING = 3;
-export const TAKING = 4;
+export const KEY_FOR_GATEWAY = 1;
+export const KEY_FOR_READ = 2;
+export const KEY_FOR_HOST = 3;
+export const KEY_IMPORT = 4;
 /** A pending KEYS request and its recipient. */
-const keyAskShape = record({
-  what: upTo(TAKING),
+const keyRequestShape = record({
+  what: upTo(KEY_IMPORT),
   pod: podId,
   keyId: integer,
   to: peer,
@@ -215,7 +215,7 @@ const keyAskShape = record({
   /** For FINDING, the read request. */
   read: optional(shared(storedPodReadShape)),
 });
-export type KeyAsk = Of<typeof keyAskShape>;
+export type KeyRequest = Of<typeof keyRequestShape>;
 
 export const podHostShape = record({
   entries: table(podId, podEntryShape),
@@ -229,7 +229,7 @@ export const podHostShape = record({
   absent: list(peer, MAX_KNOWN_HOSTS),
   isCircleStored: flag,
   /** Pods with unreadable disk records. */
-  rotten: list(podId, MAX_ROTTEN),
+  rotten: list(podId, MAX_CORRUPT),
   /** Id of the pending write of `circle`, or 0. `circleFlying` is the number of hosts in that write. */
   circleStoring: integer,
   circleFlying: integer,
@@ -249,7 +249,7 @@ export const podHostShape = record({
   /** True while the host withholds its replicas after a long absence; see absence.ts. */
   isQuarantined: flag,
   /** Keyed by KEYS request id. */
-  keyAsks: table(integer, keyAskShape),
+  keyAsks: table(integer, keyRequestShape),
   /** Total length of the unconfirmed clock jumps. Null until this boot sees a jump or loads one from disk. */
   unconfirmedUs: added(integer),
 });
@@ -348,7 +348,7 @@ export function holdersRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): Pl
 }
 
 /** Returns true if a legal hold preserves the pod, including overwritten versions (R6.1-5). */
-export function isHeld({ policy }: Pick<PodEntry['law'], 'policy'>): boolean {
+export function hasLegalHold({ policy }: Pick<PodEntry['law'], 'policy'>): boolean {
   return policy?.terms.policy.retention.legalHold === true;
 }
 

@@ -23,7 +23,7 @@ export const targetsShape = table(peer, targetShape);
 export type Targets = Of<typeof targetsShape>;
 
 /** Records a request to a peer. If the peer's ejection has expired, this request is the half-open trial. */
-export function noteAsked(targets: Targets, asked: Peer, monoUs: number, parameters: Parameters): void {
+export function recordAttempt(targets: Targets, asked: Peer, monoUs: number, parameters: Parameters): void {
   let target = targets.get(asked);
   if (target === undefined) {
     if (!makeRoom(targets, monoUs, parameters)) return;

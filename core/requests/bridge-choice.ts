@@ -2,7 +2,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Node } from './node.ts';
-import { isHeard, type Sessions, type SessionState } from '../peering/sessions.ts';
+import { isSessionLive, type Sessions, type SessionState } from '../peering/sessions.ts';
 import type { RejectedCandidate } from '../schema/kinds.ts';
 import { REJECTED_EJECTED, REJECTED_REGION, REJECTED_UNREACHABLE } from '../schema/outcomes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
@@ -37,7 +37,7 @@ export function chooseCrossing(
     if (path.includes(cluster) || tried.includes(peer) || !session.models.includes(spec.model)) continue;
     if (!isRegionAllowed(spec.allowedRegions, region))
       struck.push({ peer, cluster, reason: REJECTED_REGION });
-    else if (!isHeard(node, session, now)) struck.push({ peer, cluster, reason: REJECTED_UNREACHABLE });
+    else if (!isSessionLive(node, session, now)) struck.push({ peer, cluster, reason: REJECTED_UNREACHABLE });
     else eligible.push(session);
   }
   const ejected = findEjected(eligible, targets, now.monoUs, node.config.parameters);

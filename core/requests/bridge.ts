@@ -53,7 +53,7 @@ import {
 } from './search-state.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
-import { bringingOf, mayDo } from '../trust/permissions.ts';
+import { forwardingOf, mayDo } from '../trust/permissions.ts';
 
 /** A bridge, the only node type that communicates with other clusters (R5.2-4). */
 export const bridgeShape = record({
@@ -187,7 +187,7 @@ function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcom
   // A departed bridge has not validated its attestations. It replies NOT_READY instead, so that the caller retries.
   if (hasLeft(node)) return null;
   const level = ownTrust(node, now);
-  if (mayDo(level, bringingOf(minTrust))) return null;
+  if (mayDo(level, forwardingOf(minTrust))) return null;
   return refusal(TRUST_TOO_LOW, `a node that is ${TRUST_LEVELS[level]} is a bridge for tests only`, []);
 }
 

@@ -49,7 +49,7 @@ export interface Decision {
 }
 
 /** The caller's state that influences the choice. */
-export interface Asker {
+export interface CallerState {
   readonly cluster: string;
   readonly tried: readonly Peer[];
   /** The caller's number of in-flight requests per peer. */
@@ -66,7 +66,7 @@ export function decide(
   spec: RequestSpec,
   requiredMemoryBytes: number,
   candidates: readonly Candidate[],
-  asker: Asker,
+  asker: CallerState,
   random: RandomState,
 ): Decision {
   const { cluster, tried, targets, monoUs, parameters, priority = null } = asker;
@@ -92,7 +92,7 @@ export function decide(
   return { chosen: waitAt(asker, second) < waitAt(asker, first) ? second : first, eligible, struck };
 }
 
-function waitAt({ inFlight, targets }: Asker, candidate: Candidate): number {
+function waitAt({ inFlight, targets }: CallerState, candidate: Candidate): number {
   const { peer } = candidate;
   return expectedWaitUs(candidate, inFlight.get(peer) ?? 0, targets.get(peer)?.rttUs ?? 0);
 }

@@ -38,11 +38,11 @@ import {
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
-import { findFull, fullPlacesShape, noteFull } from './shedding.ts';
-import { isPast } from './stages.ts';
+import { findShedRefusal, fullPlacesShape, recordOverload } from './shedding.ts';
+import { isPastDeadline } from './stages.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { COMPUTE_USE } from '../schema/consent-documents.ts';
-import { bringingOf, leastTrust, mayDo } from '../trust/permissions.ts';
+import { forwardingOf, leastTrust, mayDo } from '../trust/permissions.ts';
 import type { Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
@@ -69,16 +69,25 @@ export function onAsk(node: Node, gateway: Gateway, now: Now, out: Outbox, envel
   const spec = envelope.body as RequestSpec;
   const { pods } = spec;
   const minTrust = leastTrust(spec.minTrust, pods.length > 0);
-  takeUp(node, gateway, now, out, envelope, SCOPE_ALL, pods.length > 0 ? { ...spec, minTrust } : spec, null);
+  acceptRequest(
+    node,
+    gateway,
+    now,
+    out,
+    envelope,
+    SCOPE_ALL,
+    pods.length > 0 ? { ...spec, minTrust } : spec,
+    null,
+  );
 }
 
 /** Handles an owner's request to start an agent. One host of this cluster starts it, at most once (R4-6). */
 export function onAskAgent(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
   const plan = envelope.body as Plan;
-  takeUp(node, gateway, now, out, envelope, SCOPE_AGENT, specOfPlan(plan, now), plan);
+  acceptRequest(node, gateway, now, out, envelope, SCOPE_AGENT, specOfPlan(plan, now), plan);
 }
 
-function takeUp(
+function acceptRequest(
   node: Node,
   gateway: Gateway,
   now: Now,
@@ -104,14 +113,14 @@ function takeUp(
   const isNew = fault === null && !gateway.searcher.searches.holds(origin, originBoot, n);
   const ranked = isNew ? node.hooks.rank(node, now, out, { origin, originBoot, n, want: spec }) : null;
   const priority = ranked?.priority ?? null;
-  const outcome = fault ?? ranked?.refused ?? findFull(gateway.full, now, spec, priority);
-  if (outcome !== null) settle(node, gateway, now, out, envelope, spec, outcome);
+  const outcome = fault ?? ranked?.refused ?? findShedRefusal(gateway.full, now, spec, priority);
+  if (outcome !== null) answerImmediately(node, gateway, now, out, envelope, spec, outcome);
   else {
     const early = openSearch(node, gateway.searcher, now, out, envelope, scope, spec, [], plan, 0, priority);
     const search = gateway.searcher.searches.get(origin, originBoot, n);
     if (early === null) return;
     if (search !== undefined) endSearch(node, gateway, now, out, search, early);
-    else settle(node, gateway, now, out, envelope, spec, early);
+    else answerImmediately(node, gateway, now, out, envelope, spec, early);
   }
 }
 
@@ -169,7 +178,7 @@ export function releaseAnswer(
   const { gateway } = node;
   const search = gateway?.searcher.searches.get(origin, originBoot, n);
   if (gateway === null || search === undefined || search.held === null) return false;
-  const isInTime = !isPast(search, now);
+  const isInTime = !isPastDeadline(search, now);
   finish(
     ...([node, gateway, now, out, search] as const),
     isInTime ? { answer: search.held, refused: null, agent: null } : heldTooLong(search),
@@ -182,7 +191,7 @@ function heldTooLong({ struck }: Search): Outcome {
 }
 
 function finish(node: Node, gateway: Gateway, now: Now, out: Outbox, search: Search, outcome: Outcome): void {
-  if (outcome.refused?.code === OVERLOADED) gateway.full = noteFull(gateway.full, now, search);
+  if (outcome.refused?.code === OVERLOADED) gateway.full = recordOverload(gateway.full, now, search);
   closeSearch(node, gateway.searcher, search, out, outcome);
   keep(node, gateway, now, search, outcome, streamAttemptOf(search));
   if (outcome.answer !== null) node.hooks.onAnswer(node, now, out, search, outcome.answer);
@@ -224,7 +233,7 @@ export function onClusters(node: Node, out: Outbox, envelope: Envelope): boolean
 type RequestId = Pick<Envelope, 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
 /** Answers a request that ended before a search was opened. */
-function settle(
+function answerImmediately(
   node: Node,
   gateway: Gateway,
   now: Now,
@@ -256,7 +265,7 @@ function findFault(
   if (memoryOf(node, spec.model) === null)
     return refusal(UNKNOWN_MODEL, `the federation knows no model ${spec.model}`, []);
   const level = ownTrust(node, now);
-  if (!mayDo(level, bringingOf(spec.minTrust)))
+  if (!mayDo(level, forwardingOf(spec.minTrust)))
     return refusal(TRUST_TOO_LOW, `a node that is ${TRUST_LEVELS[level]} is a gateway for tests only`, []);
   // Check consent here, because contacting a host already discloses the request's contents (R5.3-4).
   const fault =

@@ -32,7 +32,7 @@ export function createIndexCache(): IndexCache {
   return { answers: [], silentUntilUs: new Map() };
 }
 
-export function keepAnswer(
+export function cacheLookup(
   node: Node,
   cache: IndexCache,
   now: Now,
@@ -57,7 +57,7 @@ export function keepAnswer(
 }
 
 /** Records that an index node timed out. */
-export function noteSilence(node: Node, cache: IndexCache, now: Now, index: Peer): void {
+export function recordIndexTimeout(node: Node, cache: IndexCache, now: Now, index: Peer): void {
   cache.silentUntilUs.set(index, now.monoUs + node.config.parameters.indexRestUs);
 }
 

@@ -57,9 +57,9 @@ import {
   type Search,
   type Searcher,
 } from './search-state.ts';
-import { comeHome, isAway } from './spillover.ts';
-import { keepAnswer, noteSilence } from './index-cache.ts';
-import { advance, isPast, roomAfterUs } from './stages.ts';
+import { endSpillover, isSpillingOver } from './spillover.ts';
+import { cacheLookup, recordIndexTimeout } from './index-cache.ts';
+import { advance, isPastDeadline, roomAfterUs } from './stages.ts';
 import { roomFor, type Priority } from '../schema/priority.ts';
 import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
 import { abandonAsked, cancelled, repeatCancel } from './cancellation.ts';
@@ -157,7 +157,7 @@ export function onFound(
   if (!search.isFinding) return null;
   const found = envelope.body as Found;
   releasePeer(searcher, search);
-  keepAnswer(node, searcher.recall, now, envelope.from, search.want, found);
+  cacheLookup(node, searcher.recall, now, envelope.from, search.want, found);
   search.candidates = found.candidates;
   search.bridges = found.bridges;
   return advance(node, searcher, search, now, out);
@@ -180,7 +180,7 @@ export function onPiece(
   envelope: Envelope,
 ): Outcome | null {
   if (search.isFinding || search.want.isStreamed !== true) return null;
-  if (isPast(search, now)) return tooLate(search, now, 'the first piece came after the deadline');
+  if (isPastDeadline(search, now)) return tooLate(search, now, 'the first piece came after the deadline');
   const outcome = takePiece(node, search, now, out, envelope.body as Piece);
   if (outcome !== null) return outcome;
   // A piece counts as a keep-alive, but not as a round-trip sample.
@@ -199,17 +199,17 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
   // A node that was paused may process a queued answer before its overdue deadline timer.
-  if (isPast(search, now)) return tooLate(search, now, 'the answer came after the deadline');
+  if (isPastDeadline(search, now)) return tooLate(search, now, 'the answer came after the deadline');
   if (hasBegun(search)) {
     if ((answer.run ?? 0) !== search.stream!.run) return brokenStream(search, ANOTHER_RUN);
     // Allow time to store the usage record, even if the stream ended just before its limit.
     search.deadlineUs = now.monoUs + STREAM_STALL_US;
   }
-  return { answer: passedOn(answer, search), refused: null, agent: null };
+  return { answer: forwardedAnswer(answer, search), refused: null, agent: null };
 }
 
 /** Copies field by field, because a spread gives the result a different V8 hidden class and slows down its readers. */
-function passedOn(told: Answer, { want, stage }: Search): Answer {
+function forwardedAnswer(told: Answer, { want, stage }: Search): Answer {
   return {
     answer: told.answer,
     contextTokens: boundPromptTokens(want, told),
@@ -226,7 +226,7 @@ function passedOn(told: Answer, { want, stage }: Search): Answer {
 }
 
 /** Handles a host's confirmation that it has stored and started an agent. */
-export function onBegun(searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
+export function onAgentStarted(searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
   if (search.isFinding) return null;
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
@@ -253,10 +253,10 @@ export function onRefused(
   if (search.isCancelled === true) return cancelled(search.struck);
   // The index does not know where upstream servers run, so this refusal must not use up a retry.
   const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
-  if (isOfUpstream && !isAway(search) && search.tried.length < MAX_CANDIDATES) search.tries--;
-  if (isAway(search)) {
+  if (isOfUpstream && !isSpillingOver(search) && search.tried.length < MAX_CANDIDATES) search.tries--;
+  if (isSpillingOver(search)) {
     noteRejected(node, out, search, envelope.from, code, struck);
-    comeHome(search);
+    endSpillover(search);
     return advance(node, searcher, search, now, out);
   }
   const own = {
@@ -291,7 +291,7 @@ function endOfStream(search: Search, code: ErrorCode, detail: string): Outcome {
 }
 
 /** Times out all searches that wait for a peer immediately, because the connection to it was refused. */
-export function onUnreached({ searches }: Searcher, now: Now, peer: Peer): void {
+export function onPeerUnreachable({ searches }: Searcher, now: Now, peer: Peer): void {
   for (const search of searches.entries()) {
     if (search.asked !== peer) continue;
     search.silentAtUs = now.monoUs;
@@ -313,18 +313,18 @@ export function onSearchDue(
     const cluster = clusterOf(node, silent);
     const isFinding = search.isFinding;
     releasePeer(searcher, search);
-    if (!isFinding) blame(node, searcher, now, out, silent);
+    if (!isFinding) recordPeerFailure(node, searcher, now, out, silent);
     // The host may have started the agent, so a retry could start it twice (R5.3-2).
     if (!isFinding && search.plan !== null)
       return refusal(UNKNOWN_OUTCOME, 'who was to take the agent on is silent', search.struck);
     if (hasBegun(search)) return brokenStream(search, 'the node that was sending it has stopped responding');
-    if (isFinding) noteSilence(node, searcher.recall, now, silent);
+    if (isFinding) recordIndexTimeout(node, searcher.recall, now, silent);
     else {
       // Do not try the unresponsive node again in either role, compute or bridge.
       for (const asked of [search.tried, search.crossed]) if (!asked.includes(silent)) asked.push(silent);
       reject(search, [{ peer: silent, cluster, reason }]);
       noteRejected(node, out, search, silent, 0);
-      comeHome(search);
+      endSpillover(search);
     }
   }
   if (hasBegun(search)) return expiredStream(search, now);
@@ -390,7 +390,8 @@ function noteRefusal(
   code: ErrorCode,
 ): void {
   const isOwn = code === NO_CAPABLE_NODE && search.stage !== STAGE_FEDERATION;
-  if (isOwn || code === NOT_READY || code === INTERNAL) blame(node, searcher, now, out, search.asked);
+  if (isOwn || code === NOT_READY || code === INTERNAL)
+    recordPeerFailure(node, searcher, now, out, search.asked);
   else noteSuccess(searcher.targets, search.asked);
 }
 
@@ -405,7 +406,7 @@ function noteRejected(
   noteRequest(node, out, search, NOTE_REJECTED, search.want.model, asked, search.stage, code, struck);
 }
 
-function blame(node: Node, { targets }: Searcher, now: Now, out: Outbox, failed: Peer): void {
+function recordPeerFailure(node: Node, { targets }: Searcher, now: Now, out: Outbox, failed: Peer): void {
   if (noteFailure(targets, failed, now.monoUs, node.config.parameters))
     note(node, out, null, NOTE_EJECTED, failed);
 }

@@ -17,31 +17,31 @@ export const fullPlacesShape = list(fullShape, MAX_FULL);
 export type FullPlaces = Of<typeof fullPlacesShape>;
 
 /** Returns a key that is equal for requests with the same eligible nodes. */
-function whatOf({ model, minTrust, allowedRegions }: RequestSpec): string {
+function sheddingKeyOf({ model, minTrust, allowedRegions }: RequestSpec): string {
   return `${model} ${minTrust} ${allowedRegions.join(' ')}`;
 }
 
-export function findFull(
+export function findShedRefusal(
   full: FullPlaces | null,
   { monoUs }: Now,
   spec: RequestSpec,
   priority: Priority | null,
 ): Outcome | null {
   if (full === null || priority === null || priority === LIFELINE) return null;
-  const what = whatOf(spec);
+  const what = sheddingKeyOf(spec);
   const found = full.find((one) => one.what === what && one.priority <= priority && monoUs < one.untilUs);
   if (found === undefined) return null;
   return refusal(OVERLOADED, 'others that are more protected take all there is', [], found.untilUs - monoUs);
 }
 
 /** Records that a search found no capacity. Returns the updated list. */
-export function noteFull(full: FullPlaces | null, { monoUs }: Now, search: Search): FullPlaces | null {
+export function recordOverload(full: FullPlaces | null, { monoUs }: Now, search: Search): FullPlaces | null {
   const { priority, want } = search;
   const untilUs = monoUs + roomAfterUs(search);
   if (priority === null || untilUs === monoUs) return full;
   // An agent or a request with pods may have hit a full disk, which says nothing about the capacity for others.
   if (search.plan !== null || want.pods.length > 0) return full;
-  const what = whatOf(want);
+  const what = sheddingKeyOf(want);
   const others = (full ?? []).filter((one) => one.what !== what && monoUs < one.untilUs);
   return [...others.slice(1 - MAX_FULL), { what, priority, untilUs }];
 }

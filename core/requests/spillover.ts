@@ -12,7 +12,7 @@ import { SCOPE_ALL, SCOPE_INWARD, reject, type Search, type Searcher } from './s
  */
 
 /** Returns the node to ask, or null if none is eligible or the spillover rules exclude them all. */
-export function chooseOrLeave(
+export function chooseOrSpill(
   node: Node,
   searcher: Searcher,
   search: Search,
@@ -47,13 +47,13 @@ function waitUs({ inFlight }: Searcher, { peer, load }: Candidate): number {
 }
 
 /** Returns true if the search is trying other clusters only because they might be faster. */
-export function isAway({ scope, stage, waitUs }: Search): boolean {
+export function isSpillingOver({ scope, stage, waitUs }: Search): boolean {
   return scope === SCOPE_ALL && stage === STAGE_FEDERATION && waitUs > 0;
 }
 
 /** Returns a spilled-over search to the local cluster, whatever the wait. Returns false if it had not spilled over. */
-export function comeHome(search: Search): boolean {
-  if (!isAway(search)) return false;
+export function endSpillover(search: Search): boolean {
+  if (!isSpillingOver(search)) return false;
   search.waitUs = 0;
   search.hasLeft = true;
   search.stage = STAGE_LOCAL;

@@ -1,7 +1,7 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import type { Now } from '../kernel/time.ts';
-import { isNoMember, membersOf, memberStateOf } from '../membership/members.ts';
+import { isNonMember, membersOf, memberStateOf } from '../membership/members.ts';
 import { DEAD, isLiveState, LEFT } from '../membership/member.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { memoryOf } from '../models/registry.ts';
@@ -20,9 +20,9 @@ import type { Node } from './node.ts';
 import { noteRequest } from '../base/send.ts';
 import { loadOf } from '../inference/load.ts';
 import { ownTrust } from '../trust/attestation.ts';
-import { findEjected, noteAsked } from './breaker.ts';
+import { findEjected, recordAttempt } from './breaker.ts';
 import { chooseCrossing } from './bridge-choice.ts';
-import { decide, describeBorderRefusal, errorOfRejections, type Asker } from './decide.ts';
+import { decide, describeBorderRefusal, errorOfRejections, type CallerState } from './decide.ts';
 import { refusal, type Outcome } from '../base/request-outcome.ts';
 import {
   DEADLINE_EXCEEDED,
@@ -47,7 +47,7 @@ import {
   type Search,
   type Searcher,
 } from './search-state.ts';
-import { chooseOrLeave, comeHome, isAway } from './spillover.ts';
+import { chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
 
@@ -60,7 +60,7 @@ export function advance(
   out: Outbox,
 ): Outcome | null {
   if (search.isCancelled === true) return cancelled(search.struck);
-  if (isPast(search, now))
+  if (isPastDeadline(search, now))
     return refusal(DEADLINE_EXCEEDED, 'the deadline passed before an answer came', search.struck);
   if (search.stage === STAGE_LOCAL) {
     const local = candidateOfSelf(node, now, search.want.model);
@@ -71,14 +71,14 @@ export function advance(
     if (search.candidates === null && askIndex(node, searcher, search, now, out)) return null;
     if (search.candidates === null) useCachedAnswer(node, searcher, search, now);
     const candidates = (search.candidates ?? []).filter(
-      ({ peer }) => search.tried.includes(peer) || isThere(node, search, peer, REJECTED_SILENT),
+      ({ peer }) => search.tried.includes(peer) || isStillMember(node, search, peer, REJECTED_SILENT),
     );
     if (askOneOf(node, searcher, search, now, out, candidates)) return null;
     search.stage = STAGE_FEDERATION;
   }
   if (search.scope === SCOPE_ALL && askBridge(node, searcher, search, now, out)) return null;
   if (search.scope === SCOPE_OUTWARD && askCluster(node, searcher, search, now, out)) return null;
-  if (comeHome(search)) return advance(node, searcher, search, now, out);
+  if (endSpillover(search)) return advance(node, searcher, search, now, out);
   const isDark = search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
   if (isDark) return refusal(NOT_READY, 'no index node answered', search.struck);
   // Without a live bridge, the offers of other clusters are unknown, so do not report that none has the model.
@@ -92,7 +92,7 @@ export function advance(
 }
 
 /** Returns true if the deadline has passed by the monotonic clock or the wall clock (R5.3-3). */
-export function isPast(search: Search, now: Now): boolean {
+export function isPastDeadline(search: Search, now: Now): boolean {
   return now.monoUs >= search.deadlineUs || (isTooLate(search.want, now) && !hasBegun(search));
 }
 
@@ -118,18 +118,18 @@ function askOneOf(
   candidates: readonly Candidate[],
 ): boolean {
   const required = memoryOf(node, search.want.model) ?? 0;
-  const asker = askerOf(node, searcher, search, now);
+  const asker = callerStateOf(node, searcher, search, now);
   const able = search.plan === null ? candidates : ableFor(search, candidates, asker.cluster);
   const decision = decide(search.want, required, able, asker, node.random);
   reject(search, decision.struck);
-  const chosen = chooseOrLeave(node, searcher, search, decision);
+  const chosen = chooseOrSpill(node, searcher, search, decision);
   if (chosen === null) return false;
   if (search.plan !== null) return ask(node, searcher, search, now, out, chosen.peer, AGENT, search.plan);
   return ask(node, searcher, search, now, out, chosen.peer, RUN, runOf(search, now));
 }
 
 /** Returns false if a candidate has died or left while other candidates were being tried. */
-function isThere(node: Node, search: Search, peer: Peer, reason: RejectionReason): boolean {
+function isStillMember(node: Node, search: Search, peer: Peer, reason: RejectionReason): boolean {
   // On the first try, the index node's result is newer than this node's membership view.
   if (search.tried.length + search.crossed.length === 0) return true;
   return memberStateOf(node, peer) !== LEFT && isAlive(node, search, peer, reason);
@@ -148,7 +148,7 @@ function useCachedAnswer(node: Node, { recall }: Searcher, search: Search, now: 
   const elapsedUs = now.monoUs - answer.heardUs;
   // Skip the nodes that have since left, died or lost their admission.
   const mayAsk = (peer: Peer, reason: RejectionReason): boolean =>
-    !isNoMember(node, peer) && isAlive(node, search, peer, reason);
+    !isNonMember(node, peer) && isAlive(node, search, peer, reason);
   search.candidates = answer.found.candidates
     .filter(({ peer }) => mayAsk(peer, REJECTED_SILENT))
     .map((candidate) => ({ ...candidate, ageUs: candidate.ageUs + elapsedUs }));
@@ -177,9 +177,11 @@ function lostBridges(node: Node): RejectedCandidate[] {
 
 /** Asks a local bridge to forward the request to another cluster. */
 function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
-  const { cluster, targets, monoUs, parameters } = askerOf(node, searcher, search, now);
+  const { cluster, targets, monoUs, parameters } = callerStateOf(node, searcher, search, now);
   const pool = search.bridges
-    .filter((peer) => !search.crossed.includes(peer) && isThere(node, search, peer, REJECTED_UNREACHABLE))
+    .filter(
+      (peer) => !search.crossed.includes(peer) && isStillMember(node, search, peer, REJECTED_UNREACHABLE),
+    )
     .map((peer) => ({ peer }));
   if (pool.length === 0) return false;
   const ejected = findEjected(pool, targets, monoUs, parameters);
@@ -232,17 +234,17 @@ function ask(
     searcher.retriesInFlight++;
   }
   // A spillover attempt does not count against the retry limit.
-  if (!isAway(search)) search.tries++;
+  if (!isSpillingOver(search)) search.tries++;
   search.attempt++;
   (kind === CROSS && search.scope === SCOPE_ALL ? search.crossed : search.tried).push(asked);
-  noteAsked(searcher.targets, asked, now.monoUs, parameters);
+  recordAttempt(searcher.targets, asked, now.monoUs, parameters);
   out.send(kind, node.self, asked, search.origin, search.originBoot, search.n, search.attempt, body);
   awaitPeer(searcher, search, now, asked, parameters.silenceUs);
   noteRequest(node, out, search, NOTE_ASKED, search.want.model, asked, search.stage, 0, search.struck);
   return true;
 }
 
-function askerOf(node: Node, searcher: Searcher, search: Search, now: Now): Asker {
+function callerStateOf(node: Node, searcher: Searcher, search: Search, now: Now): CallerState {
   const { config } = node;
   return {
     cluster: config.manifest.cluster,

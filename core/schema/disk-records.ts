@@ -3,7 +3,12 @@ import { modelRecordShape } from './model-record.ts';
 import { agentRecordShape } from './agent-plan.ts';
 import { certificateShape, seedShape } from './admission-documents.ts';
 import { added, flag, integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
-import { absenceRecordShape, knownHostsRecordShape, podLawShape, podRecordShape } from './pod-records.ts';
+import {
+  absenceRecordShape,
+  knownHostsRecordShape,
+  podMetadataShape,
+  podRecordShape,
+} from './pod-records.ts';
 
 /** A node's disk is a key-value store. Keys are strings such as `node` or `agent/…`, ordered by code unit. */
 export const MAX_DISK_KEY_BYTES = 160;
@@ -39,7 +44,7 @@ export const diskRecordShape = record({
   affiliation: optional(affiliationRecordShape),
   circle: optional(knownHostsRecordShape),
   pod: optional(podRecordShape),
-  podLaw: optional(podLawShape),
+  podLaw: optional(podMetadataShape),
   model: optional(modelRecordShape),
   evidence: optional(evidenceRecordShape),
   conduct: optional(conductRecordShape),

@@ -73,12 +73,12 @@ export function findPolicyFault(homeRegion: string, policy: DataLocationPolicy):
     return `a retention is at most ${MAX_RETENTION_DAYS} days`;
   if (crossBorderAllowed && allowedRegions.length === 0)
     return 'data may cross borders and no region is allowed: name where they may be';
-  if (requiredRegion !== null && allowedRegions.length > 0 && !isNear(allowedRegions, requiredRegion))
+  if (requiredRegion !== null && allowedRegions.length > 0 && !overlapsRegion(allowedRegions, requiredRegion))
     return `data must be in ${requiredRegion}, and no allowed region has to do with it`;
   if (crossBorderAllowed) return null;
-  if (requiredRegion !== null && !isNear([homeRegion], requiredRegion))
+  if (requiredRegion !== null && !overlapsRegion([homeRegion], requiredRegion))
     return `data must be in ${requiredRegion} and may not leave ${homeRegion}: make it the home region, or allow crossing`;
-  if (requiredRegion === null && allowedRegions.length > 0 && !isNear(allowedRegions, homeRegion))
+  if (requiredRegion === null && allowedRegions.length > 0 && !overlapsRegion(allowedRegions, homeRegion))
     return `data may not leave ${homeRegion}, and no allowed region has to do with it`;
   return null;
 }
@@ -90,6 +90,6 @@ export function expiryOf({ retention }: DataLocationPolicy, sinceWallUs: number)
 }
 
 /** Returns true if `region` contains, or lies within, one of `regions`. */
-function isNear(regions: readonly string[], region: string): boolean {
+function overlapsRegion(regions: readonly string[], region: string): boolean {
   return regions.some((one) => coversRegion(one, region) || coversRegion(region, one));
 }

@@ -12,17 +12,17 @@ import {
 } from './model-documents.ts';
 
 /** The maximum number of documents of one type in a message. */
-export const MAX_TOLD = 64;
+export const MAX_MODEL_DOCUMENTS = 64;
 
 /** Opens anti-entropy with a registry checksum. The receiver replies only if its own differs. */
 export const roundBody = record({ sum: text(128) });
 export type ModelRound = Readonly<Of<typeof roundBody>>;
 
 export const modelNewsBody = record({
-  entries: list(entryShape, MAX_TOLD),
-  channels: list(channelShape, MAX_TOLD),
-  withdrawals: list(withdrawalShape, MAX_TOLD),
-  verdicts: list(verdictShape, MAX_TOLD),
+  entries: list(entryShape, MAX_MODEL_DOCUMENTS),
+  channels: list(channelShape, MAX_MODEL_DOCUMENTS),
+  withdrawals: list(withdrawalShape, MAX_MODEL_DOCUMENTS),
+  verdicts: list(verdictShape, MAX_MODEL_DOCUMENTS),
   /** True if the receiver should reply with the documents that this message lacks. */
   asks: flag,
 });

@@ -78,7 +78,7 @@ export type PodCopy = Readonly<Of<typeof podCopyShape>>;
 export const EMPTY_COPY: PodCopy = { versions: [], recent: [], receipts: [], taken: [], spent: [] };
 
 /** A pod's metadata ("law"). Every pod host of the cluster stores it, even without a replica. */
-export const podLawShape = record({
+export const podMetadataShape = record({
   pod: podId,
   /** Null once the pod is deleted. */
   policy: optional(podPolicyShape),
@@ -86,7 +86,7 @@ export const podLawShape = record({
   /** The consent log; empty once the pod is deleted. */
   book: consentLogShape,
 });
-export type PodMetadata = Readonly<Of<typeof podLawShape>>;
+export type PodMetadata = Readonly<Of<typeof podMetadataShape>>;
 
 /** The disk record of all pod hosts that this node has ever known, and of the time at which the node was last running. */
 export const knownHostsRecordShape = record({ hosts: list(peer, MAX_KNOWN_HOSTS), seenWallUs: integer });
@@ -119,12 +119,12 @@ export type ClockReading = Readonly<Of<typeof clockReadingShape>>;
 /** An operator's command to a pod host. The reply has the same fields, and says which parts had an effect. */
 export const podOverrideBody = record({ release: flag, confirmClock: flag });
 export type PodOverride = Readonly<Of<typeof podOverrideBody>>;
-export const MAX_METADATA_TOLD = 8;
+export const MAX_METADATA_PER_REPLY = 8;
 export const leasedBody = record({
   boot: integer,
   seen: integer,
   isComplete: flag,
-  laws: list(podLawShape, MAX_METADATA_TOLD),
+  laws: list(podMetadataShape, MAX_METADATA_PER_REPLY),
   region: name,
   /** The host's own view of its trust level (R8.1-2), and its attestations for nodes that have not seen this boot yet. */
   trust: upTo(4),
@@ -282,10 +282,10 @@ export const podKeptBody = record({
   /** The ids of the pod's keys that the replying host has stored. */
   keys: list(integer, MAX_POD_KEYS),
   /** Metadata that the replica's sender lacks. */
-  law: optional(podLawShape),
+  law: optional(podMetadataShape),
 });
 export const podLawBody = record({
-  law: podLawShape,
+  law: podMetadataShape,
   /** The sender's sequence number for metadata, which the reply echoes. */
   seq: integer,
 });

@@ -50,7 +50,7 @@ export function isSeen(vector: Vector, dot: Dot): boolean {
 }
 
 /** Returns the element-wise maximum of two vectors. */
-export function joinVectors(pure: Order, left: Vector, right: Vector): Dot[] {
+export function mergeVectors(pure: Order, left: Vector, right: Vector): Dot[] {
   const joined = left.map((dot) => ({ ...dot, n: Math.max(dot.n, countOf(right, dot)) }));
   for (const dot of right) if (countOf(left, dot) === 0) joined.push({ ...dot });
   return joined.sort((one, other) => compareDots(pure, one, other));
@@ -59,7 +59,7 @@ export function joinVectors(pure: Order, left: Vector, right: Vector): Dot[] {
 /** Returns the vector of a reader who has seen these versions. */
 export function vectorOf(pure: Order, versions: readonly Version[]): Dot[] {
   let all: Dot[] = [];
-  for (const { context, dot } of versions) all = joinVectors(pure, joinVectors(pure, all, context), [dot]);
+  for (const { context, dot } of versions) all = mergeVectors(pure, mergeVectors(pure, all, context), [dot]);
   return all;
 }
 
@@ -83,21 +83,21 @@ export function nextDotOf(vector: Vector, dots: readonly Dot[], host: Peer, epoc
  */
 export function seenAfter(pure: Order, { context, dot }: Version): Dot[] {
   const isNext = countOf(context, dot) >= dot.n - 1;
-  return isNext ? joinVectors(pure, context, [dot]) : [...context];
+  return isNext ? mergeVectors(pure, context, [dot]) : [...context];
 }
 
 /**
  * CRDT merge of two version sets. It keeps the versions that are not superseded (R6.1-6), or all of them under a legal
  * hold (R6.1-5). A host that lost a write may reuse its dot for other content, and then both versions are kept.
  */
-export function joinVersions(
+export function mergeVersions(
   pure: Order,
   left: readonly Version[],
   right: readonly Version[],
   isHeld = false,
 ): Version[] {
   const all = [...left, ...right];
-  const ordered = (isHeld ? all : lastOf(all)).sort((one, other) => {
+  const ordered = (isHeld ? all : currentVersionsOf(all)).sort((one, other) => {
     const difference = compareDots(pure, one.dot, other.dot);
     if (difference !== 0) return difference;
     // A host that lost a write may accept the same write again under the same dot. The earlier one wins.
@@ -113,7 +113,7 @@ export function joinVersions(
 }
 
 /** Returns the current versions, which are those that no other version supersedes. */
-export function lastOf<V extends Version>(versions: readonly V[]): V[] {
+export function currentVersionsOf<V extends Version>(versions: readonly V[]): V[] {
   return versions.filter(
     (version) => !versions.some(({ context }) => countOf(context, version.dot) >= version.dot.n),
   );
@@ -125,7 +125,7 @@ export function lastOf<V extends Version>(versions: readonly V[]): V[] {
  */
 export function onePerWrite<V extends Version>(versions: readonly V[]): V[] {
   // Prefer a current version, because under a legal hold one of the two may have been overwritten.
-  const preferred = [...lastOf(versions), ...versions];
+  const preferred = [...currentVersionsOf(versions), ...versions];
   return versions.filter((version) => preferred.find((one) => isSameWrite(one, version)) === version);
 }
 

@@ -45,7 +45,7 @@ export const testimonyShape = record({
 export type Testimony = Readonly<Of<typeof testimonyShape>>;
 
 export const testimonyBody = record({ testimony: testimonyShape, hopsLeft: upTo(MAX_PASSES) });
-export type TestimonyHeard = Readonly<Of<typeof testimonyBody>>;
+export type TestimonyMessage = Readonly<Of<typeof testimonyBody>>;
 
 /** A checksum of an index node's testimonies, for anti-entropy. */
 export const testimonySumBody = record({ sum: text(128), asks: upTo(1) });
@@ -53,4 +53,4 @@ export type TestimonySum = Readonly<Of<typeof testimonySumBody>>;
 
 /** An index node's report of a node's trust level. 0 means that the node has lost all trust, despite its attestations. */
 export const levelBody = record({ level: upTo(4), holdsUs: integer });
-export type LevelTold = Readonly<Of<typeof levelBody>>;
+export type LevelReport = Readonly<Of<typeof levelBody>>;

@@ -20,7 +20,11 @@ const successions = new WeakMap<Genesis, Succession>();
  * Returns the genesis record with the current operators. Its hash is unchanged, and signatures from earlier terms stay
  * valid, except for removed nodes.
  */
-export function succeedGenesis(genesis: Genesis, terms: readonly Term[], removed: readonly Peer[]): Genesis {
+export function withOperatorTerms(
+  genesis: Genesis,
+  terms: readonly Term[],
+  removed: readonly Peer[],
+): Genesis {
   const { operators, threshold } = terms[terms.length - 1];
   const next = { ...genesis, operators, threshold };
   successions.set(next, { founding: successions.get(genesis)?.founding ?? genesis, terms, removed });

@@ -38,7 +38,7 @@ export function leastTrust(minTrust: number, hasPods: boolean): number {
 }
 
 /** Returns the operation needed to forward a request as a gateway or bridge. */
-export function bringingOf(minTrust: number): Operation {
+export function forwardingOf(minTrust: number): Operation {
   return minTrust <= EXPERIMENTAL ? 'bring-test' : 'bring-request';
 }
 

@@ -4,7 +4,7 @@ import { attestationShape, MAX_ATTESTATIONS, type Attestation } from '../schema/
 import type { Parameters } from '../schema/parameters.ts';
 import { integer, list, peer, record, shared, table, upTo, type Of } from '../kernel/shape.ts';
 import { hashAttestation } from './attestation.ts';
-import { isInForce, standingOf, type Backed, type Standing } from './standing.ts';
+import { isInForce, standingOf, type BackedVouch, type Standing } from './standing.ts';
 import {
   auditShape,
   MAX_AUDITS,
@@ -16,20 +16,20 @@ import {
 import { hashAudit, hashVouch } from './standing-hashes.ts';
 
 /** One node's verified attestations, vouches and audits. */
-export const spokenShape = record({
+export const issuedShape = record({
   attestations: list(shared(attestationShape), MAX_ATTESTATIONS),
   vouches: list(shared(vouchShape), MAX_SUBJECTS),
   audits: list(shared(auditShape), MAX_AUDITS),
 });
-type Spoken = Of<typeof spokenShape>;
+type Issued = Of<typeof issuedShape>;
 
 /** This node's own uptime observations of a vouched-for node. */
 const conductShape = record({ observedUs: integer, awayUs: integer });
-export type Conduct = Of<typeof conductShape>;
+export type Uptime = Of<typeof conductShape>;
 
 /** An index node's CRDT of trust documents. Expired ones are kept, or an older version could be replayed. */
 export const standingLogShape = record({
-  speakers: table(peer, spokenShape),
+  speakers: table(peer, issuedShape),
   conduct: table(peer, conductShape),
   /** Each node's computed level and its expiry, updated on every change. Level 0 means that it lost its attested level. */
   earned: table(peer, record({ level: upTo(4), untilWallUs: integer })),
@@ -53,7 +53,7 @@ export function createStandingLog(monoUs: number): StandingLog {
 }
 
 /** Merges verified documents. Returns true if anything changed. */
-export function joinTestimony(pure: Pure, log: StandingLog, told: Testimony, mostSpeakers: number): boolean {
+export function mergeTestimony(pure: Pure, log: StandingLog, told: Testimony, mostSpeakers: number): boolean {
   let spoken = log.speakers.get(told.speaker);
   if (spoken === undefined) {
     if (log.speakers.size >= mostSpeakers) return false;
@@ -67,7 +67,7 @@ export function joinTestimony(pure: Pure, log: StandingLog, told: Testimony, mos
     (one) => hashAttestation(pure, one),
     MAX_ATTESTATIONS,
   );
-  spoken.vouches = joinVouches(pure, spoken.vouches, told.vouches);
+  spoken.vouches = mergeVouches(pure, spoken.vouches, told.vouches);
   spoken.audits = union(spoken.audits, told.audits, (one) => hashAudit(pure, one), MAX_AUDITS);
   const after = [...spoken.attestations, ...spoken.vouches, ...spoken.audits];
   const isNew = after.length !== before.length || after.some((one, i) => one !== before[i]);
@@ -93,7 +93,7 @@ function union<T extends { readonly untilWallUs: number }>(
 }
 
 /** Keeps the highest version of the vouch for each subject. On a tie, the lower level wins. */
-function joinVouches(pure: Pure, held: readonly Vouch[], told: readonly Vouch[]): Vouch[] {
+function mergeVouches(pure: Pure, held: readonly Vouch[], told: readonly Vouch[]): Vouch[] {
   const bySubject = new Map<Peer, Vouch>();
   for (const one of [...held, ...told]) {
     const other = bySubject.get(one.subject);
@@ -139,13 +139,13 @@ export function standingIn(
   log: StandingLog,
   subject: Peer,
   attestations: readonly Attestation[],
-  vouches: readonly Backed[],
+  vouches: readonly BackedVouch[],
   isGuilty: (peer: Peer) => boolean,
   wallUs: number,
   rules: Parameters,
 ): Standing {
   const spoken = log.speakers.get(subject);
-  const own = rootOf(attestations, wallUs);
+  const own = attestedLevelOf(attestations, wallUs);
   const conduct = log.conduct.get(subject) ?? { observedUs: 0, awayUs: 0 };
   const { observedUs, awayUs } = conduct;
   const isOver = hasVouchedTooOften(log, subject, wallUs, rules);
@@ -169,10 +169,10 @@ export function backingIn(
   { speakers }: StandingLog,
   isGuilty: (peer: Peer) => boolean,
   wallUs: number,
-): Map<Peer, Backed[]> {
-  const backing = new Map<Peer, Backed[]>();
+): Map<Peer, BackedVouch[]> {
+  const backing = new Map<Peer, BackedVouch[]>();
   for (const [voucher, spoken] of speakers) {
-    const { level, untilWallUs, runBy } = rootOf(spoken.attestations, wallUs);
+    const { level, untilWallUs, runBy } = attestedLevelOf(spoken.attestations, wallUs);
     const behind = {
       voucherLevel: level,
       rootUntilWallUs: untilWallUs,
@@ -189,7 +189,7 @@ export function backingIn(
   return backing;
 }
 
-function countInForce({ vouches }: Spoken, wallUs: number): number {
+function countInForce({ vouches }: Issued, wallUs: number): number {
   let count = 0;
   for (const vouch of vouches) if (isInForce(vouch, wallUs)) count++;
   return count;
@@ -202,7 +202,7 @@ interface Root {
 }
 
 /** Returns the highest level currently attested. */
-export function rootOf(attestations: readonly Attestation[], wallUs: number): Root {
+export function attestedLevelOf(attestations: readonly Attestation[], wallUs: number): Root {
   let root: Root = { level: 1, untilWallUs: NEVER_US, runBy: '' };
   for (const { level, fromWallUs, untilWallUs, runBy } of attestations) {
     if (wallUs < fromWallUs || wallUs >= untilWallUs) continue;

@@ -5,7 +5,7 @@ import { mayDo } from './permissions.ts';
 import type { Audit, Vouch } from '../schema/standing-documents.ts';
 
 /** A vouch with its voucher's credentials. */
-export interface Backed {
+export interface BackedVouch {
   readonly vouch: Vouch;
   /** The voucher's attested level. Levels earned through vouches do not count, so trust is not transitive. */
   readonly voucherLevel: number;
@@ -18,11 +18,11 @@ export interface Backed {
 }
 
 /** The evidence that determines a node's trust level. */
-export interface Grounds {
+export interface TrustEvidence {
   /** The attested level. */
   readonly attested: number;
   readonly attestedUntilWallUs: number;
-  readonly vouches: readonly Backed[];
+  readonly vouches: readonly BackedVouch[];
   /** Audits by accredited auditors. */
   readonly audits: readonly Audit[];
   /** How long the node has been observed. */
@@ -41,34 +41,42 @@ export interface Standing {
 }
 
 /** Computes a node's trust level (R8.1-3). Each document counts once, so replaying messages cannot raise a level. */
-export function standingOf(grounds: Grounds, wallUs: number, rules: Parameters): Standing {
+export function standingOf(grounds: TrustEvidence, wallUs: number, rules: Parameters): Standing {
   const why: string[] = [];
   if (grounds.isGuilty)
     return { level: EXPERIMENTAL, untilWallUs: NEVER_US, why: ['there is proof of its misbehaviour'] };
   let level = Math.max(EXPERIMENTAL, grounds.attested);
   let untilWallUs = level > EXPERIMENTAL ? grounds.attestedUntilWallUs : NEVER_US;
   if (level > EXPERIMENTAL) why.push(`an attestor grants it level ${level}`);
-  const backing = keepBacking(grounds.vouches, wallUs, rules, why);
+  const backing = countedVouches(grounds.vouches, wallUs, rules, why);
   const stepTo = (next: number, until: number, reason: string): void => {
     level = next;
     untilWallUs = Math.min(untilWallUs, until);
     why.push(reason);
   };
   if (level < PEER) {
-    const lack = lackOf(grounds, backing, PEER, 1, 1, rules.risePeerUs, rules.peerUptimePpm);
+    const lack = findUnmetRequirement(grounds, backing, PEER, 1, 1, rules.risePeerUs, rules.peerUptimePpm);
     if (lack === null) stepTo(PEER, lastUntil(backing, PEER, 1), 'vouched for as a peer');
     else why.push(lack);
   }
   if (level === PEER) {
     const { communityVouches: count, communityControllers: controllers } = rules;
     const { riseCommunityUs, communityUptimePpm } = rules;
-    const lack = lackOf(grounds, backing, COMMUNITY, count, controllers, riseCommunityUs, communityUptimePpm);
+    const lack = findUnmetRequirement(
+      grounds,
+      backing,
+      COMMUNITY,
+      count,
+      controllers,
+      riseCommunityUs,
+      communityUptimePpm,
+    );
     // Use the earliest expiry, because any of the vouches may be needed.
     if (lack === null) stepTo(COMMUNITY, lastUntil(backing, COMMUNITY, 0), 'vouched for as a community node');
     else why.push(lack);
   }
   if (level === COMMUNITY) {
-    const audit = grounds.audits.find((one) => isSound(one, wallUs, rules));
+    const audit = grounds.audits.find((one) => isValidAudit(one, wallUs, rules));
     if (audit === undefined) why.push('no audit is in force');
     else stepTo(VERIFIED, audit.untilWallUs, 'audited');
   }
@@ -81,13 +89,13 @@ export function isInForce({ level, fromWallUs, untilWallUs }: Vouch, wallUs: num
 }
 
 /** Returns the vouches that count, at most one per voucher. */
-function keepBacking(
-  vouches: readonly Backed[],
+function countedVouches(
+  vouches: readonly BackedVouch[],
   wallUs: number,
   { maxVouches }: Parameters,
   why: string[],
-): Backed[] {
-  const counted = new Map<number, Backed>();
+): BackedVouch[] {
+  const counted = new Map<number, BackedVouch>();
   for (const one of vouches) {
     const { vouch, voucherLevel, inForce, isGuilty } = one;
     if (!isInForce(vouch, wallUs) || vouch.voucher === vouch.subject) continue;
@@ -104,9 +112,9 @@ function keepBacking(
 }
 
 /** Returns the unmet requirement for reaching a level through vouches, or null. */
-function lackOf(
-  { observedUs, uptimePpm }: Grounds,
-  backing: readonly Backed[],
+function findUnmetRequirement(
+  { observedUs, uptimePpm }: TrustEvidence,
+  backing: readonly BackedVouch[],
   level: number,
   count: number,
   controllers: number,
@@ -122,7 +130,7 @@ function lackOf(
 }
 
 /** Returns when the last vouch of this level expires, or the first if `count` is 0. */
-function lastUntil(backing: readonly Backed[], level: number, count: number): number {
+function lastUntil(backing: readonly BackedVouch[], level: number, count: number): number {
   let firstUs = NEVER_US;
   let lastUs = 0;
   for (const { vouch, rootUntilWallUs } of backing) {
@@ -135,7 +143,7 @@ function lastUntil(backing: readonly Backed[], level: number, count: number): nu
 }
 
 /** Returns true if an audit is current, lasts at most `auditUs`, has a disclosure and pledges enough uptime. */
-function isSound(
+function isValidAudit(
   { disclosure, promisedPpm, fromWallUs, untilWallUs }: Audit,
   wallUs: number,
   { auditUs, auditPledgePpm }: Parameters,

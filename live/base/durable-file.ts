@@ -11,7 +11,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { underLock } from './file-lock.ts';
+import { withLock } from './file-lock.ts';
 
 /** Error codes of systems that cannot open or sync a folder: Windows, and some network and FUSE file systems. */
 const NO_FOLDER_SYNC = new Set(['EPERM', 'EACCES', 'EISDIR', 'EBADF', 'EINVAL', 'ENOTSUP', 'ENOSYS']);
@@ -56,7 +56,7 @@ function moveIfAbsent(from: string, to: string): boolean {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
   }
   // The file system has no hard links, for which error codes vary. Exclusive creation would let readers see an empty file.
-  return underLock(`${to}.lock`, () => {
+  return withLock(`${to}.lock`, () => {
     if (existsSync(to)) return false;
     renameSync(from, to);
     return true;

@@ -8,7 +8,7 @@ export interface Answer {
   readonly bytes: Uint8Array;
 }
 
-export interface Patience {
+export interface ExchangeOptions {
   /** Idle timeout. */
   readonly silentMs: number;
   /** Size limit of the response body. */
@@ -18,7 +18,7 @@ export interface Patience {
 }
 
 /** The response was missing or incomplete. */
-export class ExchangeFault extends Error {
+export class ExchangeError extends Error {
   override readonly name = 'ExchangeFault';
   /** The connection was refused, so the server never received the request. */
   readonly isRefused: boolean;
@@ -30,21 +30,21 @@ export class ExchangeFault extends Error {
 }
 
 /** Minimum upload rate in bytes per ms (128 kbit/s). Upload progress is invisible because the OS buffers megabytes. */
-const LEAST_RATE = 16;
+const MIN_UPLOAD_RATE = 16;
 
 /** Throws ExchangeFault. */
 export async function exchange(
   url: string,
   request: Omit<RequestInit, 'body' | 'signal'> & { readonly body?: string | Uint8Array },
-  { silentMs, maxBytes = Infinity, onData }: Patience,
+  { silentMs, maxBytes = Infinity, onData }: ExchangeOptions,
 ): Promise<Answer> {
   const silence = new AbortController();
   const waitFor = (ms: number): NodeJS.Timeout =>
     setTimeout(
-      () => silence.abort(new ExchangeFault(`timed out after ${Math.ceil(ms / 1_000)} s without data`)),
+      () => silence.abort(new ExchangeError(`timed out after ${Math.ceil(ms / 1_000)} s without data`)),
       ms,
     );
-  let timer = waitFor(silentMs + (request.body?.length ?? 0) / LEAST_RATE);
+  let timer = waitFor(silentMs + (request.body?.length ?? 0) / MIN_UPLOAD_RATE);
   try {
     const init = { ...request, signal: silence.signal } as RequestInit;
     const { ok, status, statusText, headers, body } = await fetch(url, init);
@@ -55,24 +55,24 @@ export async function exchange(
       timer = waitFor(silentMs);
       pieces.push(piece as Uint8Array);
       length += (piece as Uint8Array).length;
-      if (length > maxBytes) throw new ExchangeFault(`has more than ${maxBytes} bytes`);
+      if (length > maxBytes) throw new ExchangeError(`has more than ${maxBytes} bytes`);
       if (ok) onData?.(piece as Uint8Array);
     }
     return { ok, status, statusText, headers, bytes: Buffer.concat(pieces) };
   } catch (error) {
-    throw error instanceof ExchangeFault ? error : faultOf(error as Error);
+    throw error instanceof ExchangeError ? error : toExchangeError(error as Error);
   } finally {
     clearTimeout(timer);
   }
 }
 
 /** Extracts the real reason, which `fetch` hides in the cause (only in its code, if it tried several addresses). */
-function faultOf({ message, cause }: Error): ExchangeFault {
+function toExchangeError({ message, cause }: Error): ExchangeError {
   const { message: reason = '', code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
-  if (code === 'ECONNREFUSED') return new ExchangeFault(reason || 'connection refused', true);
+  if (code === 'ECONNREFUSED') return new ExchangeError(reason || 'connection refused', true);
   const isBroken = message === 'terminated' || code === 'UND_ERR_SOCKET';
   const said = reason || code || message;
-  return new ExchangeFault(
+  return new ExchangeError(
     isBroken ? `the connection closed before the response was complete (${said})` : said,
   );
 }

@@ -7,7 +7,7 @@ const STALE_MS = 10_000;
 const PAUSE_MS = 20;
 
 /** Runs `act` while holding the lock. A lock is broken if its holder has exited or has held it for too long. */
-export function underLock<T>(path: string, act: () => T): T {
+export function withLock<T>(path: string, act: () => T): T {
   const own = `${process.pid} ${randomUUID()}`;
   while (!createLock(path, own, 0o600)) if (!breakStale(path)) pause();
   try {

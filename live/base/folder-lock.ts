@@ -35,7 +35,7 @@ export function lockFolder(folder: string, watchMs = WATCH_MS): () => void {
       if (isTouched(path, watchMs)) continue;
     } else {
       const [pid, , space] = holder.trim().split(' ');
-      const isElsewhere = space !== undefined && space !== findSpace();
+      const isElsewhere = space !== undefined && space !== findPidNamespace();
       if (isElsewhere ? isTouched(path, watchMs) : isHolder(holder, path, watchMs)) {
         const where = isElsewhere ? ' of another container or machine' : '';
         throw new Error(`${folder} is in use by process ${pid}${where}`);
@@ -91,7 +91,7 @@ function describeProcess(pid: number): string {
   try {
     // The program name is in parentheses and may contain anything. The start time is the 20th field after it.
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ');
-    return `${pid} ${fields[19]}@${findBoot()} ${findSpace()}`;
+    return `${pid} ${fields[19]}@${findBoot()} ${findPidNamespace()}`;
   } catch {
     return `${pid}${NO_PROC}`;
   }
@@ -102,7 +102,7 @@ function findBoot(): string {
 }
 
 /** Identifies this boot and pid namespace. Only pids from the same namespace can be looked up. */
-function findSpace(): string | undefined {
+function findPidNamespace(): string | undefined {
   try {
     return `${findBoot()}/${readlinkSync('/proc/self/ns/pid')}`;
   } catch {

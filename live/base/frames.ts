@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto';
 const NONCE_BYTES = 32;
 
 /** A frame's position: the connection's nonce and the sequence number. */
-export interface FramePlace {
+export interface FramePosition {
   readonly nonce: Uint8Array;
   readonly n: number;
 }
@@ -18,24 +18,24 @@ export type FrameArguments = [
   n: number,
   bytes: Uint8Array,
   signature: Uint8Array,
-  marks: Mark[],
+  marks: ContentMark[],
   run: Uint8Array,
 ];
 
 /** A content in a frame: its bytes, a download token, or null if the receiver already has it. */
-export type Carried = Uint8Array | string | null;
+export type FrameContent = Uint8Array | string | null;
 
 /** A content's descriptor in a frame: its length in the payload, a download token, or null. */
-export type Mark = number | string | null;
+export type ContentMark = number | string | null;
 
 /** An outgoing message. It is signed once its sequence number is known. */
-export interface Parcel {
+export interface OutgoingFrame {
   readonly bytes: Uint8Array;
-  readonly contents: Carried[];
+  readonly contents: FrameContent[];
 }
 
 /** Concatenates a frame's contents, because socket.io drops a connection on more than ten binary attachments. */
-export function joinContents(contents: readonly Carried[]): [marks: Mark[], run: Uint8Array] {
+export function joinContents(contents: readonly FrameContent[]): [marks: ContentMark[], run: Uint8Array] {
   const pieces = contents.filter((content) => content instanceof Uint8Array);
   const marks = contents.map((content) => (content instanceof Uint8Array ? content.length : content));
   return [marks, pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces)];
@@ -57,7 +57,7 @@ export function splitContents(marks: unknown, run: unknown): unknown[] | null {
 }
 
 /** The sending end of a connection. */
-export class Speaker {
+export class FrameSender {
   private readonly nonce: Uint8Array;
   private n = 0;
 
@@ -65,17 +65,17 @@ export class Speaker {
     this.nonce = nonce;
   }
 
-  nextPlace(): FramePlace {
+  nextPlace(): FramePosition {
     return { nonce: this.nonce, n: ++this.n };
   }
 }
 
 /** The receiving end of a connection. */
-export class Hearer {
+export class FrameReceiver {
   readonly nonce: Uint8Array = randomBytes(NONCE_BYTES);
   private last = 0;
 
-  placeOf(n: number): FramePlace {
+  placeOf(n: number): FramePosition {
     return { nonce: this.nonce, n };
   }
 

@@ -11,7 +11,7 @@ type Sources = Readonly<Record<string, string>>;
 const NOTE = 'sources.json';
 
 /** Records the source hashes of a new build. Files modified after `beganMs` are recorded as stale. */
-export function noteSources(build: URL, beganMs: number): void {
+export function recordSources(build: URL, beganMs: number): void {
   const info = readFileSync(new URL('build.tsbuildinfo', build), 'utf8');
   const { fileNames } = JSON.parse(info) as { readonly fileNames: readonly string[] };
   const sources: Record<string, string> = {};

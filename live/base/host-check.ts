@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 
-export function isOfThisMachine(address: string | undefined): boolean {
+export function isLoopback(address: string | undefined): boolean {
   return address !== undefined && /^(::1$|(::ffff:)?127\.)/.test(address);
 }
 
@@ -13,7 +13,7 @@ export function isHostAllowed(
   known: readonly string[],
 ): boolean {
   // Remote clients may use any name for this machine. Browsers always send a Host header.
-  if (!isOfThisMachine(socket.remoteAddress) || host === undefined || host === '') return true;
+  if (!isLoopback(socket.remoteAddress) || host === undefined || host === '') return true;
   if (!URL.canParse(`http://${host}`)) return false;
   const { hostname } = new URL(`http://${host}`);
   const isAddress = hostname.startsWith('[') || /^\d+(\.\d+){3}$/.test(hostname);

@@ -16,7 +16,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rankOfId, type Ids, type Peer, type Pure } from '../../core/kernel/peers.ts';
 import { makeFolderDurably, writeOnceDurably } from './durable-file.ts';
-import type { FramePlace } from './frames.ts';
+import type { FramePosition } from './frames.ts';
 
 const KEY_FILE = 'key.pem';
 const USER_FOLDER = 'user';
@@ -29,7 +29,7 @@ const REQUEST_DOMAIN = Buffer.from('watershed request\0');
 export const MAX_PEERS = 65_536;
 export const MAX_STRANGERS = 16_384;
 /** Size of the LRU cache of parsed public keys. */
-const MAX_KEYS_READY = 4_096;
+const MAX_CACHED_KEYS = 4_096;
 /** Separates a signature (base64) from its public key (base64url). */
 const KEY_MARK = '.';
 /** 32 bytes in base64url. */
@@ -68,7 +68,7 @@ export function namesOf(roster: readonly RosterEntry[]): Map<string, string> {
 }
 
 /** A key file is missing or invalid. */
-export class KeyFault extends Error {
+export class KeyError extends Error {
   override readonly name = 'KeyFault';
 }
 
@@ -87,7 +87,7 @@ export function openIdentity(folder: string): Identity {
 /** Reads an existing root key. Throws KeyFault if the folder has none. */
 export function readIdentity(folder: string): Identity {
   const path = join(folder, KEY_FILE);
-  if (!existsSync(path)) throw new KeyFault(`${folder}: there is no ${KEY_FILE} in this folder`);
+  if (!existsSync(path)) throw new KeyError(`${folder}: there is no ${KEY_FILE} in this folder`);
   return identityOf(readPrivateKey(path));
 }
 
@@ -96,7 +96,7 @@ export function hasIdentity(folder: string): boolean {
 }
 
 /** Creates a temporary identity that is never stored. */
-export function passingIdentity(): Identity {
+export function ephemeralIdentity(): Identity {
   return identityOf(makePrivateKey());
 }
 
@@ -118,7 +118,7 @@ function readPrivateKey(path: string): KeyObject {
     // The library's message is unhelpful, so a clearer one is thrown below.
   }
   if (key?.asymmetricKeyType !== 'ed25519')
-    throw new KeyFault(`${path}: a private Ed25519 key is expected, as PEM, without a passphrase`);
+    throw new KeyError(`${path}: a private Ed25519 key is expected, as PEM, without a passphrase`);
   return key;
 }
 
@@ -137,11 +137,11 @@ export function signHash(identity: Identity, hash: string): string {
 }
 
 /** Signs an envelope together with its position on the connection. Returns 64 bytes. */
-export function signFrame(identity: Identity, place: FramePlace, bytes: Uint8Array): Buffer {
+export function signFrame(identity: Identity, place: FramePosition, bytes: Uint8Array): Buffer {
   return sign(null, frameMessage(place, bytes), identity.privateKey);
 }
 
-function frameMessage({ nonce, n }: FramePlace, bytes: Uint8Array): Buffer {
+function frameMessage({ nonce, n }: FramePosition, bytes: Uint8Array): Buffer {
   const order = Buffer.alloc(8);
   order.writeBigUInt64BE(BigInt(n));
   return Buffer.concat([FRAME_DOMAIN, nonce, order, bytes]);
@@ -233,7 +233,7 @@ export class LiveIds implements Pure {
     return this.check(publicKey, message, Buffer.from(signature.slice(0, mark), 'base64'));
   }
 
-  verifyFrame(publicKey: string, place: FramePlace, bytes: Uint8Array, signature: Uint8Array): boolean {
+  verifyFrame(publicKey: string, place: FramePosition, bytes: Uint8Array, signature: Uint8Array): boolean {
     return this.check(publicKey, frameMessage(place, bytes), signature);
   }
 
@@ -276,7 +276,7 @@ export class LiveIds implements Pure {
     let key = this.keys.get(publicKey);
     if (key === undefined) {
       key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x: publicKey }, format: 'jwk' });
-      if (this.keys.size >= MAX_KEYS_READY) this.keys.delete(this.keys.keys().next().value!);
+      if (this.keys.size >= MAX_CACHED_KEYS) this.keys.delete(this.keys.keys().next().value!);
     } else this.keys.delete(publicKey);
     this.keys.set(publicKey, key);
     return verify(null, message, key, signature);

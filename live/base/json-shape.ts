@@ -32,17 +32,17 @@ function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): un
 }
 
 /** JSON input does not have the expected structure. */
-export class JsonFault extends Error {
+export class JsonError extends Error {
   override readonly name = 'JsonFault';
 }
 
 /** Parses UTF-8 JSON. Throws JsonFault, naming the input as `what`, on bad syntax or another encoding. */
 export function parseJson(bytes: Uint8Array, what: string): unknown {
-  if (!isUtf8(bytes)) throw new JsonFault(`${what} is not in UTF-8`);
+  if (!isUtf8(bytes)) throw new JsonError(`${what} is not in UTF-8`);
   try {
     return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch {
-    throw new JsonFault(`${what} is not valid JSON`);
+    throw new JsonError(`${what} is not valid JSON`);
   }
 }
 
@@ -96,7 +96,7 @@ export function fieldsOf(json: unknown, place: string): Record<string, unknown> 
   throw fault(place, 'an object', json);
 }
 
-function fault(place: string, expected: string, found: unknown): JsonFault {
+function fault(place: string, expected: string, found: unknown): JsonError {
   const shown = found === undefined ? 'nothing' : JSON.stringify(found);
-  return new JsonFault(`${place}: ${expected} is expected, found ${shown.slice(0, 80)}`);
+  return new JsonError(`${place}: ${expected} is expected, found ${shown.slice(0, 80)}`);
 }

@@ -10,7 +10,7 @@ export function readMonth({ billingMonthUs }: Billing, text: string): number | n
   return year === undefined || year < '1970' ? null : 12 * (Number(year) - 1970) + Number(month) - 1;
 }
 
-export function sayMonth({ billingMonthUs }: Billing, month: number): string {
+export function formatMonth({ billingMonthUs }: Billing, month: number): string {
   if (billingMonthUs > 0) return String(month);
   return `${1970 + Math.floor(month / 12)}-${String((month % 12) + 1).padStart(2, '0')}`;
 }

@@ -30,7 +30,7 @@ export interface Authorization {
 /** Tolerated client clock skew in either direction. Clients sign requests to be valid for this long. */
 export const MAX_CLOCK_ERROR_MS = 300_000;
 /** Longest validity that a gateway accepts, by its own clock. */
-export const MAX_GOOD_FOR_MS = 2 * MAX_CLOCK_ERROR_MS;
+export const MAX_VALIDITY_MS = 2 * MAX_CLOCK_ERROR_MS;
 
 const SCHEME = 'Watershed';
 const FORM =
@@ -66,8 +66,8 @@ export function findTimeFault(untilMs: number, nowMs: number): string | null {
   const seconds = Math.ceil(Math.abs(untilMs - nowMs) / 1_000);
   if (untilMs <= nowMs)
     return `the request expired ${seconds} s ago: it is old, or the client's clock is behind; ${here}`;
-  if (untilMs > nowMs + MAX_GOOD_FOR_MS)
-    return `the request is valid for ${seconds} s, but the limit is ${MAX_GOOD_FOR_MS / 1_000} s: the client's clock may be ahead; ${here}`;
+  if (untilMs > nowMs + MAX_VALIDITY_MS)
+    return `the request is valid for ${seconds} s, but the limit is ${MAX_VALIDITY_MS / 1_000} s: the client's clock may be ahead; ${here}`;
   return null;
 }
 

@@ -11,7 +11,7 @@ export function readAmount(text: string, currency: string): number {
 }
 
 /** Formats an amount as `1,234.50 EUR`, with at least two decimals. Adds a zero if the result would be ambiguous. */
-export function sayAmount(micros: number, currency: string): string {
+export function formatAmount(micros: number, currency: string): string {
   const [whole = '', fraction = ''] = decimalOf(Math.abs(micros)).split('.');
   const isDoubtful = isAmbiguous(`${whole}.${fraction}`);
   const amount = `${micros < 0 ? '-' : ''}${groupDigits(whole)}.${fraction}${isDoubtful ? '0' : ''}`;

@@ -9,55 +9,55 @@ import {
   type Subscription,
   type Use,
 } from '../../core/economy/ledger/documents.ts';
-import { gather, tokensOf, type Records } from '../../core/economy/ledger/records.ts';
+import { collectRecords, tokensOf, type Records } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import type { LiveIds } from '../base/identity.ts';
-import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
+import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { readReceipt } from './receipts.ts';
-import { NO_LEDGER_DOCUMENT, readToldMoney, type ToldMoney } from './ledger-client.ts';
+import { NO_LEDGER_DOCUMENT, readBillingInfo, type BillingInfo } from './ledger-client.ts';
 
 /** The cluster's charge for one usage record. */
-export interface ToldLine {
+export interface ReportedLine {
   readonly id: string;
   readonly wallUs: number;
   readonly tokens: number;
   readonly micros: number;
 }
 
-export interface ToldBill {
+export interface ReportedBill {
   readonly month: number;
   readonly fixedMicros: number;
   readonly micros: number;
-  readonly lines: readonly ToldLine[];
+  readonly lines: readonly ReportedLine[];
 }
 
 /** An account, as returned by `/v1/bill` and `/v1/receipts` and written by `receipts --export`. */
-export interface ToldAccount extends ToldMoney {
+export interface ReportedAccount extends BillingInfo {
   readonly subscriber: Peer;
   readonly subscriptions: readonly Subscription[];
   readonly payments: readonly Payment[];
   readonly rebates: readonly Spending[];
   readonly receipts: readonly Use[];
-  readonly bills: readonly ToldBill[];
+  readonly bills: readonly ReportedBill[];
 }
 
 /** Throws JsonFault. */
-export function readToldAccount(json: unknown, ids: LiveIds, place: string): ToldAccount {
+export function readReportedAccount(json: unknown, ids: LiveIds, place: string): ReportedAccount {
   const fields = fieldsOf(json, place);
   const listOf = (name: string): unknown[] => {
     const list = fields[name];
     if (!Array.isArray(list))
-      throw new JsonFault(`${place}: ${name} are missing: a file is expected as receipts --export writes it`);
+      throw new JsonError(`${place}: ${name} are missing: a file is expected as receipts --export writes it`);
     return list;
   };
   const read = <T>(name: string, shape: Shape): T[] =>
     listOf(name).map((one, i) => fromJson(shape, one, ids, `${place}: ${name}[${i}]`) as T);
   const { subscriber } = fields;
   if (typeof subscriber !== 'string' || !/^[0-9a-f]{64}$/.test(subscriber))
-    throw new JsonFault(`${place}: subscriber: an id of 64 hexadecimal digits is expected`);
+    throw new JsonError(`${place}: subscriber: an id of 64 hexadecimal digits is expected`);
   return {
-    ...readToldMoney(json, ids, place),
+    ...readBillingInfo(json, ids, place),
     subscriber: ids.peerOf(subscriber),
     subscriptions: read('subscriptions', subscriptionShape),
     payments: read('payments', paymentShape),
@@ -67,18 +67,18 @@ export function readToldAccount(json: unknown, ids: LiveIds, place: string): Tol
   };
 }
 
-function readBill(json: unknown, place: string): ToldBill {
+function readBill(json: unknown, place: string): ReportedBill {
   const { month, fixedMicros, micros, lines } = fieldsOf(json, place);
   const numbersOf = (one: unknown, ...names: string[]): Record<string, unknown> => {
     const fields = fieldsOf(one, place);
     const wrong = names.find((name) => !Number.isSafeInteger(fields[name]));
-    if (wrong !== undefined) throw new JsonFault(`${place}: ${wrong}: a whole number is expected`);
+    if (wrong !== undefined) throw new JsonError(`${place}: ${wrong}: a whole number is expected`);
     return fields;
   };
   numbersOf(json, 'month', 'fixedMicros', 'micros');
-  if (!Array.isArray(lines)) throw new JsonFault(`${place}: lines are missing`);
-  const read = lines.map((line) => numbersOf(line, 'wallUs', 'tokens', 'micros') as unknown as ToldLine);
-  return { month, fixedMicros, micros, lines: read } as ToldBill;
+  if (!Array.isArray(lines)) throw new JsonError(`${place}: lines are missing`);
+  const read = lines.map((line) => numbersOf(line, 'wallUs', 'tokens', 'micros') as unknown as ReportedLine);
+  return { month, fixedMicros, micros, lines: read } as ReportedBill;
 }
 
 /** A line on which the recomputed bill and the cluster's bill differ. */
@@ -86,22 +86,22 @@ export interface Difference {
   readonly wallUs: number;
   readonly what: 'no receipt' | 'not billed' | 'tokens' | 'price';
   /** The recomputed line and the cluster's line, each null if absent. */
-  readonly own: ToldLine | null;
-  readonly told: ToldLine | null;
+  readonly own: ReportedLine | null;
+  readonly told: ReportedLine | null;
 }
 
 export interface CheckedBill {
   readonly month: number;
   /** Null if a sum is too large to compute exactly. */
   readonly own: Bill | null;
-  readonly told: ToldBill | null;
+  readonly told: ReportedBill | null;
   readonly differences: readonly Difference[];
 }
 
 /** Recomputes a month's bill from receipts. The tariffs may come from an independent source. */
 export function checkBill(
   ids: LiveIds,
-  account: ToldAccount,
+  account: ReportedAccount,
   tariffs: Records['tariffs'],
   receipts: readonly Use[],
   month: number,
@@ -109,27 +109,27 @@ export function checkBill(
   const { subscriber, subscriptions, billing } = account;
   const documents = subscriptions.map((subscription) => ({ ...NO_LEDGER_DOCUMENT, subscription }));
   // Subscribers get no receipts for daily storage, so the records signed by pod hosts are used.
-  const stored = account.receipts.filter(isOfPod);
-  const own = [...receipts.filter((one) => !isOfPod(one)), ...stored].filter(
+  const stored = account.receipts.filter(isStorageUse);
+  const own = [...receipts.filter((one) => !isStorageUse(one)), ...stored].filter(
     (one) => one.subscriber === subscriber,
   );
-  const bill = billOf({ ...gather(ids, documents, own), tariffs }, billing, subscriber, month);
+  const bill = billOf({ ...collectRecords(ids, documents, own), tariffs }, billing, subscriber, month);
   const told = account.bills.find((one) => one.month === month) ?? null;
   return { month, own: bill, told, differences: bill === null ? [] : compare(bill, told) };
 }
 
-export function isOfPod({ mibHours }: Use): boolean {
+export function isStorageUse({ mibHours }: Use): boolean {
   return mibHours !== null;
 }
 
-function nameDifference(own: ToldLine | null, told: ToldLine | null): Difference['what'] | null {
+function nameDifference(own: ReportedLine | null, told: ReportedLine | null): Difference['what'] | null {
   if (own === null) return 'no receipt';
   if (told === null) return 'not billed';
   if (own.tokens !== told.tokens) return 'tokens';
   return own.micros === told.micros ? null : 'price';
 }
 
-function compare({ lines }: Bill, told: ToldBill | null): Difference[] {
+function compare({ lines }: Bill, told: ReportedBill | null): Difference[] {
   const own = new Map(
     lines.map(({ use, micros }) => [
       use.id,

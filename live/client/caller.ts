@@ -4,8 +4,8 @@ import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import type { Carried } from '../base/frames.ts';
-import { Hearer, joinContents, readNonce, Speaker } from '../base/frames.ts';
+import type { FrameContent } from '../base/frames.ts';
+import { FrameReceiver, joinContents, readNonce, FrameSender } from '../base/frames.ts';
 import { LiveIds, signFrame, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 import { urlOf } from '../net/link.ts';
@@ -38,8 +38,8 @@ export class Caller {
   readonly url: string;
   readonly card: NodeCard;
   private readonly socket: Socket;
-  private readonly hearer: Hearer;
-  private readonly speaker: Speaker;
+  private readonly hearer: FrameReceiver;
+  private readonly speaker: FrameSender;
   private readonly waiting = new Map<number, (kind: number, body: unknown) => void>();
   private readonly timers = new Set<NodeJS.Timeout>();
   private nextN = 1;
@@ -48,7 +48,7 @@ export class Caller {
   static async open(address: string, identity: Identity, ids = new LiveIds([])): Promise<Caller> {
     const card = await readCard(address);
     const url = urlOf(address).href;
-    const hearer = new Hearer();
+    const hearer = new FrameReceiver();
     const auth = { nonce: Buffer.from(hearer.nonce).toString('hex') };
     const socket = io(url, { transports: ['websocket'], forceNew: true, reconnection: false, auth });
     const nonce = await new Promise<Uint8Array>((resolve, reject) => {
@@ -66,7 +66,7 @@ export class Caller {
       socket.disconnect();
       throw error;
     });
-    return new Caller(url, card, identity, ids, socket, hearer, new Speaker(nonce));
+    return new Caller(url, card, identity, ids, socket, hearer, new FrameSender(nonce));
   }
 
   private constructor(
@@ -75,8 +75,8 @@ export class Caller {
     identity: Identity,
     ids: LiveIds,
     socket: Socket,
-    hearer: Hearer,
-    speaker: Speaker,
+    hearer: FrameReceiver,
+    speaker: FrameSender,
   ) {
     this.url = url;
     this.card = card;
@@ -85,11 +85,11 @@ export class Caller {
     this.socket = socket;
     this.hearer = hearer;
     this.speaker = speaker;
-    socket.on('envelope', (...frame: unknown[]) => this.hear(frame));
+    socket.on('envelope', (...frame: unknown[]) => this.receive(frame));
   }
 
   /** Sends a message without waiting for a reply. */
-  say(kind: number, body: unknown, contents: Carried[] = []): number {
+  say(kind: number, body: unknown, contents: FrameContent[] = []): number {
     const envelope = new Envelope();
     const n = this.nextN++;
     envelope.kind = kind;
@@ -110,7 +110,7 @@ export class Caller {
     kind: number,
     body: unknown,
     wanted: number,
-    contents: Carried[] = [],
+    contents: FrameContent[] = [],
     withinMs = ANSWER_MS,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -139,7 +139,7 @@ export class Caller {
     this.socket.disconnect();
   }
 
-  private hear(frame: unknown[]): void {
+  private receive(frame: unknown[]): void {
     const [publicKey, n, bytes, signature] = frame;
     if (typeof publicKey !== 'string' || typeof n !== 'number') return;
     if (!(bytes instanceof Uint8Array) || !(signature instanceof Uint8Array)) return;

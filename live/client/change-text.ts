@@ -40,20 +40,20 @@ function readNumber(text: string, unit: Unit, what: string): number {
   throw new RangeError(`${what}=${text}: ${expected} is expected`);
 }
 
-export function sayNumber(value: number, unit: Unit): string {
+export function formatNumber(value: number, unit: Unit): string {
   if (unit === 'ppm') return `${value / 10_000}%`;
   if (unit === 'flag') return value === 0 ? 'no' : 'yes';
-  return unit === 'us' ? sayDuration(value) : String(value);
+  return unit === 'us' ? describeDuration(value) : String(value);
 }
 
-export function sayDuration(us: number): string {
+export function describeDuration(us: number): string {
   if (us === NEVER_US) return 'permanent';
   if (us >= DAY_US && us % DAY_US === 0) return `${us / DAY_US}d`;
   // Long durations are rounded, because their fractions of a second only result from scaling.
   return formatDuration(us > 10 * SECOND_US ? Math.round(us / SECOND_US) * SECOND_US : us);
 }
 
-function wordOfField(field: string): string {
+function keyOfField(field: string): string {
   return Object.entries(TRACK_FIELDS).find(([, name]) => name === field)?.[0] ?? field;
 }
 
@@ -64,7 +64,7 @@ export function readTrackRule(text: string): { track: string; word: string; fiel
     throw new RangeError(`${text}: expected TRACK.SETTING=VALUE, e.g. policy.ballot=3d`);
   const words = Object.keys(TRACK_FIELDS);
   const field = (TRACK_FIELDS as Record<string, string>)[word];
-  if (field === undefined) throw new RangeError(`a track has no ${word}${hintOf(word, words)}`);
+  if (field === undefined) throw new RangeError(`a track has no ${word}${spellingHint(word, words)}`);
   const unit = unitOf(field);
   return {
     track,
@@ -74,18 +74,18 @@ export function readTrackRule(text: string): { track: string; word: string; fiel
   };
 }
 
-export function hintOf(word: string, known: readonly string[]): string {
+export function spellingHint(word: string, known: readonly string[]): string {
   const near = nearestSpelling(word, known);
   return near === null ? `; there are ${known.join(', ')}` : `: do you mean ${near}?`;
 }
 
 /** Returns a parameter's scenario key, e.g. `heartbeat` for heartbeatUs. */
-export function wordOfParameter(name: string): string {
+export function keyOfParameter(name: string): string {
   return name.replace(/(Us|Ppm)$/, '');
 }
 
-export function sayParameter(name: string, value: number): string {
-  return sayNumber(value, PARAMETERS[name as ParameterName]?.unit ?? 'count');
+export function formatParameter(name: string, value: number): string {
+  return formatNumber(value, PARAMETERS[name as ParameterName]?.unit ?? 'count');
 }
 
 function changeOf(what: ChangeName, fields: Partial<Change>): Change {
@@ -101,7 +101,7 @@ export interface Candidate {
 }
 
 /** The requested changes, as typed on the command line. */
-export interface WantedChanges {
+export interface ChangeOptions {
   readonly set?: readonly string[];
   readonly admit?: readonly Candidate[];
   readonly remove?: readonly string[];
@@ -115,7 +115,7 @@ export interface WantedChanges {
 }
 
 /** Throws RangeError. */
-export function readChanges(wanted: WantedChanges, log: DecisionLog): Change[] {
+export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
   const { ids } = log;
   return [
     ...(wanted.admit ?? []).map(({ name, operator, teller, boot }) =>
@@ -152,9 +152,9 @@ export function findOperator(log: DecisionLog, word: string): number {
 function readParameter(text: string): Change {
   const [word, value] = splitAt(text, 'e.g. retries=5');
   const names = Object.keys(PARAMETERS) as ParameterName[];
-  const name = names.find((one) => one === word || wordOfParameter(one) === word);
+  const name = names.find((one) => one === word || keyOfParameter(one) === word);
   if (name === undefined) {
-    const near = nearestSpelling(word, names.map(wordOfParameter));
+    const near = nearestSpelling(word, names.map(keyOfParameter));
     throw new RangeError(
       `there is no parameter ${word}${near === null ? '; settings --all lists them' : `: do you mean ${near}?`}`,
     );
@@ -178,16 +178,16 @@ function splitAt(text: string, example: string): [string, string] {
 }
 
 /** Formats the new value of a change. */
-export function sayValue({ what, name, value }: Change): string {
+export function formatChangeValue({ what, name, value }: Change): string {
   const change = CHANGES[what]!;
   if (value === null) return 'as configured on each node';
-  if (change === 'parameter') return sayParameter(name, value);
-  if (change === 'track') return sayNumber(value, unitOf(name.split('.')[1]!));
+  if (change === 'parameter') return formatParameter(name, value);
+  if (change === 'track') return formatNumber(value, unitOf(name.split('.')[1]!));
   return change === 'threshold' ? String(value) : value === 1 ? 'on' : 'off';
 }
 
 /** Describes a change for display. */
-export function sayChange(change: Change, log: DecisionLog): string {
+export function describeChange(change: Change, log: DecisionLog): string {
   const { what, name, value, subject, teller } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);
   const phrases: Record<ChangeName, () => string> = {
@@ -196,10 +196,10 @@ export function sayChange(change: Change, log: DecisionLog): string {
     threshold: () => `${value} of the operators must sign the admission of a node`,
     node: () =>
       `${name || log.callNode(subject!)} ${value === 1 ? 'may be a member again' : 'is no longer a member'}`,
-    parameter: () => `${wordOfParameter(name)} is ${sayValue(change)}`,
+    parameter: () => `${keyOfParameter(name)} is ${formatChangeValue(change)}`,
     track: () => {
       const [track = '', field = ''] = name.split('.');
-      return `${wordOfField(field)} of the track ${track} is ${sayNumber(value ?? 0, unitOf(field))}`;
+      return `${keyOfField(field)} of the track ${track} is ${formatNumber(value ?? 0, unitOf(field))}`;
     },
     export: () =>
       `the model ${name} is ${value === 1 ? 'exported according to the peerings' : 'not exported'}`,
@@ -208,8 +208,8 @@ export function sayChange(change: Change, log: DecisionLog): string {
     join: () => `the decisions of ${shortVersion(name)} are ${value === 1 ? '' : 'no longer '}followed`,
     limit: () => {
       const [parameter = '', end = ''] = name.split('.');
-      const bound = value === null ? 'any' : `at ${end} ${sayParameter(parameter, value)}`;
-      return `${wordOfParameter(parameter)} is ${bound}, where a cluster has not decided otherwise`;
+      const bound = value === null ? 'any' : `at ${end} ${formatParameter(parameter, value)}`;
+      return `${keyOfParameter(parameter)} is ${bound}, where a cluster has not decided otherwise`;
     },
     stand: () => `${log.callOperator(subject!)} stands for a seat in the council`,
     seat: () => `${log.callOperator(subject!)} has the seat ${placeOfSeat(name)} of the council`,

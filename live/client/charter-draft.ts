@@ -12,9 +12,9 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { trackFrom } from '../../sim/scenario/track-fields.ts';
 import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
-import { fieldsOf, JsonFault, toJson } from '../base/json-shape.ts';
+import { fieldsOf, JsonError, toJson } from '../base/json-shape.ts';
 import type { NodeCard } from './caller.ts';
-import { hintOf, readTrackRule } from './change-text.ts';
+import { spellingHint, readTrackRule } from './change-text.ts';
 import { DecisionLog, readDocument } from './decision-log.ts';
 
 export class CharterDraft {
@@ -30,7 +30,7 @@ export class CharterDraft {
     const { documents } = this.told;
     const written = Array.isArray(documents) ? (documents[0] as unknown) : undefined;
     const found = charter ?? (written === undefined ? null : readDocument(written, ids, what).charter);
-    if (found === null) throw new JsonFault(`${what}: there is no charter in it`);
+    if (found === null) throw new JsonError(`${what}: there is no charter in it`);
     this.charter = found;
   }
 
@@ -110,7 +110,7 @@ export function tracksWith(ballot: number | undefined, rules: readonly string[])
   const said = rules.map(readTrackRule);
   const stray = said.find(({ track }) => !names.includes(track));
   if (stray !== undefined)
-    throw new RangeError(`there is no track ${stray.track}${hintOf(stray.track, names)}`);
+    throw new RangeError(`there is no track ${stray.track}${spellingHint(stray.track, names)}`);
   return CLUSTER_TRACKS.map((usual) => {
     const own = said
       .filter(({ track }) => track === usual.name)

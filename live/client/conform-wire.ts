@@ -7,15 +7,15 @@ import { join } from 'node:path';
 import { Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
-import type { Heard, Mouth, Operator, Wire } from '../../sim/conform/wire.ts';
+import type { ReceivedMessage, Endpoint, Operator, Wire } from '../../sim/conform/wire.ts';
 import { Contents } from '../devices/contents.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../devices/embedding-model.ts';
 import { LiveIds, openIdentity, readIdentity, signHash, type Identity } from '../base/identity.ts';
 import { dial } from '../net/link.ts';
 import { encodeModel } from '../devices/onnx-writer.ts';
 import { Transport } from '../net/transport.ts';
-import { exchange, ExchangeFault } from '../base/exchange.ts';
-import { JsonFault } from '../base/json-shape.ts';
+import { exchange, ExchangeError } from '../base/exchange.ts';
+import { JsonError } from '../base/json-shape.ts';
 import { CallFailed, readFrom } from './caller.ts';
 import { DecisionLog } from './decision-log.ts';
 
@@ -62,8 +62,8 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const hands = new Map(operatorKeys.filter(isOperator).map((key) => [key.id, key]));
   const folder = mkdtempSync(join(tmpdir(), 'watershed-tester-'));
   const contents = new Contents();
-  const open = async (identity: Identity, listensAt: string | null): Promise<LiveMouth> => {
-    const mouth = await LiveMouth.open(identity, ids, contents, listensAt);
+  const open = async (identity: Identity, listensAt: string | null): Promise<LiveEndpoint> => {
+    const mouth = await LiveEndpoint.open(identity, ids, contents, listensAt);
     mouth.transport.route(id, url);
     return mouth;
   };
@@ -111,7 +111,7 @@ async function readMetrics(url: string): Promise<string> {
     const { bytes } = await exchange(new URL('/metrics', url).href, {}, { silentMs: SILENT_MS });
     return new TextDecoder().decode(bytes);
   } catch (error) {
-    if (!(error instanceof ExchangeFault)) throw error;
+    if (!(error instanceof ExchangeError)) throw error;
     return `(${error.message})`;
   }
 }
@@ -122,7 +122,7 @@ async function readOperators(url: string): Promise<string[] | null> {
     const { authority, ids } = new DecisionLog(await readFrom(url, '/v1/decisions'), new LiveIds([]), url);
     return authority.operators.map((peer) => ids.idOf(peer));
   } catch (error) {
-    if (error instanceof CallFailed || error instanceof JsonFault) return null;
+    if (error instanceof CallFailed || error instanceof JsonError) return null;
     throw error;
   }
 }
@@ -156,7 +156,7 @@ function put(contents: Contents, bytes: Uint8Array): Ref {
   return content;
 }
 
-function operatorOver(mouth: LiveMouth, target: number): Operator {
+function operatorOver(mouth: LiveEndpoint, target: number): Operator {
   const hears = new Map<number, (kind: number, body: unknown) => void>();
   let nextN = Date.now();
   mouth.onHear = ({ n, kind, body }) => hears.get(n)?.(kind, body);
@@ -172,11 +172,11 @@ function operatorOver(mouth: LiveMouth, target: number): Operator {
 }
 
 /** An endpoint that signs messages with one identity. Given a `host`, it also accepts connections. */
-class LiveMouth implements Mouth {
+class LiveEndpoint implements Endpoint {
   readonly peer: number;
   readonly address: string;
   readonly transport: Transport;
-  onHear: ((heard: Heard) => void) | null = null;
+  onHear: ((heard: ReceivedMessage) => void) | null = null;
   private readonly identity: Identity;
   private readonly ids: LiveIds;
   private readonly http: Server;
@@ -186,15 +186,15 @@ class LiveMouth implements Mouth {
     ids: LiveIds,
     contents: Contents,
     host: string | null,
-  ): Promise<LiveMouth> {
+  ): Promise<LiveEndpoint> {
     const http = createServer((_request, response) => response.writeHead(404).end());
-    if (host === null) return new LiveMouth(identity, ids, contents, http, '');
+    if (host === null) return new LiveEndpoint(identity, ids, contents, http, '');
     await new Promise<void>((resolve, reject) => {
       http.once('error', (error) => reject(new ConformError(`${host}: ${error.message}`)));
       http.listen(0, host, resolve);
     });
     const { port } = http.address() as AddressInfo;
-    return new LiveMouth(
+    return new LiveEndpoint(
       identity,
       ids,
       contents,
@@ -223,7 +223,7 @@ class LiveMouth implements Mouth {
     return signHash(this.identity, hash);
   }
 
-  send(to: number, said: Omit<Heard, 'from'>): void {
+  send(to: number, said: Omit<ReceivedMessage, 'from'>): void {
     const envelope = Object.assign(new Envelope(), said);
     envelope.from = this.peer;
     envelope.to = to;

@@ -13,12 +13,12 @@ import {
 import { rivalsOf } from '../../core/governance/log/decisions.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { findInForce } from '../../core/governance/effects.ts';
-import { takeDocument } from '../../core/governance/documents/intake.ts';
+import { acceptDocument } from '../../core/governance/documents/intake.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisShape, type Genesis } from '../../core/schema/admission-documents.ts';
-import { succeedGenesis } from '../../core/trust/genesis.ts';
+import { withOperatorTerms } from '../../core/trust/genesis.ts';
 import type { LiveIds } from '../base/identity.ts';
-import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
+import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { findNamed } from './name-matching.ts';
 
 /** A decision, with the state of the log before it. */
@@ -35,7 +35,7 @@ export interface LogFault {
 }
 
 /** Minimum length of an abbreviated proposal hash. */
-const LEAST_LETTERS = 4;
+const MIN_PREFIX_LENGTH = 4;
 
 export class DecisionLog {
   readonly ids: LiveIds;
@@ -55,7 +55,7 @@ export class DecisionLog {
   constructor(json: unknown, ids: LiveIds, what: string) {
     const { format, node, wallMs, genesis, names, documents, tariffs } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
-      throw new JsonFault(`${what}: decisions are expected, as decisions --export writes them`);
+      throw new JsonError(`${what}: decisions are expected, as decisions --export writes them`);
     this.ids = ids;
     this.node = String(node);
     this.wallUs = Math.floor(wallMs) * 1_000;
@@ -77,12 +77,12 @@ export class DecisionLog {
       return;
     }
     this.archive = openArchive(ids, this.genesis, charter);
-    this.faults = this.takeAll(this.archive, read);
+    this.faults = this.applyAll(this.archive, read);
     this.steps = this.stepsOf(this.archive);
   }
 
   /** Applies the documents as a node does, verifying all signatures and recounting the votes. */
-  private takeAll(archive: Archive, documents: readonly GovernanceDocument[]): LogFault[] {
+  private applyAll(archive: Archive, documents: readonly GovernanceDocument[]): LogFault[] {
     const keeper = {
       ...{ pure: this.ids, archive, keep: () => undefined },
       now: { wallUs: this.wallUs, monoUs: 0 },
@@ -92,8 +92,8 @@ export class DecisionLog {
     const others = documents.filter(({ charter }) => charter === null);
     // Decisions and proposals go first, because other documents refer to them.
     return [...others.filter(isFirst), ...others.filter((one) => !isFirst(one))].flatMap((document) => {
-      const reason = takeDocument(keeper, document);
-      return reason === null ? [] : [{ what: describeSort(document), reason }];
+      const reason = acceptDocument(keeper, document);
+      return reason === null ? [] : [{ what: describeDocument(document), reason }];
     });
   }
 
@@ -110,7 +110,7 @@ export class DecisionLog {
   get authority(): Genesis {
     if (this.archive === null) return this.genesis;
     const { terms, removedNodes } = findInForce(this.archive.chain, this.wallUs);
-    return succeedGenesis(this.genesis, terms, removedNodes);
+    return withOperatorTerms(this.genesis, terms, removedNodes);
   }
 
   /** Open proposals with their hashes, oldest first. */
@@ -130,7 +130,7 @@ export class DecisionLog {
   /** Returns the shortest unique prefix of a proposal's hash. */
   shortNameOf(name: string): string {
     const others = [...this.proposals.map(([one]) => one), ...(this.archive?.chain.outcomes.keys() ?? [])];
-    let letters = LEAST_LETTERS;
+    let letters = MIN_PREFIX_LENGTH;
     while (others.some((one) => one !== name && one.startsWith(name.slice(0, letters)))) letters++;
     return name.slice(0, letters);
   }
@@ -140,7 +140,7 @@ export class DecisionLog {
   }
 
   callOperator(operator: Peer): string {
-    return callOperator(this, operator);
+    return operatorLabel(this, operator);
   }
 
   /** Finds an operator by number or name. */
@@ -171,7 +171,7 @@ function operatorsOf({ genesis, archive }: Pick<DecisionLog, 'genesis' | 'archiv
 }
 
 /** Returns the name under which an operator was admitted, or a label such as `operator 2`. */
-export function callOperator(
+export function operatorLabel(
   known: Pick<DecisionLog, 'ids' | 'genesis' | 'archive'>,
   operator: Peer,
 ): string {
@@ -188,7 +188,7 @@ export function readDocument(json: unknown, ids: LiveIds, place: string): Govern
 }
 
 /** Names a document in an error report. */
-function describeSort(document: GovernanceDocument): string {
+function describeDocument(document: GovernanceDocument): string {
   const { decision } = document;
   if (decision !== null) return `decision ${decision.entry.height}`;
   const [sort] = Object.entries(document).find(([, value]) => value !== null) ?? ['document'];

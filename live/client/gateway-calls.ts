@@ -1,6 +1,6 @@
 /** Sends a signed HTTP request to each gateway in turn, until one succeeds or refuses definitively. */
 import { ALLOWS_NOTHING } from '../../core/schema/location-policy.ts';
-import { exchange, ExchangeFault, type Answer, type Patience } from '../base/exchange.ts';
+import { exchange, ExchangeError, type Answer, type ExchangeOptions } from '../base/exchange.ts';
 import { authorize, MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';
@@ -65,12 +65,12 @@ export interface Call {
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 60_000;
 /** Allowance for the round trip and for the gateway's work after its own timeout. */
-const WAY_MS = 5_000;
+const ROUND_TRIP_MS = 5_000;
 const PAUSE_MS = 500;
 /** Retry limit when no gateway is reachable at all. It is long enough for a node to restart. */
 const ABSENT_MS = 8_000;
 /** Transient errors, which are worth retrying. */
-const FOR_A_MOMENT: readonly string[] = ['NOT_READY', 'OVERLOADED', 'UNKNOWN_OUTCOME', 'UNREACHABLE'];
+const TRANSIENT_CODES: readonly string[] = ['NOT_READY', 'OVERLOADED', 'UNKNOWN_OUTCOME', 'UNREACHABLE'];
 const NOT_A_NODE = 'NOT_A_NODE';
 
 /** Gateways reject replays, so each request of this process gets a distinct expiry time to make it unique. */
@@ -107,17 +107,17 @@ export class GatewayCalls {
           return await this.askOne(url, { ...call, onData }, endMs);
         } catch (error) {
           if (!(error instanceof GatewayRefused) || hasData) throw error;
-          if (error.definite && !error.retryable && !isOfPlace(error)) throw error;
+          if (error.definite && !error.retryable && !isGatewaySpecific(error)) throw error;
           isDoubtful ||= !error.definite;
           isAnybodyThere ||= error.code !== 'UNREACHABLE';
-          last = worse(last, error);
+          last = moreInformative(last, error);
         }
       }
       const lastMs = isAnybodyThere ? endMs : Math.min(endMs, absentMs);
       // Do not retry if the gateway's retry delay, e.g. for a full disk, ends after our deadline.
       const soonestMs = performance.now() + Math.max(PAUSE_MS, last.retryAfterMs);
       const isInVain = call.isRefusalCached === true && last.code === 'OVERLOADED' && !isDoubtful;
-      if (isInVain || !FOR_A_MOMENT.includes(last.code) || soonestMs > lastMs)
+      if (isInVain || !TRANSIENT_CODES.includes(last.code) || soonestMs > lastMs)
         throw new GatewayRefused({ ...last, detail: last.message, definite: !isDoubtful });
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
@@ -128,7 +128,7 @@ export class GatewayCalls {
     let last = GatewayRefused.definitely('NO_GATEWAY', 'no gateway was named');
     for (const url of this.urls) {
       try {
-        return await this.meet(url, withinMs);
+        return await this.identify(url, withinMs);
       } catch (error) {
         if (!(error instanceof GatewayRefused)) throw error;
         last = error;
@@ -138,7 +138,7 @@ export class GatewayCalls {
   }
 
   private async askOne(url: string, call: Call, endMs: number): Promise<Uint8Array> {
-    const gateway = await this.meet(url, Math.min(WAY_MS, Math.max(1, endMs - performance.now())));
+    const gateway = await this.identify(url, Math.min(ROUND_TRIP_MS, Math.max(1, endMs - performance.now())));
     const fault = call.findFault?.(gateway) ?? null;
     if (fault !== null) throw GatewayRefused.definitely('ELSEWHERE', fault);
     const leftMs = Math.max(1, Math.floor(endMs - performance.now()));
@@ -161,10 +161,10 @@ export class GatewayCalls {
       ok,
       status,
       bytes: answer,
-    } = await reach(
+    } = await send(
       url,
       `${url}${target}`,
-      { silentMs: waitMs + WAY_MS, onData: call.onData },
+      { silentMs: waitMs + ROUND_TRIP_MS, onData: call.onData },
       {
         method: call.method,
         headers,
@@ -181,10 +181,10 @@ export class GatewayCalls {
   }
 
   /** Fetches and caches the gateway's identity and region. */
-  private async meet(url: string, withinMs: number): Promise<Gateway> {
+  private async identify(url: string, withinMs: number): Promise<Gateway> {
     const met = this.known.get(url);
     if (met !== undefined) return met;
-    const { bytes: answer } = await reach(
+    const { bytes: answer } = await send(
       url,
       `${url}/v1/node`,
       { silentMs: Math.ceil(withinMs) },
@@ -202,27 +202,27 @@ export class GatewayCalls {
 }
 
 /** Returns true if the refusal is specific to this gateway, so that another may succeed. */
-function isOfPlace({ code, message }: GatewayRefused): boolean {
+function isGatewaySpecific({ code, message }: GatewayRefused): boolean {
   return code === 'ELSEWHERE' || code === NOT_A_NODE || message.includes(ALLOWS_NOTHING);
 }
 
 /** Picks the more informative refusal. Unreachable or ineligible gateways are reported only as a last resort. */
-function worse(last: GatewayRefused, next: GatewayRefused): GatewayRefused {
+function moreInformative(last: GatewayRefused, next: GatewayRefused): GatewayRefused {
   if (last.code === 'NO_GATEWAY' || last.code === NOT_A_NODE) return next;
-  if (isOfPlace(next)) return last;
-  return isOfPlace(last) || next.code !== 'UNREACHABLE' ? next : last;
+  if (isGatewaySpecific(next)) return last;
+  return isGatewaySpecific(last) || next.code !== 'UNREACHABLE' ? next : last;
 }
 
-async function reach(
+async function send(
   url: string,
   target: string,
-  patience: Patience,
+  patience: ExchangeOptions,
   request: Parameters<typeof exchange>[1],
 ): Promise<Answer> {
   try {
     return await exchange(target, request, patience);
   } catch (error) {
-    if (!(error instanceof ExchangeFault)) throw error;
+    if (!(error instanceof ExchangeError)) throw error;
     throw new GatewayRefused({
       code: 'UNREACHABLE',
       // The request may have been executed and its response lost, unless it was a GET or the connection was refused.

@@ -7,11 +7,11 @@ import {
   type LedgerDocument,
   type Tariff,
 } from '../../core/economy/ledger/documents.ts';
-import { gather, nameOfDocument, type Records } from '../../core/economy/ledger/records.ts';
+import { collectRecords, nameOfDocument, type Records } from '../../core/economy/ledger/records.ts';
 import type { TariffInForce } from '../../core/economy/billing/tariffs.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
-import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
+import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { CallFailed } from './caller.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 
@@ -22,7 +22,7 @@ export const NO_LEDGER_DOCUMENT: LedgerDocument = {
 };
 
 /** The fields that all billing responses share. */
-export interface ToldMoney {
+export interface BillingInfo {
   readonly node: string;
   readonly wallUs: number;
   readonly cluster: string;
@@ -33,10 +33,10 @@ export interface ToldMoney {
 }
 
 /** Throws JsonFault. */
-export function readToldMoney(json: unknown, ids: Ids, place: string): ToldMoney {
+export function readBillingInfo(json: unknown, ids: Ids, place: string): BillingInfo {
   const { format, node, wallMs, cluster, genesis, billing, tariffs } = fieldsOf(json, place);
   if (format !== 1 || typeof wallMs !== 'number' || !Array.isArray(tariffs))
-    throw new JsonFault(`${place}: expected billing data, as returned by GET /v1/ledger`);
+    throw new JsonError(`${place}: expected billing data, as returned by GET /v1/ledger`);
   const { billingDayUs, billingMonthUs } = fieldsOf(billing, `${place}: billing`);
   return {
     ...{ node: String(node), wallUs: Math.floor(wallMs) * 1_000 },
@@ -54,12 +54,12 @@ export function readToldMoney(json: unknown, ids: Ids, place: string): ToldMoney
 }
 
 /** Returns the cluster's currency, or '' if it has no tariff yet. */
-export function currencyOf({ tariffs }: Pick<ToldMoney, 'tariffs'>): string {
+export function currencyOf({ tariffs }: Pick<BillingInfo, 'tariffs'>): string {
   return tariffs.at(-1)?.tariff.currency ?? '';
 }
 
-export interface ToldLedger extends ToldMoney {
-  /** The raw JSON that `readToldMoney` parses. */
+export interface LedgerReport extends BillingInfo {
+  /** The raw JSON that `readBillingInfo` parses. */
   readonly prices: object;
   readonly balances: Readonly<Record<string, number>> | null;
   /** Null unless the caller is an operator. */
@@ -85,12 +85,12 @@ export async function readLedger(
   urls: readonly string[],
   identity: Identity,
   ids: LiveIds,
-): Promise<ToldLedger> {
+): Promise<LedgerReport> {
   const first = await readOne(urls, identity).catch((error: unknown) => {
     throw error instanceof GatewayRefused ? new CallFailed(error.message) : error;
   });
-  const money = readToldMoney(first, ids, 'answer');
-  const balances = first['balances'] as ToldLedger['balances'];
+  const money = readBillingInfo(first, ids, 'answer');
+  const balances = first['balances'] as LedgerReport['balances'];
   const { format, node, wallMs, cluster, genesis, billing, tariffs } = first;
   const prices = { format, node, wallMs, cluster, genesis, billing, tariffs };
   const told = { ...money, prices, balances };
@@ -117,10 +117,10 @@ export async function readLedger(
     .flatMap((answer) => [answer['documents'], answer['reversed']].flatMap((list) => list ?? []))
     .map((one, i) => readLedgerDocument(one, ids, `answer: documents[${i}]`));
   const byName = new Map(documents.map((document) => [nameOfDocument(ids, document), document]));
-  const records = { ...gather(ids, byName.values()), tariffs: money.tariffs };
+  const records = { ...collectRecords(ids, byName.values()), tariffs: money.tariffs };
   // Each gateway dates the current month's bills at the time of its response, so use the latest time.
   const wallUs = Math.max(...all.map((answer) => Math.floor(Number(answer['wallMs'])) * 1_000));
-  return { ...told, wallUs, records, documents: byName, bills: joinBills(all), silent };
+  return { ...told, wallUs, records, documents: byName, bills: mergeBills(all), silent };
 }
 
 export function readLedgerDocument(json: unknown, ids: Ids, place: string): LedgerDocument {
@@ -128,7 +128,7 @@ export function readLedgerDocument(json: unknown, ids: Ids, place: string): Ledg
 }
 
 /** Two gateways store each account and one may lack the latest usage, so the larger bill is used. */
-function joinBills(answers: readonly Record<string, unknown>[]): Transaction[] {
+function mergeBills(answers: readonly Record<string, unknown>[]): Transaction[] {
   const bills = new Map<string, Transaction>();
   for (const bill of answers.flatMap(({ bills: told }) => told as Transaction[])) {
     const known = bills.get(bill.about);

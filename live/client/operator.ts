@@ -4,8 +4,12 @@ import type { Chain } from '../../core/governance/log/chain.ts';
 import { findChangeFault } from '../../core/governance/rules/change-validation.ts';
 import type { Change } from '../../core/governance/rules/changes.ts';
 import type { GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
-import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN, type Taken } from '../../core/governance/governance.ts';
-import { nameOf, type Sort } from '../../core/governance/documents/hashes.ts';
+import {
+  GOVERNANCE_SUBMIT,
+  GOVERNANCE_SUBMITTED,
+  type GovernanceSubmitted,
+} from '../../core/governance/governance.ts';
+import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
 import { doesDecide, type Track } from '../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -56,7 +60,7 @@ export class Operator {
       wallUs: this.log.wallUs,
     };
     const proposal = { ...terms, signature: this.sign('proposal', terms) };
-    await this.bring({ proposal });
+    await this.submit({ proposal });
     return { name: nameOf(this.caller.ids, 'proposal', terms), proposal };
   }
 
@@ -87,20 +91,20 @@ export class Operator {
   /** Casts a vote, and returns false if the node already had it. Two conflicting ballots of one operator are both void. */
   vote(proposal: string, choice: number[]): Promise<boolean> {
     const terms = { proposal, operator: this.peer, choice };
-    return this.bring({ ballot: { ...terms, signature: this.sign('ballot', terms) } });
+    return this.submit({ ballot: { ...terms, signature: this.sign('ballot', terms) } });
   }
 
   /** Adds a comment, which is displayed with the proposal and does not affect the vote. */
   async comment(proposal: string, text: string): Promise<void> {
     const terms = { proposal, operator: this.peer, wallUs: this.log.wallUs, text };
-    await this.bring({ comment: { ...terms, signature: this.sign('comment', terms) } });
+    await this.submit({ comment: { ...terms, signature: this.sign('comment', terms) } });
   }
 
   /** Sets the delegate who votes when this operator does not. Null removes the delegation. */
   async delegate(to: Peer | null): Promise<void> {
     const known = this.all('delegation').map(({ version }) => version);
     const terms = { chain: this.chain.id, operator: this.peer, to, version: this.nextVersion(known) };
-    await this.bring({ delegation: { ...terms, signature: this.sign('delegation', terms) } });
+    await this.submit({ delegation: { ...terms, signature: this.sign('delegation', terms) } });
   }
 
   /** Whether this operator's latest appointment, pending or in force, is of that node in its current boot. */
@@ -121,13 +125,13 @@ export class Operator {
       ...{ chain: this.chain.id, operator: this.peer, teller: this.caller.ids.peerOf(id), boot: bootNumber },
       version: this.nextVersion(known),
     };
-    await this.bring({ appointment: { ...terms, signature: this.sign('appointment', terms) } });
+    await this.submit({ appointment: { ...terms, signature: this.sign('appointment', terms) } });
   }
 
   /** Chooses one of two conflicting entries. Returns false if the node already had this choice. */
   async settle(entry: string): Promise<boolean> {
     const terms = { chain: this.chain.id, height: this.chain.height + 1, entry, operator: this.peer };
-    return this.bring({ resolution: { ...terms, signature: this.sign('resolution', terms) } });
+    return this.submit({ resolution: { ...terms, signature: this.sign('resolution', terms) } });
   }
 
   /** Versions are timestamps, so that they also supersede documents signed elsewhere that have not arrived yet. */
@@ -139,19 +143,26 @@ export class Operator {
     return [...this.log.archive!.open.values()].flatMap((document) => document[sort] ?? []) as never;
   }
 
-  private sign<S extends Sort>(sort: S, terms: Parameters<typeof nameOf<S>>[2]): string {
+  private sign<S extends DocumentKind>(sort: S, terms: Parameters<typeof nameOf<S>>[2]): string {
     return signHash(this.caller.identity, nameOf(this.caller.ids, sort, terms));
   }
 
-  private bring(document: Partial<GovernanceDocument>): Promise<boolean> {
-    return bringDocument(this.caller, document);
+  private submit(document: Partial<GovernanceDocument>): Promise<boolean> {
+    return submitDocument(this.caller, document);
   }
 }
 
 /** Submits a document, and returns false if the node already had it. Rejects with the node's reason if it is invalid. */
-export async function bringDocument(caller: Caller, document: Partial<GovernanceDocument>): Promise<boolean> {
+export async function submitDocument(
+  caller: Caller,
+  document: Partial<GovernanceDocument>,
+): Promise<boolean> {
   const documents = [documentOf(document)];
-  const { faults } = await caller.ask<Taken>(GOVERNANCE_BROUGHT, { documents }, GOVERNANCE_TAKEN);
+  const { faults } = await caller.ask<GovernanceSubmitted>(
+    GOVERNANCE_SUBMIT,
+    { documents },
+    GOVERNANCE_SUBMITTED,
+  );
   const fault = faults[0] ?? '';
   if (fault !== '' && fault !== KNOWN)
     throw new CallFailed(`${caller.card.name} rejected the document: ${fault}`);

@@ -10,7 +10,7 @@ import { GatewayCalls, GatewayRefused, type Call } from './gateway-calls.ts';
 import type { PodOwner } from './pod-owner.ts';
 
 /** An agent's status, as reported by a gateway. */
-export interface AgentTold {
+export interface AgentStatus {
   readonly agent: string;
   readonly state: string;
   readonly code?: string;
@@ -31,19 +31,19 @@ export interface AgentUse {
   readonly consent: string;
 }
 
-export interface AgentLook extends AgentTold {
+export interface AgentDetails extends AgentStatus {
   /** The result of each step, or null if it is currently unavailable. */
   readonly results: readonly unknown[];
   readonly used: readonly AgentUse[];
 }
 
-export interface AgentBegun extends AgentTold {
+export interface StartedAgent extends AgentStatus {
   /** The consent that gives the agent access to pods, as in `AgentUse`. Null if it reads no pods. */
   readonly consent: string | null;
 }
 
 export interface AgentList {
-  readonly agents: readonly AgentTold[];
+  readonly agents: readonly AgentStatus[];
   /** Hosts and gateways that did not respond, so the list may be incomplete. */
   readonly silent: readonly string[];
 }
@@ -67,7 +67,7 @@ export class PodAgents {
    * Starts an agent. `order` has the format of `POST /v1/agents`, and its steps may name the owner's pods by number.
    * Signs both consent locks for the plan, and for each pod's use by this plan. Throws GatewayRefused.
    */
-  async begin(order: unknown, key: string = randomUUID()): Promise<AgentBegun> {
+  async begin(order: unknown, key: string = randomUUID()): Promise<StartedAgent> {
     const plan = await this.sign(order);
     return this.send(plan, key);
   }
@@ -87,7 +87,7 @@ export class PodAgents {
   }
 
   /** Submits a signed plan. After an unknown outcome no other gateway is tried, because the agent could start twice. */
-  async send({ plan, texts, salt }: SignedPlan, key: string = randomUUID()): Promise<AgentBegun> {
+  async send({ plan, texts, salt }: SignedPlan, key: string = randomUUID()): Promise<StartedAgent> {
     const body = Buffer.from(JSON.stringify({ plan: this.owner.toJson(planShape, plan), texts, salt }));
     const call = { method: 'POST', path: '/v1/agents', body, key } as const;
     const told = await this.askUntil(
@@ -96,18 +96,18 @@ export class PodAgents {
     );
     const terms = plan.permissions[0]?.permission.proposal.terms;
     const consent = terms === undefined ? null : proposedHash(this.owner.ids, terms);
-    return { ...(told as AgentTold), consent };
+    return { ...(told as AgentStatus), consent };
   }
 
   /** Lists the owner's agents in the clusters of these gateways. */
   async list(): Promise<AgentList> {
-    const agents = new Map<string, AgentTold>();
+    const agents = new Map<string, AgentStatus>();
     const silent = new Set<string>();
     for (const { url, calls } of this.gateways) {
       try {
         const call = { method: 'GET', path: '/v1/agents', patienceMs: LOOK_MS } as const;
         await calls.first(LOOK_MS);
-        const told = readJson(await calls.ask(call)) as { agents: AgentTold[]; silent: string[] };
+        const told = readJson(await calls.ask(call)) as { agents: AgentStatus[]; silent: string[] };
         for (const one of told.agents) agents.set(one.agent, one);
         for (const host of told.silent) silent.add(host);
       } catch (error) {
@@ -119,8 +119,8 @@ export class PodAgents {
   }
 
   /** Returns an agent's state, with its results decrypted. */
-  async look(agent: string): Promise<AgentLook> {
-    const look = (await this.askOfOne('GET', `/v1/agents/${agent}`)) as AgentLook;
+  async look(agent: string): Promise<AgentDetails> {
+    const look = (await this.askOwningGateway('GET', `/v1/agents/${agent}`)) as AgentDetails;
     const reader = deriveAgreement(this.owner.identity);
     const results = look.results.map((result) => {
       const encrypted = (result as { encrypted?: string } | null)?.encrypted;
@@ -132,13 +132,13 @@ export class PodAgents {
   }
 
   /** Stops an agent and discards its running step. `isRevoked` means that the owner withdrew consent. */
-  stop(agent: string, isRevoked = false): Promise<AgentTold> {
+  stop(agent: string, isRevoked = false): Promise<AgentStatus> {
     const path = `/v1/agents/${agent}?revoke=${isRevoked}`;
-    return this.askOfOne('DELETE', path) as Promise<AgentTold>;
+    return this.askOwningGateway('DELETE', path) as Promise<AgentStatus>;
   }
 
   /** Finds the gateway that knows the agent. Gateways of other clusters return NOT_FOUND. */
-  private askOfOne(method: 'GET' | 'DELETE', path: string): Promise<unknown> {
+  private askOwningGateway(method: 'GET' | 'DELETE', path: string): Promise<unknown> {
     const key = method === 'GET' ? {} : { key: randomUUID() };
     const isElsewhere = ({ code }: GatewayRefused): boolean => code === 'NOT_FOUND' || code === 'UNREACHABLE';
     return this.askUntil({ method, path, patienceMs: LOOK_MS, ...key }, isElsewhere);

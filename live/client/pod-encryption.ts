@@ -12,7 +12,7 @@ const LOOK_MS = 1_000;
  * Waits until the plaintext replicas of a newly encrypted pod are gone, and resolves to the hosts that still have one.
  * A legal hold would otherwise pin them in place, even in a region that is now forbidden.
  */
-export async function awaitSealed(owner: PodOwner, number: number): Promise<string[]> {
+export async function awaitEncrypted(owner: PodOwner, number: number): Promise<string[]> {
   for (const endMs = performance.now() + STRAY_MS; ; await sleep(LOOK_MS)) {
     const open = (await owner.where(number)).filter(({ isOpen }) => isOpen).map(({ host }) => host);
     if (open.length === 0 || performance.now() > endMs) return open;
@@ -23,7 +23,7 @@ export async function awaitSealed(owner: PodOwner, number: number): Promise<stri
  * Rewrites a pod's contents under a policy that requires encryption, which supersedes the plaintext version. Returns
  * the version vector for the next write. The caller sets the policy afterwards.
  */
-export async function sealContents(owner: PodOwner, policy: PodPolicy): Promise<Vector> {
+export async function encryptContents(owner: PodOwner, policy: PodPolicy): Promise<Vector> {
   const { versions, vector } = await owner.read(policy.terms.number);
   const hashes = new Set(versions.map(({ content }) => content.hash));
   if (hashes.size > 1)

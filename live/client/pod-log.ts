@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { receiptShape, type Receipt } from '../../core/schema/pod-records.ts';
 import type { Dot } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
-import { underLock } from '../base/file-lock.ts';
-import { JsonFault } from '../base/json-shape.ts';
+import { withLock } from '../base/file-lock.ts';
+import { JsonError } from '../base/json-shape.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from './pod-owner.ts';
 
 /** Half the number of receipts that hosts store for a single reader. */
@@ -32,7 +32,7 @@ export class PodLog {
         return this.owner.fromJson(receiptShape, JSON.parse(line), place) as Receipt;
       } catch (error) {
         if (!(error instanceof SyntaxError)) throw error;
-        throw new JsonFault(`${place}: the line is truncated or corrupt`);
+        throw new JsonError(`${place}: the line is truncated or corrupt`);
       }
     });
   }
@@ -41,7 +41,7 @@ export class PodLog {
   keep(number: number, receipts: readonly Receipt[]): Receipt[] {
     if (receipts.length === 0) return this.read(number);
     const path = this.pathOf(number);
-    return underLock(`${path}.lock`, () => {
+    return withLock(`${path}.lock`, () => {
       const known = this.read(number);
       const names = new Set(known.map((one) => this.nameOf(one)));
       const news = receipts.filter((one) => !names.has(this.nameOf(one)));

@@ -19,7 +19,7 @@ import {
   type Proposal,
   type Withdrawal,
 } from '../../core/schema/consent-documents.ts';
-import { dateAfter, revokedTo } from '../../core/consent/consent-log.ts';
+import { dateAfter, lastRevocation } from '../../core/consent/consent-log.ts';
 import {
   lockedPatternHash,
   patternHash,
@@ -36,7 +36,7 @@ import {
   policyHash,
 } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy, type PolicyTerms } from '../../core/schema/pod-terms.ts';
-import { takenWith } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
 import * as records from '../../core/schema/pod-records.ts';
 import { onePerWrite, vectorOf, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { isContentOf } from '../devices/contents.ts';
@@ -48,16 +48,22 @@ import type {
   PodContents,
   PodDeletionState,
   PodDescription,
-  PodPlace,
-  PodWriting,
+  ReplicaState,
+  PodWriteResult,
 } from './pod-responses.ts';
 import { packParcel, readParcel } from '../http/pod-parcel.ts';
-import { PodPlaces } from './pod-replicas.ts';
+import { PodReplicas } from './pod-replicas.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 
 export { GatewayRefused };
-export { versionsBeginning } from './pod-responses.ts';
-export type { KnownPod, PodContents, PodDeletionState, PodDescription, PodPlace } from './pod-responses.ts';
+export { versionsWithPrefix } from './pod-responses.ts';
+export type {
+  KnownPod,
+  PodContents,
+  PodDeletionState,
+  PodDescription,
+  ReplicaState,
+} from './pod-responses.ts';
 
 export interface PodOwnerOptions {
   /** Total time allowed for retries, from 1 to 60,000. Default 20,000. */
@@ -66,7 +72,7 @@ export interface PodOwnerOptions {
 
 const DEFAULT_PATIENCE_MS = 20_000;
 /** How long a gateway's permission to decrypt a pod lasts, by the local clock. */
-const OPEN_FOR_MS = MAX_CLOCK_ERROR_MS + 60_000;
+const DECRYPT_VALIDITY_MS = MAX_CLOCK_ERROR_MS + 60_000;
 const MAX_CONTENTS_BYTES = 64 * 4 * 1024 * 1024;
 
 export class PodOwner {
@@ -74,7 +80,7 @@ export class PodOwner {
   readonly ids = new LiveIds([]);
   readonly peer: Peer;
   private readonly calls: GatewayCalls;
-  private readonly places: PodPlaces;
+  private readonly places: PodReplicas;
   private readonly patienceMs: number;
 
   /** @param gateways gateway URLs, in order of preference */
@@ -83,7 +89,7 @@ export class PodOwner {
     this.peer = this.ids.peerOf(identity.id);
     this.patienceMs = options.patienceMs ?? DEFAULT_PATIENCE_MS;
     this.calls = new GatewayCalls(identity, gateways);
-    this.places = new PodPlaces(identity, this.ids, this.calls, this.patienceMs);
+    this.places = new PodReplicas(identity, this.ids, this.calls, this.patienceMs);
   }
 
   get id(): string {
@@ -116,7 +122,7 @@ export class PodOwner {
    */
   async setPolicy(policy: PodPolicy, key: string = randomUUID()): Promise<readonly string[]> {
     const body = JSON.stringify(this.toJson(podPolicyShape, policy));
-    const { said, names } = await this.sayJson(records.podRuledBody, {
+    const { said, names } = await this.callJson(records.podRuledBody, {
       method: 'PUT',
       path: `${this.pathOf(policy.terms.number)}/policy`,
       body: Buffer.from(body),
@@ -135,20 +141,20 @@ export class PodOwner {
     bytes: Uint8Array,
     context: Vector = [],
     key: string = randomUUID(),
-  ): Promise<PodWriting> {
+  ): Promise<PodWriteResult> {
     const { homeRegion, policy: places, number } = policy.terms;
     const rule = compilePolicy(homeRegion, places);
     const head = {
       policy: this.toJson(podPolicyShape, policy),
       context: this.toJson(vectorShape, context),
     };
-    const { said, names } = await this.sayJson(records.podWrittenBody, {
+    const { said, names } = await this.callJson(records.podWrittenBody, {
       method: 'PUT',
       path: `${this.pathOf(number)}/contents`,
       body: packParcel(head, [bytes]),
       key,
       patienceMs: this.patienceMs,
-      headersFor: (gateway) => (places.encryptionRequired ? this.openingHeader(number, gateway) : {}),
+      headersFor: (gateway) => (places.encryptionRequired ? this.decryptionHeader(number, gateway) : {}),
       findFault: ({ name, region }: Gateway) =>
         allowsStorage(rule, region)
           ? null
@@ -172,7 +178,7 @@ export class PodOwner {
       method: 'GET',
       path: `${this.pathOf(number, owner)}/contents${which === 'all' ? '?versions=all' : ''}`,
       headers: this.consentHeader(permission),
-      headersFor: (gateway) => (owner === this.id ? this.openingHeader(number, gateway) : {}),
+      headersFor: (gateway) => (owner === this.id ? this.decryptionHeader(number, gateway) : {}),
       patienceMs: this.patienceMs,
     });
     // The response is already in memory, so the header needs no size limit of its own.
@@ -205,7 +211,7 @@ export class PodOwner {
       method: 'GET',
       path: `${this.pathOf(number, owner)}${which === 'all' ? '?versions=all' : ''}`,
       headers: this.consentHeader(permission),
-      headersFor: (gateway) => (owner === this.id ? this.openingHeader(number, gateway) : {}),
+      headersFor: (gateway) => (owner === this.id ? this.decryptionHeader(number, gateway) : {}),
       patienceMs: this.patienceMs,
     });
     const described = this.describe(JSON.parse(Buffer.from(answer).toString('utf8')));
@@ -215,7 +221,7 @@ export class PodOwner {
   /** Deletes a pod permanently, and waits up to `waitMs` for the certificate. Repeating the call reports the progress. */
   async remove(number: number, waitMs = 5_000): Promise<PodDeletionState> {
     const signature = signHash(this.identity, deletionHash(this.ids, this.peer, number));
-    const { said, names } = await this.sayJson(records.podDeletedBody, {
+    const { said, names } = await this.callJson(records.podDeletedBody, {
       method: 'PUT',
       path: `${this.pathOf(number)}/deletion`,
       body: Buffer.from(JSON.stringify({ signature })),
@@ -233,7 +239,7 @@ export class PodOwner {
   }
 
   /** Asks every pod host in the cluster about its replica of a pod. */
-  where(number: number): Promise<PodPlace[]> {
+  where(number: number): Promise<ReplicaState[]> {
     return this.places.of(this.pathOf(number));
   }
 
@@ -256,7 +262,7 @@ export class PodOwner {
   ): Pattern {
     const terms = {
       owner: this.peer,
-      number: revokedTo(log) || number,
+      number: lastRevocation(log) || number,
       authorisation: STANDING,
       proposer: this.ids.peerOf(reader),
       delegate: this.peer,
@@ -297,7 +303,7 @@ export class PodOwner {
       const isLast = said.book.withdrawals.some(({ signature }) => signature === everything.signature);
       if (isLast) return said;
       // An earlier withdrawal has a higher number, and consent may have been granted since. Retry above that number.
-      after = revokedTo(said.book);
+      after = lastRevocation(said.book);
     }
   }
 
@@ -327,7 +333,7 @@ export class PodOwner {
   ): Promise<records.PodConsented> {
     const log = { matters: [], patterns: [], withdrawals: [], all: null, ...told };
     const fields = { told: this.toJson(consentLogShape, log), taken: this.toJson(vectorShape, taken) };
-    const { said } = await this.sayJson(records.podConsentedBody, {
+    const { said } = await this.callJson(records.podConsentedBody, {
       method: 'PUT',
       path: `${this.pathOf(number, owner)}/consent`,
       body: Buffer.from(JSON.stringify(fields)),
@@ -339,7 +345,8 @@ export class PodOwner {
 
   /** Tells hosts to drop the receipts that `look` returned. The caller must have stored them durably first. */
   async takeOver(number: number, { taken, receipts }: PodDescription): Promise<void> {
-    if (receipts.length > 0) await this.say(number, {}, this.id, takenWith(this.ids, taken, receipts));
+    if (receipts.length > 0)
+      await this.say(number, {}, this.id, acknowledgeReceipts(this.ids, taken, receipts));
   }
 
   toJson<T>(shape: Shape<T>, value: unknown): unknown {
@@ -351,9 +358,9 @@ export class PodOwner {
   }
 
   /** Signs a short-lived consent (both locks) for a gateway to encrypt and decrypt a pod (R6.1-4). */
-  private openingHeader(number: number, gateway: Gateway): Record<string, string> {
+  private decryptionHeader(number: number, gateway: Gateway): Record<string, string> {
     const proposal = openingHash(this.ids, this.podId(number), this.ids.peerOf(gateway.id));
-    const untilWallUs = (Date.now() + OPEN_FOR_MS) * 1_000;
+    const untilWallUs = (Date.now() + DECRYPT_VALIDITY_MS) * 1_000;
     const terms = { owner: this.peer, proposal, authorisation: 0, untilWallUs };
     const opening: Consent = {
       ...terms,
@@ -386,7 +393,7 @@ export class PodOwner {
     };
   }
 
-  private async sayJson<T>(
+  private async callJson<T>(
     shape: Shape<T>,
     call: Parameters<GatewayCalls['ask']>[0],
   ): Promise<{ said: T; names: Readonly<Record<string, string>> }> {

@@ -6,8 +6,8 @@ import { flag, integer, list, record, text, type Of } from '../../core/kernel/sh
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { vectorShape } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
-import { underLock } from '../base/file-lock.ts';
-import { fieldsOf, JsonFault } from '../base/json-shape.ts';
+import { withLock } from '../base/file-lock.ts';
+import { fieldsOf, JsonError } from '../base/json-shape.ts';
 import { GatewayRefused, type KnownPod, type PodOwner } from './pod-owner.ts';
 import { findNamed } from './name-matching.ts';
 
@@ -143,7 +143,7 @@ export class PodRecords {
   }
 
   private change<T>(act: () => T): T {
-    return underLock(`${this.path}.lock`, () => {
+    return withLock(`${this.path}.lock`, () => {
       this.noted = this.read();
       const result = act();
       const json = this.owner.toJson(recordsShape, { format: FORMAT, pods: this.noted });
@@ -159,11 +159,11 @@ export class PodRecords {
       json = fieldsOf(JSON.parse(readFileSync(this.path, 'utf8')), this.path);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      throw new JsonFault(`${this.path}: the file is truncated or is not a list of pods`);
+      throw new JsonError(`${this.path}: the file is truncated or is not a list of pods`);
     }
     const { format, pods } = json;
     if (format !== 1 && format !== FORMAT)
-      throw new JsonFault(
+      throw new JsonError(
         `${this.path}: expected format ${FORMAT}, found ${JSON.stringify(format) ?? 'none'}`,
       );
     // Format 1 listed only created pods, and did not record deletions.

@@ -5,18 +5,18 @@ import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
-import type { CopyTold, KnownPod, PageTold, PodPlace, PodTold } from './pod-responses.ts';
+import type { ReplicaResponse, KnownPod, PodPage, ReplicaState, PodListEntry } from './pod-responses.ts';
 
 /** Timeout for each host. */
 const LOOK_MS = 2_000;
 
 /** `told` is null if the host did not respond. */
-interface HostTold<T> {
+interface HostReply<T> {
   readonly host: string;
   readonly told: T | null;
 }
 
-export class PodPlaces {
+export class PodReplicas {
   private readonly identity: Identity;
   private readonly ids: LiveIds;
   private readonly owner: Peer;
@@ -33,8 +33,8 @@ export class PodPlaces {
   }
 
   /** Returns the state of a pod's replica on every pod host. */
-  async of(pod: string): Promise<PodPlace[]> {
-    const said = await this.askHosts<CopyTold>(`${pod}/copy`);
+  async of(pod: string): Promise<ReplicaState[]> {
+    const said = await this.askHosts<ReplicaResponse>(`${pod}/copy`);
     return said.map(({ host, told }) => {
       if (told === null)
         return {
@@ -54,11 +54,11 @@ export class PodPlaces {
   async pods(): Promise<KnownPod[]> {
     const known = new Map<number, KnownPod>();
     for (let from = 0; from < Infinity;) {
-      const said = await this.askHosts<PageTold>(`/v1/pods/${this.identity.id}?from=${from}`);
+      const said = await this.askHosts<PodPage>(`/v1/pods/${this.identity.id}?from=${from}`);
       const pages = said.flatMap(({ told }) => told ?? []);
       if (pages.length === 0) throw GatewayRefused.definitely('NO_POD_HOST', 'no pod host answers');
       for (const told of pages.flatMap(({ pods }) => pods)) {
-        const pod = this.readTold(told);
+        const pod = this.readListedPod(told);
         const other = pod === null ? undefined : known.get(pod.number);
         // A deletion overrides every policy, and a newer policy overrides older ones.
         if (pod !== null && (other === undefined || rankOf(pod) > rankOf(other))) known.set(pod.number, pod);
@@ -69,7 +69,7 @@ export class PodPlaces {
     return [...known.values()].sort((left, right) => left.number - right.number);
   }
 
-  private readTold({ number, policy, deletion }: PodTold): KnownPod | null {
+  private readListedPod({ number, policy, deletion }: PodListEntry): KnownPod | null {
     const { owner, ids } = this;
     if (typeof deletion === 'string')
       return isDeletionSigned(ids, { owner, number, signature: deletion }) ? { number, policy: null } : null;
@@ -78,7 +78,7 @@ export class PodPlaces {
     return isOwn ? { number: read.terms.number, policy: read } : null;
   }
 
-  private async askHosts<T>(path: string): Promise<HostTold<T>[]> {
+  private async askHosts<T>(path: string): Promise<HostReply<T>[]> {
     const { patienceMs } = this;
     const answer = await this.gateways.ask({ method: 'GET', path: '/v1/pod-hosts', patienceMs });
     const { hosts } = jsonOf<{ hosts: { name: string; url: string }[] }>(answer);

@@ -26,7 +26,7 @@ export interface PodDescription {
   readonly names: Readonly<Record<string, string>>;
 }
 
-export interface PodWriting {
+export interface PodWriteResult {
   /** The version vector to pass as the context of the next write. */
   readonly vector: Vector;
   readonly isFragile: boolean;
@@ -51,7 +51,7 @@ export interface KnownPod {
 }
 
 /** A pod host's report on its replica of a pod. */
-export interface PodPlace {
+export interface ReplicaState {
   readonly host: string;
   /** True if the host did not respond, in which case the other fields are meaningless. */
   readonly isSilent: boolean;
@@ -67,7 +67,7 @@ export interface PodPlace {
 }
 
 /** A host's response about one replica. */
-export interface CopyTold {
+export interface ReplicaResponse {
   readonly region: string;
   /** Hosts of an earlier release omit `isSealed` (encrypted). */
   readonly versions: readonly { readonly sizeBytes: number; readonly isSealed?: boolean }[];
@@ -76,18 +76,18 @@ export interface CopyTold {
   readonly isQuarantined?: true;
 }
 /** One page of an owner's pods. `next` is the cursor of the next page, if any. */
-export interface PageTold {
-  readonly pods: readonly PodTold[];
+export interface PodPage {
+  readonly pods: readonly PodListEntry[];
   readonly next?: number;
 }
-export interface PodTold {
+export interface PodListEntry {
   readonly number: number;
   readonly policy: unknown;
   readonly deletion: string | null;
 }
 
 /** Returns the versions whose hash starts with a prefix, one for each distinct content. */
-export function versionsBeginning({ versions }: PodContents, beginning: string): PodContents['versions'] {
+export function versionsWithPrefix({ versions }: PodContents, beginning: string): PodContents['versions'] {
   const meant = versions.filter(({ content }) => content.hash.startsWith(beginning));
   return [...new Map(meant.map((version) => [version.content.hash, version])).values()];
 }

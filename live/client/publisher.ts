@@ -23,7 +23,7 @@ import type { Holder, ModelNews, Stock } from '../../core/schema/model-bodies.ts
 import { CallFailed, fetchFrom, readFrom, type Caller } from './caller.ts';
 import { pathOf } from '../net/content-fetch.ts';
 import { signUpload } from '../node/content-upload.ts';
-import { APART_BYTES, isApart } from '../net/content-transfer.ts';
+import { MAX_INLINE_BYTES, isOutOfBand } from '../net/content-transfer.ts';
 import { hashBytes, signHash } from '../base/identity.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import type { PackedModel } from '../models/model-files.ts';
@@ -63,9 +63,9 @@ export class Publisher {
     onProgress: OnProgress = () => undefined,
   ): Promise<Release> {
     const { ids, identity } = this.caller;
-    if (chunkBytes <= APART_BYTES || chunkBytes > MAX_CHUNK_BYTES)
+    if (chunkBytes <= MAX_INLINE_BYTES || chunkBytes > MAX_CHUNK_BYTES)
       throw new RangeError(
-        `the chunk size must be more than ${APART_BYTES} and at most ${MAX_CHUNK_BYTES} bytes`,
+        `the chunk size must be more than ${MAX_INLINE_BYTES} and at most ${MAX_CHUNK_BYTES} bytes`,
       );
     const { sizeBytes } = model;
     if (sizeBytes > chunkBytes * MAX_PAGE * MAX_PAGES)
@@ -97,7 +97,7 @@ export class Publisher {
     let small: Uint8Array[] = [];
     for await (const bytes of model.chunks(entry.chunkBytes)) {
       const content = chunks[place++]!;
-      if (isApart(MODEL_STOCK, content)) await this.put(content, bytes);
+      if (isOutOfBand(MODEL_STOCK, content)) await this.put(content, bytes);
       else small.push(Uint8Array.from(bytes));
       onProgress(Math.min(entry.sizeBytes, place * entry.chunkBytes), entry.sizeBytes);
       if (place % MAX_PAGE !== 0 && place !== chunks.length) continue;
@@ -191,7 +191,7 @@ export class Publisher {
     };
     // Identical chunks are sent once, which is what the receiver expects.
     const different = [...new Map(listed.map((content) => [content.hash, content])).values()];
-    const carried = different.map((content) => (isApart(MODEL_STOCK, content) ? null : small.shift()!));
+    const carried = different.map((content) => (isOutOfBand(MODEL_STOCK, content) ? null : small.shift()!));
     await this.caller.ask<Holder>(MODEL_STOCK, body, HOLDER, carried);
   }
 }

@@ -3,9 +3,9 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
-import { joinUses } from '../../core/economy/ledger/records.ts';
+import { mergeUses } from '../../core/economy/ledger/records.ts';
 import type { LiveIds } from '../base/identity.ts';
-import { fromJson, JsonFault, toJson } from '../base/json-shape.ts';
+import { fromJson, JsonError, toJson } from '../base/json-shape.ts';
 
 const RECEIPT_START = '{"id":';
 
@@ -24,7 +24,7 @@ export class Receipts {
     if (!existsSync(this.path)) return [];
     const lines = readFileSync(this.path, 'utf8').split('\n');
     const whole = lines.slice(0, -1).filter((line) => line !== '');
-    return joinUses(
+    return mergeUses(
       this.ids,
       whole.map((line, i) => this.readOne(line, i + 1)),
     );
@@ -43,7 +43,7 @@ export class Receipts {
     try {
       return readReceipt(JSON.parse(last), this.ids, place);
     } catch (error) {
-      throw error instanceof SyntaxError ? new JsonFault(`${place} is not valid JSON`) : error;
+      throw error instanceof SyntaxError ? new JsonError(`${place} is not valid JSON`) : error;
     }
   }
 }
@@ -52,5 +52,5 @@ export class Receipts {
 export function readReceipt(json: unknown, ids: LiveIds, place: string): Use {
   const use = fromJson(useShape, json, ids, place) as Use;
   if (ids.verify(use.gateway, nameOf(ids, 'use', use), use.signature)) return use;
-  throw new JsonFault(`${place}: the gateway's signature does not match this receipt`);
+  throw new JsonError(`${place}: the gateway's signature does not match this receipt`);
 }

@@ -1,6 +1,6 @@
 /** Reads the debts and payments between a cluster and its neighbours from its bridges (R2-9). */
 import type { Identity } from '../base/identity.ts';
-import type { ToldSettlement } from '../http/settlements-http.ts';
+import type { SettlementReport } from '../http/settlements-http.ts';
 import { CallFailed } from './caller.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 
@@ -22,7 +22,7 @@ export interface Transfer {
 export async function readSettlements(
   bridges: readonly string[],
   identity: Identity,
-): Promise<{ readonly wallMs: number; readonly settlements: readonly ToldSettlement[] }> {
+): Promise<{ readonly wallMs: number; readonly settlements: readonly SettlementReport[] }> {
   const call = { method: 'GET', path: '/v1/settlements', patienceMs: PATIENCE_MS } as const;
   const answer = await new GatewayCalls(identity, bridges).ask(call).catch((error: unknown) => {
     throw error instanceof GatewayRefused ? new CallFailed(error.message) : error;
@@ -30,7 +30,7 @@ export async function readSettlements(
   return JSON.parse(Buffer.from(answer).toString('utf8'));
 }
 
-export function transfersOf({ cluster, statements }: ToldSettlement): Transfer[] {
+export function transfersOf({ cluster, statements }: SettlementReport): Transfer[] {
   return statements.flatMap(({ number, givenMicros, takenMicros, paidMicros, lastPaid }) => {
     const micros = Math.sign(givenMicros - takenMicros) * paidMicros;
     return lastPaid === null || paidMicros === 0 ? [] : [{ cluster, statement: number, micros, ...lastPaid }];

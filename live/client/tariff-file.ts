@@ -1,14 +1,14 @@
 /** Reads a tariff file, which uses the keys of `economy` in scenarios. */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
-import { findMisreadings, findTypo } from '../../sim/scenario/yaml-pitfalls.ts';
-import { hintOf } from './change-text.ts';
-import { TERMS, type WantedTariff } from './tariff-text.ts';
+import { findYamlPitfalls, findTypo } from '../../sim/scenario/yaml-pitfalls.ts';
+import { spellingHint } from './change-text.ts';
+import { TERMS, type TariffInput } from './tariff-text.ts';
 
 const KEYS = TERMS.map((term): string => (term === 'block' ? 'blocks' : term));
 const BLOCKS = 'blocks: a list as [{ upTo: 100000, price: 0.002EUR }, { price: 0.004EUR }] is expected';
 
 /** Returns each value as it was typed, so that it is read like a command-line option. Throws RangeError. */
-export function readTariffFile(written: string, file: string): WantedTariff {
+export function readTariffFile(written: string, file: string): TariffInput {
   const text = written.replace(/\r(?!\n)/g, '\n');
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
@@ -22,7 +22,7 @@ export function readTariffFile(written: string, file: string): WantedTariff {
     const reason = findTypo(text, syntax.pos[0])?.join('; expected ') ?? `not YAML: ${syntax.message}`;
     throw new RangeError(`${placeAt(syntax.pos[0])}: ${reason}`);
   }
-  const { misread, twice } = findMisreadings(document, text);
+  const { misread, twice } = findYamlPitfalls(document, text);
   const fault = misread ?? twice[0];
   if (fault !== undefined)
     throw new RangeError(`${placeAt(fault.start)}: ${fault.found}; expected ${fault.expected}`);
@@ -46,7 +46,7 @@ export function readTariffFile(written: string, file: string): WantedTariff {
   const places: Record<string, string[]> = {};
   for (const { key, value } of contents.items) {
     const name = String(key);
-    if (!KEYS.includes(name)) refuse(key, `a tariff has no ${name}${hintOf(name, KEYS)}`);
+    if (!KEYS.includes(name)) refuse(key, `a tariff has no ${name}${spellingHint(name, KEYS)}`);
     if (name !== 'blocks') [values[name], places[name]] = [typed(value, name), [placeOf(key)]];
     else if (!isSeq(value)) refuse(key, BLOCKS);
     else [values['block'], places['block']] = [value.items.map(readBlock), value.items.map(placeOf)];

@@ -3,12 +3,12 @@ import { MAX_BLOCKS, type Tariff } from '../../core/economy/ledger/documents.ts'
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { CURRENCY_CODE, splitAmount } from '../../sim/scenario/amounts.ts';
 import { readCount } from '../../sim/scenario/numbers.ts';
-import { CURRENCY, FIRST } from '../../sim/scenario/resolve-economy.ts';
+import { CURRENCY, DEFAULT_TARIFF } from '../../sim/scenario/resolve-economy.ts';
 import { parseQuantity, SHARE } from '../../sim/scenario/units.ts';
-import { groupDigits, readAmount, sayAmount } from './amount-text.ts';
+import { groupDigits, readAmount, formatAmount } from './amount-text.ts';
 
 /** The requested tariff terms. Omitted terms keep their current values. */
-export interface WantedTariff {
+export interface TariffInput {
   readonly currency?: string;
   readonly fixed?: string;
   readonly lifeline?: string;
@@ -42,13 +42,13 @@ const MAX_LIFELINE = 100_000;
 export const MAX_TOKENS = 999_999_999_999;
 
 /** The terms of a file, overridden by those on the command line. */
-export function mergeWanted(written: WantedTariff, typed: WantedTariff): WantedTariff {
+export function mergeTariffOptions(written: TariffInput, typed: TariffInput): TariffInput {
   const places = Object.entries(written.places ?? {}).filter(([term]) => typed[term as Term] === undefined);
   return { ...written, ...typed, places: Object.fromEntries(places) };
 }
 
 /** Runs `read`, and adds the option, or the file and line, of the term to its error. */
-export function readTerm<T>({ places }: WantedTariff, term: Term, read: () => T, index = 0): T {
+export function readTerm<T>({ places }: TariffInput, term: Term, read: () => T, index = 0): T {
   try {
     return read();
   } catch (error) {
@@ -61,12 +61,12 @@ export function readTerm<T>({ places }: WantedTariff, term: Term, read: () => T,
 }
 
 /** Reads a cluster's first tariff. The default prices are in euros, so any other currency needs its own. Throws RangeError. */
-export function readFirstPrices(wanted: WantedTariff): Prices {
+export function readFirstPrices(wanted: TariffInput): Prices {
   const { fixed, block = [], storage } = wanted;
   const named = [fixed, ...block.map((one) => one.split('=').at(-1)), storage]
     .map((text) => splitAmount(text ?? '').currency)
     .find((code) => CURRENCY_CODE.test(code));
-  const prices = readPrices(wanted, { ...FIRST, storageMicros: null, currency: named ?? CURRENCY });
+  const prices = readPrices(wanted, { ...DEFAULT_TARIFF, storageMicros: null, currency: named ?? CURRENCY });
   const missing = (['fixed', 'block'] as const).filter((term) => wanted[term] === undefined);
   if (prices.currency === CURRENCY || missing.length === 0) return prices;
   const asked = { fixed: 'the monthly charge (--fixed)', block: 'the price of a thousand tokens (--block)' };
@@ -76,7 +76,7 @@ export function readFirstPrices(wanted: WantedTariff): Prices {
 }
 
 /** Terms that `wanted` omits keep their values from `last`. Throws RangeError. */
-export function readPrices(wanted: WantedTariff, last: Prices): Prices {
+export function readPrices(wanted: TariffInput, last: Prices): Prices {
   const read = <T>(term: Exclude<Term, 'block'>, before: T, parse: (text: string) => T): T => {
     const text = wanted[term];
     return text === undefined ? before : readTerm(wanted, term, () => parse(text));
@@ -145,7 +145,7 @@ export function describeTariff(tariff: Prices): string[] {
         : ` after ${groupDigits(String(from))} a month`
       : ` ${from === 0 ? '' : `after ${groupDigits(String(from))} `}up to ${groupDigits(String(upToTokens))} a month`;
     from = upToTokens;
-    return `${sayAmount(microsPerThousand, currency)} for a thousand tokens${where}`;
+    return `${formatAmount(microsPerThousand, currency)} for a thousand tokens${where}`;
   });
   const shares = [
     [renewalPpm, 'new machines'],
@@ -154,12 +154,12 @@ export function describeTariff(tariff: Prices): string[] {
   ] as const;
   const used = shares.filter(([ppm]) => ppm > 0).map(([ppm, what]) => `${ppm / 10_000}% for ${what}`);
   return [
-    `${sayAmount(fixedMicros, currency)} a month`,
+    `${formatAmount(fixedMicros, currency)} a month`,
     `${groupDigits(String(lifelineRequests))} answers a day cost nothing`,
     ...(priced.length === 0 ? ['all others cost nothing more'] : priced),
     ...(storageMicros === null
       ? []
-      : [`${sayAmount(storageMicros, currency)} for a thousand MiB-hours of pods`]),
+      : [`${formatAmount(storageMicros, currency)} for a thousand MiB-hours of pods`]),
     ...(used.length === 0 ? [] : [`share of income: ${used.join(', ')}`]),
   ];
 }

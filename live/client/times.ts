@@ -7,7 +7,7 @@ const DAY_MS = 24 * 60 * MINUTE_MS;
  * Formats a time in the local zone: `2027-01-31 16:30 UTC-08:00`, or `20:15:03 UTC-08:00` for today. Billing days begin at midnight UTC,
  * so that time is always printed in UTC, with the date that was typed.
  */
-export function sayTime(wallUs: number, nowUs = Date.now() * 1_000): string {
+export function formatTime(wallUs: number, nowUs = Date.now() * 1_000): string {
   const ms = Math.floor(wallUs / 1_000);
   const isMidnight = ms % DAY_MS === 0;
   const offset = isMidnight ? 0 : -Math.round(new Date(ms).getTimezoneOffset());

@@ -1,6 +1,6 @@
 /** Signs an operator's ledger documents locally and submits them to a node, which distributes them. */
 import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
-import { LEDGER_BROUGHT, LEDGER_TAKEN, type Taken } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_SUBMIT, LEDGER_SUBMITTED, type LedgerSubmitted } from '../../core/economy/ledger/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -45,7 +45,7 @@ export class Treasurer {
   sign(document: LedgerDocument): LedgerDocument {
     const { operator } = this;
     const { ids, identity } = this.caller;
-    const [sort, signed] = statedIn(document);
+    const [sort, signed] = entryOf(document);
     const others = signed.signatures.filter((one) => one.operator !== operator);
     const signature = signHash(identity, nameOfDocument(ids, document));
     return { ...document, [sort]: { ...signed, signatures: [...others, { operator, signature }] } };
@@ -54,7 +54,7 @@ export class Treasurer {
   /** Returns the number of missing signatures. Incoming payments and tariffs that go to a vote need only one. */
   lacking(document: LedgerDocument): number {
     const { authority, archive } = this.log;
-    const [sort, { signatures }] = statedIn(document);
+    const [sort, { signatures }] = entryOf(document);
     const isEntry = takesOneSignature(document) || (sort === 'tariff' && archive !== null);
     const name = nameOfDocument(this.caller.ids, document);
     const signers = countSigners(this.caller.ids, authority, name, signatures);
@@ -63,7 +63,11 @@ export class Treasurer {
 
   /** Submits a document. Rejects with the node's reason if it is invalid. A duplicate is not an error. */
   async bring(document: LedgerDocument): Promise<void> {
-    const { faults } = await this.caller.ask<Taken>(LEDGER_BROUGHT, { documents: [document] }, LEDGER_TAKEN);
+    const { faults } = await this.caller.ask<LedgerSubmitted>(
+      LEDGER_SUBMIT,
+      { documents: [document] },
+      LEDGER_SUBMITTED,
+    );
     const [fault = ''] = faults;
     if (fault !== '') throw new CallFailed(`${this.caller.card.name} rejected the document: ${fault}`);
   }
@@ -72,6 +76,6 @@ export class Treasurer {
 export type Stated = { [Sort in keyof LedgerDocument]: [Sort, NonNullable<LedgerDocument[Sort]>] };
 
 /** Returns the kind and value of a document's only non-null field. */
-export function statedIn(document: LedgerDocument): Stated[keyof LedgerDocument] {
+export function entryOf(document: LedgerDocument): Stated[keyof LedgerDocument] {
   return Object.entries(document).find(([, value]) => value !== null) as Stated[keyof LedgerDocument];
 }

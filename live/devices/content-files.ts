@@ -8,8 +8,8 @@ import { isFull, makeFolderDurably, writeDurably } from '../base/durable-file.ts
 
 const HASH = /^[0-9a-f]{64}$/;
 /** Limits on the number and age of files that no record refers to yet. */
-const MAX_UNNAMED = 512;
-const UNNAMED_MS = 10 * 60_000;
+const MAX_UNREFERENCED = 512;
+const UNREFERENCED_MS = 10 * 60_000;
 
 export class ContentFiles {
   private readonly folder: string;
@@ -45,14 +45,14 @@ export class ContentFiles {
 
   /** Stores verified bytes before any record refers to them. Returns false if too many are waiting or the disk is full. */
   adopt(content: Ref, bytes: Uint8Array): boolean {
-    const beforeMs = performance.now() - UNNAMED_MS;
+    const beforeMs = performance.now() - UNREFERENCED_MS;
     for (const [hash, sinceMs] of this.unnamed) {
       if (sinceMs >= beforeMs) break;
       this.unnamed.delete(hash);
       this.erase(hash);
     }
     if (this.lies(content)) return true;
-    if (this.unnamed.size >= MAX_UNNAMED) return false;
+    if (this.unnamed.size >= MAX_UNREFERENCED) return false;
     try {
       this.write(content, bytes);
     } catch (error) {

@@ -4,7 +4,7 @@ import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import type { ContentFiles } from './content-files.ts';
 import { hashBytes } from '../base/identity.ts';
 import { payloadType } from './payloads.ts';
-import { SEALING_BYTES } from './encryption.ts';
+import { ENCRYPTION_OVERHEAD } from './encryption.ts';
 
 /** Memory limit for all contents of a node. */
 const MAX_TOTAL_BYTES = 64 * 1024 * 1024;
@@ -96,7 +96,7 @@ export class Contents {
       this.touch(content.hash, known);
       return true;
     }
-    if (bytes.length > MAX_CONTENT_BYTES + SEALING_BYTES || !this.makeRoom(bytes.length)) return false;
+    if (bytes.length > MAX_CONTENT_BYTES + ENCRYPTION_OVERHEAD || !this.makeRoom(bytes.length)) return false;
     this.held.set(content.hash, { bytes, usedMs: performance.now() });
     this.totalBytes += bytes.length;
     return true;

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ids } from '../../core/kernel/peers.ts';
-import { numberBoot } from '../../core/node/boot-number.ts';
+import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { DISK_FAILED, DISK_FINE, DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
@@ -20,7 +20,7 @@ import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { isFull, writeDurably } from '../base/durable-file.ts';
-import { placeOfJournal } from './journal-ring.ts';
+import { parseJournalName } from './journal-ring.ts';
 import { findContentsInDamagedLogs, listDamagedLogs, RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
 import { BOOT_FILE, checkStoredFormat, RECORDS_FILE, STORED_FORMAT } from './stored-format.ts';
@@ -32,7 +32,7 @@ const CONTENTS_FOLDER = 'contents';
  */
 const STOP_OLD_RELEASES =
   'This folder needs Watershed 0.2.0 or later. Do not edit or delete this file: 0.1.0 would erase the records.';
-const OF_NODE: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
+const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
 
 /**
  * Serves STORE and LOAD. Contents are written before the record that refers to them, and are verified before it is
@@ -150,7 +150,7 @@ export class Disk implements Device {
    * new records may not use it.
    */
   private append(log: RecordLog, writes: readonly DiskWrite[]): void {
-    const isOfNode = writes.every(({ key }) => OF_NODE.includes(key));
+    const isOfNode = writes.every(({ key }) => NODE_RECORD_KEYS.includes(key));
     if (isOfNode || writes.every(({ key, record }) => record === null || log.records.has(key)))
       withReserve(this.folder, () => log.append(writes), isOfNode ? 0 : 0.5);
     else log.append(writes);
@@ -158,7 +158,7 @@ export class Disk implements Device {
 }
 
 /** The number of boots with this disk, and the boot number that identifies this boot to other nodes. */
-export interface BootTaken {
+export interface BootIdentity {
   readonly count: number;
   readonly number: number;
 }
@@ -168,13 +168,13 @@ export interface BootTaken {
  * journal, so that a restored backup does not overwrite one. Throws UnknownFormat, before any write, if a later release
  * has used the folder.
  */
-export function takeBoot(folder: string, wallUs: number): BootTaken {
+export function recordBoot(folder: string, wallUs: number): BootIdentity {
   checkStoredFormat(folder);
   const path = join(folder, BOOT_FILE);
   const [counted, last] = existsSync(path) ? readBoots(path) : [0, 0];
-  const journals = readdirSync(folder).map((file) => placeOfJournal(file)?.boot ?? 0);
+  const journals = readdirSync(folder).map((file) => parseJournalName(file)?.boot ?? 0);
   const count = Math.max(counted, ...journals) + 1;
-  const number = numberBoot(Math.max(count - 1, last), wallUs);
+  const number = nextBootNumber(Math.max(count - 1, last), wallUs);
   const fields = { format: STORED_FORMAT, version: VERSION, boots: count, bootNumber: number };
   const text = `${JSON.stringify({ ...fields, bootCount: STOP_OLD_RELEASES })}\n`;
   withReserve(folder, () => writeDurably(path, text));

@@ -20,7 +20,7 @@ export const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 /** The number of bytes that encryption adds. */
-export const SEALING_BYTES = NONCE_BYTES + TAG_BYTES;
+export const ENCRYPTION_OVERHEAD = NONCE_BYTES + TAG_BYTES;
 const PUBLIC_BYTES = 32;
 /** 32 bytes in base64url. */
 const PUBLIC_KEY = /^[A-Za-z0-9_-]{43}$/;
@@ -61,18 +61,23 @@ export function createKey(): Buffer {
 }
 
 /** Derives a key's id (1 to 2^52) from its hash, so that a receiver can check that it got the right key. */
-export function nameOfKey(key: Uint8Array): number {
+export function idOfKey(key: Uint8Array): number {
   const hash = hashBytes(Buffer.concat([Buffer.from(`${NAME_DOMAIN}\0`), key]));
   return 1 + parseInt(hash.slice(0, 13), 16);
 }
 
 /** Returns the nonce, ciphertext and tag, which are 28 bytes longer than the input. */
-export function sealContent(key: Uint8Array, bytes: Uint8Array, pod: string, bound: string): Buffer {
+export function encryptContent(key: Uint8Array, bytes: Uint8Array, pod: string, bound: string): Buffer {
   return encrypt(key, bytes, dataOf(CONTENT_DOMAIN, pod, bound));
 }
 
 /** Returns null if the key, pod or write does not match, or the ciphertext was modified. */
-export function openContent(key: Uint8Array, sealed: Uint8Array, pod: string, bound: string): Buffer | null {
+export function decryptContent(
+  key: Uint8Array,
+  sealed: Uint8Array,
+  pod: string,
+  bound: string,
+): Buffer | null {
   return decrypt(key, sealed, dataOf(CONTENT_DOMAIN, pod, bound));
 }
 

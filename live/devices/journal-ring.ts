@@ -4,39 +4,39 @@ import { join } from 'node:path';
 import { JournalWriter, type JournalHeader, type JournalStep } from './journal.ts';
 import type { NodeSnapshot } from './node-snapshot.ts';
 
-export interface JournalRoom {
+export interface JournalLimits {
   /** Limit for all journals of a node, including earlier boots. 0 disables journaling. */
   readonly bytes: number;
   /** Number of files within the limit. With more files, each rotation discards less. */
   readonly parts: number;
 }
 
-export const JOURNAL_ROOM: JournalRoom = { bytes: 64_000_000, parts: 8 };
+export const JOURNAL_LIMITS: JournalLimits = { bytes: 64_000_000, parts: 8 };
 
 /** Delay before a new journal is started after a write failure. */
-const REST_MS = 60_000;
+const RETRY_MS = 60_000;
 const NAME = /^journal-(\d{1,15})(?:\.(\d{1,9}))?\.jsonl$/;
 
-export interface JournalPlace {
+export interface JournalId {
   readonly boot: number;
   /** 1-based. */
   readonly part: number;
 }
 
 /** Parses a journal's file name. Returns null for any other file. */
-export function placeOfJournal(name: string): JournalPlace | null {
+export function parseJournalName(name: string): JournalId | null {
   const [, boot, part] = NAME.exec(name) ?? [];
   return boot === undefined ? null : { boot: Number(boot), part: Number(part ?? 1) };
 }
 
-export function nameOfJournal({ boot, part }: JournalPlace): string {
+export function nameOfJournal({ boot, part }: JournalId): string {
   return part === 1 ? `journal-${boot}.jsonl` : `journal-${boot}.${part}.jsonl`;
 }
 
 /** Returns the journal file names in a folder, oldest first. */
 export function listJournals(folder: string): string[] {
   return readdirSync(folder)
-    .flatMap((name) => placeOfJournal(name) ?? [])
+    .flatMap((name) => parseJournalName(name) ?? [])
     .sort((left, right) => left.boot - right.boot || left.part - right.part)
     .map(nameOfJournal);
 }
@@ -44,7 +44,7 @@ export function listJournals(folder: string): string[] {
 export interface JournalRingOptions {
   readonly folder: string;
   readonly boot: number;
-  readonly room: JournalRoom;
+  readonly room: JournalLimits;
   readonly header: JournalHeader;
   /** Takes a snapshot of the node's current state. */
   readonly saveState: () => NodeSnapshot;
@@ -84,7 +84,7 @@ export class JournalRing {
       return;
     this.writer?.close(this.options.sign);
     this.writer = null;
-    this.goOn();
+    this.rotate();
   }
 
   /** Ends the journal with a signed seal. */
@@ -99,11 +99,11 @@ export class JournalRing {
     this.writer?.leave();
   }
 
-  private goOn(): void {
+  private rotate(): void {
     try {
       this.begin({ ...this.options.header, state: this.options.saveState() });
     } catch (error) {
-      this.giveUp(error as Error);
+      this.suspend(error as Error);
     }
   }
 
@@ -112,21 +112,21 @@ export class JournalRing {
     const name = nameOfJournal({ boot, part: ++this.part });
     try {
       this.makeRoom(name);
-      const writer = new JournalWriter(join(folder, name), header, (error) => this.giveUp(error));
+      const writer = new JournalWriter(join(folder, name), header, (error) => this.suspend(error));
       if (writer.isOpen) this.writer = writer;
       // The writer failed on its header line.
       else rmSync(join(folder, name), { force: true });
       // The header's snapshot may be large, so check the limit again.
       this.makeRoom(name);
     } catch (error) {
-      this.giveUp(error as Error);
+      this.suspend(error as Error);
     }
   }
 
-  private giveUp(error: Error): void {
+  private suspend(error: Error): void {
     this.writer = null;
     const isNew = this.restUntilMs === 0;
-    this.restUntilMs = performance.now() + REST_MS;
+    this.restUntilMs = performance.now() + RETRY_MS;
     if (isNew) this.options.onGivenUp(error);
   }
 

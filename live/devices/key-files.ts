@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
-import { KEY_BYTES, nameOfKey } from './encryption.ts';
+import { KEY_BYTES, idOfKey } from './encryption.ts';
 
 const FILE = /^([0-9a-f]{64})-([0-9a-f]{1,14})$/;
 const POD = /^[0-9a-f]{64}$/;
@@ -48,7 +48,7 @@ export class KeyFiles {
   /** Stores a key durably and returns its id. If it throws a file system error, nothing has changed. */
   add(pod: string, key: Uint8Array): number {
     if (!POD.test(pod)) throw new Error(`a pod id must be a SHA-256 hash, found ${pod}`);
-    const keyId = nameOfKey(key);
+    const keyId = idOfKey(key);
     if (this.held.has(keyId)) return keyId;
     writeDurably(join(this.folder, fileOf(pod, keyId)), key, 0o600);
     this.held.set(keyId, { pod, keyId, key: Buffer.from(key) });
@@ -70,7 +70,7 @@ export class KeyFiles {
     if (pod === undefined || name === undefined) return null;
     const key = readFileSync(join(this.folder, file));
     const keyId = parseInt(name, 16);
-    return key.length === KEY_BYTES && nameOfKey(key) === keyId ? { pod, keyId, key } : null;
+    return key.length === KEY_BYTES && idOfKey(key) === keyId ? { pod, keyId, key } : null;
   }
 
   private erase(file: string): void {

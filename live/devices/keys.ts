@@ -10,9 +10,9 @@ import { KeyFiles } from './key-files.ts';
 import {
   createAgreement,
   createKey,
-  nameOfKey,
-  openContent,
-  sealContent,
+  idOfKey,
+  decryptContent,
+  encryptContent,
   unwrapKey,
   wrapKey,
 } from './encryption.ts';
@@ -21,7 +21,7 @@ import {
  * NIST SP 800-38D (8.3) allows 2^32 encryptions per key with random 96-bit nonces, for a collision probability of
  * 2^−33. Nodes cannot see each other's counts, so each allows itself 1/256 of that per boot.
  */
-const MAX_SEALED_A_KEY = 2 ** 24;
+const MAX_ENCRYPTIONS_PER_KEY = 2 ** 24;
 
 /** A subfolder of the node's folder that holds only pod keys. */
 const KEYS_FOLDER = 'keys';
@@ -118,7 +118,7 @@ export class Keys implements Device {
   private unwrap(wrapped: Ref, pod: string, keyId: number): Buffer | null {
     const bytes = this.contents.get(wrapped);
     const key = bytes === undefined ? null : unwrapKey(this.agreement, bytes, pod);
-    if (key === null || nameOfKey(key) === keyId) return key;
+    if (key === null || idOfKey(key) === keyId) return key;
     key.fill(0);
     return null;
   }
@@ -142,9 +142,9 @@ export class Keys implements Device {
     const { pod, keyId, bound } = asked;
     return this.withKey(asked, (key, bytes) => {
       const sealed = this.sealed.get(keyId) ?? 0;
-      if (sealed >= MAX_SEALED_A_KEY) return null;
+      if (sealed >= MAX_ENCRYPTIONS_PER_KEY) return null;
       this.sealed.set(keyId, sealed + 1);
-      const made = sealContent(key, bytes, pod, bound);
+      const made = encryptContent(key, bytes, pod, bound);
       const ref = { hash: hashBytes(made), sizeBytes: made.length, keyId };
       return this.contents.keep(ref, made) ? ref : null;
     });
@@ -153,7 +153,7 @@ export class Keys implements Device {
   private open(asked: kinds.Open): Ref | null {
     const { pod, bound } = asked;
     return this.withKey(asked, (key, bytes) => {
-      const opened = openContent(key, bytes, pod, bound);
+      const opened = decryptContent(key, bytes, pod, bound);
       return opened === null ? null : this.contents.putPrivate(opened);
     });
   }

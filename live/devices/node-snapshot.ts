@@ -3,7 +3,7 @@
  * written once, so shared references are preserved. `nodeStateShape` defines which fields are state.
  */
 import { configInForce } from '../../core/node/config-in-force.ts';
-import { findAskers } from '../../core/node/device-answers.ts';
+import { findDeviceCallers } from '../../core/node/device-answers.ts';
 import { NO_FEATURES } from '../../core/node/feature-states.ts';
 import { type Node, nodeStateShape } from '../../core/node/node-state.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
@@ -38,7 +38,7 @@ export function restoreNode(node: Node, { objects }: NodeSnapshot): void {
   // Snapshots from earlier releases lack the newer features.
   node.features = { ...NO_FEATURES, ...node.features };
   node.config = configInForce(node);
-  node.askers = findAskers(node);
+  node.askers = findDeviceCallers(node);
 }
 
 const stateNames = (nodeStateShape as unknown as { names: readonly (keyof Node)[] }).names;

@@ -9,7 +9,14 @@
  */
 import { randomFillSync } from 'node:crypto';
 import type { Output, Task } from '../inference/task.ts';
-import { createKey, openContent, sealContent, unwrapKey, wrapKey, type Agreement } from './encryption.ts';
+import {
+  createKey,
+  decryptContent,
+  encryptContent,
+  unwrapKey,
+  wrapKey,
+  type Agreement,
+} from './encryption.ts';
 
 const MAGIC = Buffer.from([0xff, 0x57, 0x53]);
 const SALT_BYTES = 16;
@@ -117,7 +124,7 @@ export function encryptPayload(bytes: Uint8Array, readers: readonly string[]): B
   const keys = readers.map((reader) => wrapKey(key, RESULT_CONTEXT, reader)?.toString('base64'));
   if (keys.includes(undefined))
     throw new MalformedPayload("the plan's resultKey is not an X25519 public key");
-  return encode('encrypted', { keys }, [sealContent(key, bytes, RESULT_CONTEXT, '')]);
+  return encode('encrypted', { keys }, [encryptContent(key, bytes, RESULT_CONTEXT, '')]);
 }
 
 /** Returns the payload inside an encrypted one. Any other content is returned as it is. */
@@ -126,7 +133,7 @@ export function decryptPayload(bytes: Uint8Array, reader: Agreement): Uint8Array
   const { header, data } = decode('encrypted', bytes);
   for (const wrapped of Array.isArray(header['keys']) ? header['keys'] : []) {
     const key = unwrapKey(reader, Buffer.from(String(wrapped), 'base64'), RESULT_CONTEXT);
-    const plain = key === null ? null : openContent(key, data, RESULT_CONTEXT, '');
+    const plain = key === null ? null : decryptContent(key, data, RESULT_CONTEXT, '');
     if (plain !== null) return plain;
   }
   throw new MalformedPayload('the result was encrypted for another key');

@@ -33,7 +33,7 @@ const DAMAGED = '.damaged-';
 /** Length of the SHA-256 prefix that starts each line. */
 const CHECK_DIGITS = 16;
 /** The log is compacted once it exceeds both this size and four times the size of its live records. */
-const SMALL_BYTES = 64 * 1024;
+const MIN_COMPACT_BYTES = 64 * 1024;
 
 interface Held {
   readonly record: DiskRecord;
@@ -69,7 +69,7 @@ export class RecordLog {
     this.path = path;
     this.encoder = new Encoder(ids);
     const text = readIfThere(path);
-    this.isPutBack = text !== null && !(readIfThere(markOf(path)) ?? '').includes(fingerprintOf(path));
+    this.isPutBack = text !== null && !(readIfThere(markerPathOf(path)) ?? '').includes(fingerprintOf(path));
     this.isOwn = text !== null && !this.isPutBack;
     if (text === null) {
       this.isSound = false;
@@ -106,7 +106,7 @@ export class RecordLog {
 
   /** If this throws a file system error, nothing has changed. */
   append(writes: readonly DiskWrite[]): void {
-    if (!this.isSound || this.sizeBytes > Math.max(SMALL_BYTES, 4 * this.neededBytes())) this.rewrite();
+    if (!this.isSound || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, 4 * this.neededBytes())) this.rewrite();
     if (this.hasOlderHeader) this.upgradeHeader();
     const line = this.lineOf(writes);
     const file = openSync(this.path, 'a');
@@ -127,7 +127,7 @@ export class RecordLog {
   /** Applies a line. Returns false if its checksum is wrong. */
   private read(line: string, lineNumber: number, ids: Ids): boolean {
     const payload = line.slice(CHECK_DIGITS + 1);
-    if (line !== checked(payload)) return false;
+    if (line !== withChecksum(payload)) return false;
     const batch = decodeDocument(Buffer.from(payload, 'base64'), storeShape, ids);
     if (batch === null)
       throw new UnknownFormat(
@@ -180,7 +180,7 @@ export class RecordLog {
     writeDurably(this.path, text, undefined, (aside) => {
       // The marker lists both files, so either is recognised after a crash. Renaming keeps a file's fingerprint.
       const current = this.isOwn ? fingerprintOf(this.path) : '';
-      writeDurably(markOf(this.path), current + fingerprintOf(aside));
+      writeDurably(markerPathOf(this.path), current + fingerprintOf(aside));
     });
     this.isOwn = true;
     this.hasOlderHeader = false;
@@ -196,7 +196,7 @@ export class RecordLog {
 
   private lineOf(writes: readonly DiskWrite[]): string {
     const bytes = this.encoder.document(storeShape, { writes: writes as DiskWrite[] });
-    return `${checked(Buffer.from(bytes).toString('base64'))}\n`;
+    return `${withChecksum(Buffer.from(bytes).toString('base64'))}\n`;
   }
 }
 
@@ -223,11 +223,11 @@ export function findContentsInDamagedLogs(
   return hashes.filter((hash) => lines.some((bytes) => bytes.includes(hash)));
 }
 
-function checked(payload: string): string {
+function withChecksum(payload: string): string {
   return `${hashBytes(payload).slice(0, CHECK_DIGITS)} ${payload}`;
 }
 
-function markOf(path: string): string {
+function markerPathOf(path: string): string {
   return `${path}.here`;
 }
 

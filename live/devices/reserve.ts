@@ -12,7 +12,7 @@ const FILE = 'reserve';
 /** Enough to compact a node's record log, which happens at 64 kB, and to write its configuration. */
 const RESERVE_BYTES = 256 * 1024;
 /** A disk with less free space than this counts as full. */
-const LEAST_BYTES = 64 * 1024;
+const MIN_FREE_BYTES = 64 * 1024;
 
 /**
  * Runs `act`, and retries it with the reserve freed if the disk is full.
@@ -38,7 +38,7 @@ export function keepReserve(folder: string): void {
 }
 
 /** Tracks whether a node's disk or quota is full. */
-export class DiskRoom {
+export class DiskSpace {
   isFull = false;
   private readonly folder: string;
   private isDoubtful = false;
@@ -54,10 +54,10 @@ export class DiskRoom {
 
   /** Updates `isFull`. Call it periodically. It writes nothing while the disk has space. */
   look(): void {
-    if (!this.isFull && !this.isDoubtful && freeBytes(this.folder) >= LEAST_BYTES) return;
+    if (!this.isFull && !this.isDoubtful && freeBytes(this.folder) >= MIN_FREE_BYTES) return;
     this.isDoubtful = false;
     // Only a write can detect an exhausted quota.
-    this.isFull = !growTo(this.folder, RESERVE_BYTES + LEAST_BYTES);
+    this.isFull = !growTo(this.folder, RESERVE_BYTES + MIN_FREE_BYTES);
     if (sizeOf(this.folder) > RESERVE_BYTES) truncateSync(join(this.folder, FILE), RESERVE_BYTES);
   }
 }

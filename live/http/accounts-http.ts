@@ -13,7 +13,7 @@ import {
 } from '../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
 import { tokensOf, type Records } from '../../core/economy/ledger/records.ts';
-import { findKeepers, standingOf } from '../../core/economy/usage/account-status.ts';
+import { findKeepers, accountStatusOf } from '../../core/economy/usage/account-status.ts';
 import { gatewaysOf, recordsOfSubscriber } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
@@ -24,7 +24,7 @@ import { readMonth } from '../base/months.ts';
 import { isSigned } from '../base/signed-request.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Bookkeeper } from './bookkeeper.ts';
-import { nameOf, sendFault } from './http-replies.ts';
+import { nameOf, sendError } from './http-replies.ts';
 import type { Authenticator } from './authenticator.ts';
 
 export function routeAccounts(
@@ -132,12 +132,12 @@ class AccountAnswers {
     const subscriber = asked === undefined ? person : this.live.ids.find(String(asked));
     if (subscriber !== person && !isOperator(node, person)) {
       const detail = 'only the subscriber and operators of the cluster may read this account';
-      return sendFault(response, 403, 'NOT_ADMITTED', detail);
+      return sendError(response, 403, 'NOT_ADMITTED', detail);
     }
     const { cluster } = node.config.genesis;
     if (subscriber === null || !recordsOf(node).subscriptions.has(subscriber)) {
       const whom = asked === undefined ? 'you have' : `${String(asked).slice(0, 64)} has`;
-      return sendFault(
+      return sendError(
         response,
         404,
         'ELSEWHERE',
@@ -148,7 +148,7 @@ class AccountAnswers {
     if (!keepers.includes(node.self)) {
       const names = keepers.map((keeper) => nameOf(this.live, keeper)).join(' and ');
       // Not 421: `fetch` would resend the same request, which would be rejected as a replay.
-      return sendFault(response, 404, 'ELSEWHERE', `the account is kept by ${names}: ask there`);
+      return sendError(response, 404, 'ELSEWHERE', `the account is kept by ${names}: ask there`);
     }
     const wallUs = Date.now() * 1_000;
     const word = request.query['month'];
@@ -156,14 +156,14 @@ class AccountAnswers {
     const month = word === undefined ? monthOf(parameters, wallUs) : readMonth(parameters, String(word));
     if (month === null) {
       const expected = parameters.billingMonthUs > 0 ? 'the number of a month' : 'a month such as 2026-12';
-      return sendFault(response, 400, 'BAD_REQUEST', `month: ${expected} is expected`);
+      return sendError(response, 400, 'BAD_REQUEST', `month: ${expected} is expected`);
     }
     const about = { ...this.describe(), subscriber: this.live.ids.idOf(subscriber) };
     response.json({ ...about, ...tell(subscriber, wallUs, month) });
   }
 
   account(subscriber: Peer, wallUs: number): object {
-    const { subscription, ...stated } = standingOf(this.live.driver.node, subscriber, wallUs);
+    const { subscription, ...stated } = accountStatusOf(this.live.driver.node, subscriber, wallUs);
     return {
       ...stated,
       subscription: subscription === null ? null : this.toJson(subscriptionShape, subscription),
@@ -180,7 +180,7 @@ class AccountAnswers {
     return {
       ...this.signedAbout(records, subscriber),
       receipts: this.listJson(useShape, uses),
-      bills: bill === null || startOfMonth(parameters, month) > wallUs ? [] : [tellBill(bill)],
+      bills: bill === null || startOfMonth(parameters, month) > wallUs ? [] : [billToJson(bill)],
     };
   }
 
@@ -191,7 +191,7 @@ class AccountAnswers {
     return {
       ...this.signedAbout(records, subscriber),
       receipts: this.listJson(useShape, records.uses.get(subscriber) ?? []),
-      bills: billsOf(records, node.config.parameters, subscriber, wallUs)?.map(tellBill) ?? [],
+      bills: billsOf(records, node.config.parameters, subscriber, wallUs)?.map(billToJson) ?? [],
     };
   }
 
@@ -214,10 +214,10 @@ class AccountAnswers {
   }
 }
 
-function tellBill({ month, fixedMicros, micros, roundingMicros, lines }: Bill): object {
-  return { month, fixedMicros, micros, roundingMicros, lines: lines.map(tellLine) };
+function billToJson({ month, fixedMicros, micros, roundingMicros, lines }: Bill): object {
+  return { month, fixedMicros, micros, roundingMicros, lines: lines.map(lineToJson) };
 }
 
-function tellLine({ use, ...cost }: BillLine): object {
+function lineToJson({ use, ...cost }: BillLine): object {
   return { id: use.id, wallUs: use.wallUs, tokens: tokensOf(use), ...cost };
 }

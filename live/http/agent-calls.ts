@@ -32,7 +32,7 @@ export interface AgentId {
 }
 
 /** The outcome of an agent request, or null on timeout. */
-export type Said = { readonly state: AgentState } | { readonly refused: Refused } | null;
+export type AgentOutcome = { readonly state: AgentState } | { readonly refused: Refused } | null;
 
 export interface FoundAgents {
   readonly agents: readonly AgentState[];
@@ -42,12 +42,12 @@ export interface FoundAgents {
 }
 
 /** A step's result and the pods that it read. */
-export interface StepMade {
+export interface StepOutput {
   readonly bytes: Uint8Array;
   readonly used: readonly UsedPod[];
 }
 
-export interface Answered {
+export interface Reply {
   readonly kind: number;
   readonly body: unknown;
 }
@@ -56,10 +56,10 @@ export interface Answered {
 const ANSWER_MS = 1_500;
 const MAX_WAITING = 1_024;
 /** Number of agents whose result hashes are remembered. The oldest are evicted. */
-const MAX_HEARD = 256;
+const MAX_REMEMBERED = 256;
 
 /** A listener. It returns true once it has received all the replies that it waits for. */
-type Hear = (envelope: Envelope) => boolean;
+type Listener = (envelope: Envelope) => boolean;
 
 export class AgentCalls {
   /** Counts of results: new, repeated identically, or different from before (which is a bug). */
@@ -69,7 +69,7 @@ export class AgentCalls {
     ['other', 0],
   ]);
   private readonly live: LiveNode;
-  private readonly waiting = new Map<Hear, () => void>();
+  private readonly waiting = new Map<Listener, () => void>();
   /** Result hashes by agent and step. */
   private readonly heard = new Map<string, Map<number, string>>();
   private nextAttempt = 1;
@@ -97,8 +97,8 @@ export class AgentCalls {
   }
 
   /** Starts an agent. Resolves once a host has stored it on disk. */
-  begin(id: AgentId, plan: Plan, withinMs: number): Promise<Said> {
-    return this.say(id, 0, AGENT, plan, withinMs);
+  begin(id: AgentId, plan: Plan, withinMs: number): Promise<AgentOutcome> {
+    return this.request(id, 0, AGENT, plan, withinMs);
   }
 
   /**
@@ -109,7 +109,7 @@ export class AgentCalls {
     const agents: AgentState[] = [];
     const answered = new Set<Peer>();
     let asked: readonly Peer[] = [];
-    const hears = this.hear(ANSWER_MS, (envelope) => {
+    const hears = this.listen(ANSWER_MS, (envelope) => {
       if (envelope.kind !== AGENTS_FOUND || !isOf(envelope, id)) return false;
       const found = envelope.body as AgentsFound;
       if (found.by === this.live.driver.node.self) asked = found.asked;
@@ -123,22 +123,22 @@ export class AgentCalls {
   }
 
   /** Stops an agent. `isRevoked` means that the owner withdrew consent. */
-  stop(state: AgentState, isRevoked: boolean): Promise<Said> {
+  stop(state: AgentState, isRevoked: boolean): Promise<AgentOutcome> {
     const body: StopAgent = { host: state.host, isRevoked };
-    return this.say(idOf(state), this.nextAttempt++, AGENT_STOP, body, ANSWER_MS);
+    return this.request(idOf(state), this.nextAttempt++, AGENT_STOP, body, ANSWER_MS);
   }
 
   /** Fetches each step's result. An entry is undefined if it is unavailable. */
-  async fetch(state: AgentState): Promise<(StepMade | undefined)[]> {
+  async fetch(state: AgentState): Promise<(StepOutput | undefined)[]> {
     const steps = Array.from({ length: state.step }, (_, step) => step);
     return Promise.all(steps.map((step) => this.fetchStep(state, step)));
   }
 
-  private async fetchStep(state: AgentState, step: number): Promise<StepMade | undefined> {
+  private async fetchStep(state: AgentState, step: number): Promise<StepOutput | undefined> {
     const id = idOf(state);
     const attempt = this.nextAttempt++;
     let result: StepResult | undefined;
-    const hears = this.hear(ANSWER_MS, (envelope) => {
+    const hears = this.listen(ANSWER_MS, (envelope) => {
       if (!isOf(envelope, id) || envelope.attempt !== attempt) return false;
       if (envelope.kind === STEP_RESULT) result = envelope.body as StepResult;
       return true;
@@ -151,11 +151,11 @@ export class AgentCalls {
   }
 
   /** Sends any message, and resolves to the first reply, or to null on timeout. */
-  async ask(id: AgentId, kind: number, body: unknown, ms: number): Promise<Answered | null> {
+  async ask(id: AgentId, kind: number, body: unknown, ms: number): Promise<Reply | null> {
     if (this.waiting.size >= MAX_WAITING)
-      return { kind: REFUSED, body: full('this gateway has too many pending requests; retry later') };
-    let answered: Answered | null = null;
-    const hears = this.hear(ms, (envelope) => {
+      return { kind: REFUSED, body: overloaded('this gateway has too many pending requests; retry later') };
+    let answered: Reply | null = null;
+    const hears = this.listen(ms, (envelope) => {
       if (!isOf(envelope, id)) return false;
       answered = { kind: envelope.kind, body: envelope.body };
       return true;
@@ -165,11 +165,17 @@ export class AgentCalls {
     return answered;
   }
 
-  private async say(id: AgentId, attempt: number, kind: number, body: unknown, ms: number): Promise<Said> {
+  private async request(
+    id: AgentId,
+    attempt: number,
+    kind: number,
+    body: unknown,
+    ms: number,
+  ): Promise<AgentOutcome> {
     if (this.waiting.size >= MAX_WAITING)
-      return { refused: full('this gateway has too many pending requests; retry later') };
-    let said: Said = null;
-    const hears = this.hear(ms, (envelope) => {
+      return { refused: overloaded('this gateway has too many pending requests; retry later') };
+    let said: AgentOutcome = null;
+    const hears = this.listen(ms, (envelope) => {
       if (!isOf(envelope, id) || envelope.attempt !== attempt) return false;
       if (envelope.kind === AGENT_STATE) said = { state: envelope.body as AgentState };
       else if (envelope.kind === REFUSED) said = { refused: envelope.body as Refused };
@@ -181,7 +187,7 @@ export class AgentCalls {
   }
 
   /** Resolves when `hear` returns true or the timeout expires. */
-  private hear(ms: number, hear: Hear): Promise<void> {
+  private listen(ms: number, hear: Listener): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         clearTimeout(timer);
@@ -210,7 +216,7 @@ export class AgentCalls {
     const key = `${origin}-${originBoot}-${n}`;
     let steps = this.heard.get(key);
     if (steps === undefined) this.heard.set(key, (steps = new Map()));
-    if (this.heard.size > MAX_HEARD) this.heard.delete(this.heard.keys().next().value!);
+    if (this.heard.size > MAX_REMEMBERED) this.heard.delete(this.heard.keys().next().value!);
     const before = steps.get(step);
     steps.set(step, answer.hash);
     const came = before === undefined ? 'first' : before === answer.hash ? 'again' : 'other';
@@ -226,6 +232,6 @@ function isOf({ origin, originBoot, n }: Envelope, id: AgentId): boolean {
   return origin === id.owner && originBoot === id.boot && n === id.n;
 }
 
-export function full(detail: string): Refused {
+export function overloaded(detail: string): Refused {
   return { code: OVERLOADED, retryAfterUs: 1_000_000, detail, struck: [] };
 }

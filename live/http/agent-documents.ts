@@ -17,8 +17,8 @@ import {
   type Proposed,
   type Word,
 } from '../../core/schema/consent-documents.ts';
-import { dateAfter, revokedTo } from '../../core/consent/consent-log.ts';
-import { proposedHash, wordHash } from '../../core/consent/consent-hashes.ts';
+import { dateAfter, lastRevocation } from '../../core/consent/consent-log.ts';
+import { proposedHash, lockDecisionHash } from '../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 import { locksOf, proposalHash } from '../../core/consent/agent-proposal.ts';
@@ -117,9 +117,9 @@ function signPermissions(
   const hash = proposedHash(pure, terms);
   const proposal: Proposal = { terms, signature: signHash(identity, hash) };
   const word = (lock: Lock, pod: string, said: number, log: ConsentLog): Word => {
-    const dated = { version: revokedTo(log) + 1, wallUs: dateAfter(log, wallUs) };
+    const dated = { version: lastRevocation(log) + 1, wallUs: dateAfter(log, wallUs) };
     const spoken = { by: owner, ...dated, said, authorisation: EXPLICIT, detail: '', untilWallUs };
-    return { ...spoken, signature: signHash(identity, wordHash(pure, lock, pod, hash, spoken)) };
+    return { ...spoken, signature: signHash(identity, lockDecisionHash(pure, lock, pod, hash, spoken)) };
   };
   return pods.map((pod, i) => {
     const log = logs.get(numbers[i]) ?? EMPTY_CONSENT_LOG;

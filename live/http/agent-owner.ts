@@ -1,7 +1,7 @@
 /** Runs agents for unsigned HTTP requests, on behalf of the gateway's default user (R4-6). */
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { AgentState, Plan } from '../../core/schema/agent-plan.ts';
-import { AgentCalls, full, type AgentId, type FoundAgents, type Said } from './agent-calls.ts';
+import { AgentCalls, overloaded, type AgentId, type FoundAgents, type AgentOutcome } from './agent-calls.ts';
 import { BEGIN_MS, contentOf, signPlan } from './agent-documents.ts';
 import type { AgentRequest } from './agent-request.ts';
 import type { IdempotencyKeys } from './idempotency-keys.ts';
@@ -37,12 +37,12 @@ export class AgentOwner {
    * Signs and starts an agent, and resolves once a host has stored it. A retry with the same key refers to the same
    * agent. Throws KeyReused if the key was used for a different request.
    */
-  async begin(asked: AgentRequest, key: string | null): Promise<{ id: AgentId; said: Said }> {
+  async begin(asked: AgentRequest, key: string | null): Promise<{ id: AgentId; said: AgentOutcome }> {
     const known = key === null ? undefined : this.keys.find(key, asked);
     const id = this.idOf(known ?? this.takeN());
     const plan = (known === undefined ? undefined : this.plans.get(known)) ?? this.planOf(asked);
     if (plan === null)
-      return { id, said: { refused: full('the content buffer of the gateway is full; retry later') } };
+      return { id, said: { refused: overloaded('the content buffer of the gateway is full; retry later') } };
     if (key !== null && known === undefined) {
       this.keys.remember(key, id.n, asked);
       this.plans.set(id.n, plan);
@@ -55,7 +55,7 @@ export class AgentOwner {
     return this.calls.list(this.idOf(this.takeN()));
   }
 
-  stop(state: AgentState, isRevoked: boolean): Promise<Said> {
+  stop(state: AgentState, isRevoked: boolean): Promise<AgentOutcome> {
     return this.calls.stop(state, isRevoked);
   }
 

@@ -9,10 +9,10 @@ import {
   isName,
   MAX_TEXT_CHARACTERS,
   MAX_TOKENS,
-  measure,
-  readTerms,
-  shown,
-  type Terms,
+  describeLength,
+  readPlacementTerms,
+  describeValue,
+  type PlacementTerms,
 } from './ask-request.ts';
 
 export interface RequestedStep {
@@ -25,7 +25,7 @@ export interface RequestedStep {
   readonly pods: readonly number[];
 }
 
-export interface AgentRequest extends Terms {
+export interface AgentRequest extends PlacementTerms {
   readonly steps: readonly RequestedStep[];
   /** A description of what the agent will do, and why. */
   readonly proposal: string;
@@ -74,17 +74,19 @@ export function readAgentRequest(body: unknown, homeRegion: string): AgentReques
   const { proposal, minTrust = 1, regions = [homeRegion], budgetMs = DEFAULT_BUDGET_MS } = fields;
   if (typeof proposal !== 'string' || proposal === '' || proposal.length > MAX_PROPOSAL_CHARACTERS)
     return bad(
-      `proposal: expected a description of what will happen and why, in 1 to ${MAX_PROPOSAL_CHARACTERS} characters, found ${measure(proposal)}`,
+      `proposal: expected a description of what will happen and why, in 1 to ${MAX_PROPOSAL_CHARACTERS} characters, found ${describeLength(proposal)}`,
     );
-  const terms = readTerms(minTrust, regions);
+  const terms = readPlacementTerms(minTrust, regions);
   if (typeof terms === 'string') return bad(terms);
   const { budgetTokens = MAX_BUDGET_TOKENS } = fields;
   if (!isCount(budgetTokens, MAX_BUDGET_TOKENS))
     return bad(
-      `budgetTokens: a whole number of 1 to ${MAX_BUDGET_TOKENS} is expected, found ${shown(budgetTokens)}`,
+      `budgetTokens: a whole number of 1 to ${MAX_BUDGET_TOKENS} is expected, found ${describeValue(budgetTokens)}`,
     );
   if (!isCount(budgetMs, MAX_BUDGET_MS))
-    return bad(`budgetMs: a whole number of 1 to ${MAX_BUDGET_MS} is expected, found ${shown(budgetMs)}`);
+    return bad(
+      `budgetMs: a whole number of 1 to ${MAX_BUDGET_MS} is expected, found ${describeValue(budgetMs)}`,
+    );
   const pods = [...new Set(steps.flatMap((step) => step.pods))];
   if (pods.length > MAX_TOUCHED) return bad(`steps: one agent may use at most ${MAX_TOUCHED} pods`);
   if (pods.length > 0 && terms.regions.length > MAX_POD_REGIONS)
@@ -103,7 +105,7 @@ function findClosedLock({ understood, authorise }: Record<string, unknown>): str
 
 function readSteps(steps: unknown, defaultMaxTokens: number): RequestedStep[] | string {
   if (!Array.isArray(steps) || steps.length === 0 || steps.length > MAX_STEPS)
-    return `steps: a list of 1 to ${MAX_STEPS} steps is expected, found ${Array.isArray(steps) ? `${steps.length} steps` : measure(steps)}`;
+    return `steps: a list of 1 to ${MAX_STEPS} steps is expected, found ${Array.isArray(steps) ? `${steps.length} steps` : describeLength(steps)}`;
   const read: RequestedStep[] = [];
   for (const [i, step] of (steps as unknown[]).entries()) {
     const place = `steps[${i}]`;
@@ -111,16 +113,17 @@ function readSteps(steps: unknown, defaultMaxTokens: number): RequestedStep[] | 
     const unknown = findUnknownField(step as Record<string, unknown>, STEP_FIELDS, 'a step');
     if (unknown !== null) return `${place}: ${unknown}`;
     const { model, text = null } = step as Record<string, unknown>;
-    if (!isName(model)) return `${place}.model: the name of a model is expected, found ${shown(model)}`;
+    if (!isName(model))
+      return `${place}.model: the name of a model is expected, found ${describeValue(model)}`;
     if (text === null && i === 0) return `${place}.text: the first step needs a text`;
     if (text !== null && (typeof text !== 'string' || text === '' || text.length > MAX_TEXT_CHARACTERS))
-      return `${place}.text: a text of 1 to ${MAX_TEXT_CHARACTERS} characters is expected, found ${measure(text)}`;
+      return `${place}.text: a text of 1 to ${MAX_TEXT_CHARACTERS} characters is expected, found ${describeLength(text)}`;
     const { pods = [] } = step as Record<string, unknown>;
     if (!isPodList(pods))
-      return `${place}.pods: a list of at most ${MAX_PODS_OF_REQUEST} distinct pod numbers is expected, found ${shown(pods)}`;
+      return `${place}.pods: a list of at most ${MAX_PODS_OF_REQUEST} distinct pod numbers is expected, found ${describeValue(pods)}`;
     const { maxTokens } = step as Record<string, unknown>;
     if (maxTokens !== undefined && !isCount(maxTokens, MAX_TOKENS))
-      return `${place}.maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${shown(maxTokens)}`;
+      return `${place}.maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${describeValue(maxTokens)}`;
     read.push({ model, text, maxTokens: maxTokens ?? defaultMaxTokens, pods });
   }
   return read;

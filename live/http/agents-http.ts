@@ -2,15 +2,15 @@
 import type { Express, Request, RequestHandler, Response } from 'express';
 import { AGENT_STATES, type AgentState } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
-import { idOf, type AgentId, type FoundAgents, type Said, type StepMade } from './agent-calls.ts';
+import { idOf, type AgentId, type FoundAgents, type AgentOutcome, type StepOutput } from './agent-calls.ts';
 import type { AgentOwner } from './agent-owner.ts';
 import { readAgentRequest } from './agent-request.ts';
-import type { AgentVisits } from './signed-agents.ts';
-import { nameOf, readKey, sendFault, sendKeyReused, sendRefused } from './http-replies.ts';
-import { isOfThisMachine } from '../base/host-check.ts';
+import type { SignedAgents } from './signed-agents.ts';
+import { nameOf, readKey, sendError, sendKeyReused, sendRefused } from './http-replies.ts';
+import { isLoopback } from '../base/host-check.ts';
 import { decodeResult, payloadType } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { readDocument, sendUnsigned, sendWrong, type Authenticator } from './authenticator.ts';
+import { readDocument, sendUnsigned, sendRequestError, type Authenticator } from './authenticator.ts';
 
 const AGENT_ID = /^(\d{1,15})-(\d{1,15})$/;
 /** Size limit of a signed plan with its texts. */
@@ -19,7 +19,7 @@ const PLAN_LIMIT = 512 * 1024;
 /** The handlers for the gateway's default user (`owner`) and for signed requests (`visits`). */
 export interface AgentHttp {
   readonly owner: AgentOwner;
-  readonly visits: AgentVisits;
+  readonly visits: SignedAgents;
   readonly authenticator: Authenticator;
   readonly readBody: RequestHandler;
 }
@@ -60,7 +60,7 @@ export function routeAgents(app: Express, live: LiveNode, http: AgentHttp): void
   app.delete('/v1/agents/:id', (request, response) => stopAgent(live, http, request, response));
   app.all(['/v1/agents', '/v1/agents/:id'], (request, response) => {
     const allowed = request.path === '/v1/agents' ? 'GET, POST' : 'GET, DELETE';
-    sendFault(
+    sendError(
       response.setHeader('Allow', allowed),
       405,
       'METHOD_NOT_ALLOWED',
@@ -75,7 +75,7 @@ function isSigned(request: Request): boolean {
 
 /** Unsigned requests act as the gateway's own user, so they must be local. Otherwise anyone could control its agents. */
 function mayActUnsigned({ socket }: Request, response: Response): boolean {
-  if (isOfThisMachine(socket.remoteAddress)) return true;
+  if (isLoopback(socket.remoteAddress)) return true;
   sendUnsigned(
     response,
     'agent requests from another machine must be signed: Authorization: Watershed key=…',
@@ -102,7 +102,7 @@ async function beginAgent(
 ): Promise<void> {
   const asked = readAgentRequest(request.body, live.driver.node.config.manifest.region);
   if ('detail' in asked) {
-    sendFault(response, asked.code === 'BAD_REQUEST' ? 400 : 403, asked.code, asked.detail);
+    sendError(response, asked.code === 'BAD_REQUEST' ? 400 : 403, asked.code, asked.detail);
     return;
   }
   if (asked.pods.length > 0) {
@@ -116,7 +116,7 @@ async function beginAgent(
   if (key === undefined) return;
   try {
     const { id, said } = await owner.begin(asked, key);
-    sendBegun(live, response, id, said);
+    sendStarted(live, response, id, said);
   } catch (error) {
     sendKeyReused(response, error);
   }
@@ -132,19 +132,19 @@ async function beginSigned(
   if (visit === null) return;
   try {
     const { id, said } = await visits.begin(visit, await readDocument(request, visit, PLAN_LIMIT));
-    sendBegun(live, response, id, said);
+    sendStarted(live, response, id, said);
   } catch (error) {
-    sendWrong(live, response, null, error);
+    sendRequestError(live, response, null, error);
   }
 }
 
-function sendBegun(live: LiveNode, response: Response, id: AgentId, said: Said): void {
+function sendStarted(live: LiveNode, response: Response, id: AgentId, said: AgentOutcome): void {
   const agent = nameAgent(id);
   if (said !== null && 'state' in said) response.status(201).location(`/v1/agents/${agent}`);
-  sendSaid(live, response, agent, said);
+  sendOutcome(live, response, agent, said);
 }
 
-function sendSaid(live: LiveNode, response: Response, agent: string, said: Said): void {
+function sendOutcome(live: LiveNode, response: Response, agent: string, said: AgentOutcome): void {
   if (said === null) sendRefused(live, response, UNKNOWN_OUTCOME, null, { agent });
   else if ('refused' in said) sendRefused(live, response, said.refused.code, said.refused, { agent });
   else response.json(describe(live, said.state));
@@ -158,13 +158,13 @@ async function stopAgent(
 ): Promise<void> {
   const { revoke } = request.query;
   if (revoke !== undefined && revoke !== 'true' && revoke !== 'false') {
-    sendFault(response, 400, 'BAD_REQUEST', 'revoke: true or false is expected');
+    sendError(response, 400, 'BAD_REQUEST', 'revoke: true or false is expected');
     return;
   }
   const found = await findAgent(live, http, request, response);
   if (found === null) return;
   const said = await http.owner.calls.stop(found, revoke === 'true');
-  sendSaid(live, response, nameAgent(idOf(found)), said);
+  sendOutcome(live, response, nameAgent(idOf(found)), said);
 }
 
 /** Fetches the state of the agent in the path. Returns null, after sending an error response, if the caller has none. */
@@ -179,7 +179,7 @@ async function findAgent(
   const name = String(request.params['id']);
   const [, boot, n] = AGENT_ID.exec(name) ?? [];
   if (boot === undefined) {
-    sendFault(response, 404, 'NOT_FOUND', 'an agent id consists of two numbers, e.g. 1-7');
+    sendError(response, 404, 'NOT_FOUND', 'an agent id consists of two numbers, e.g. 1-7');
     return null;
   }
   const found = await list();
@@ -187,7 +187,7 @@ async function findAgent(
     ({ ownerBoot, n: number }) => ownerBoot === Number(boot) && number === Number(n),
   );
   if (state !== undefined) return state;
-  if (found.silent.length === 0) sendFault(response, 404, 'NOT_FOUND', `no host has an agent ${name}`);
+  if (found.silent.length === 0) sendError(response, 404, 'NOT_FOUND', `no host has an agent ${name}`);
   else {
     const silent = found.silent.map((host) => nameOf(live, host)).join(', ');
     const detail = `no answer from ${silent}`.slice(0, 250);
@@ -219,7 +219,7 @@ function describeHosts(live: LiveNode, { asked, silent }: FoundAgents): Record<s
 }
 
 /** Returns a step's result, or null if it could not be fetched. Only the agent's owner can read an encrypted result. */
-function readResult(made: StepMade | undefined): unknown {
+function readResult(made: StepOutput | undefined): unknown {
   if (made === undefined) return null;
   const { bytes } = made;
   return payloadType(bytes) === 'encrypted'
@@ -228,7 +228,7 @@ function readResult(made: StepMade | undefined): unknown {
 }
 
 /** Lists the pods that each step read, with the consent hash that also appears on receipts (R6.2-4). */
-function describeUses(live: LiveNode, made: readonly (StepMade | undefined)[]): object[] {
+function describeUses(live: LiveNode, made: readonly (StepOutput | undefined)[]): object[] {
   return made.flatMap((step, i) =>
     (step?.used ?? []).map(({ owner, number, proposal }) => {
       return { step: i + 1, pod: { owner: live.ids.idOf(owner), number }, consent: proposal };

@@ -3,7 +3,7 @@ import type { Response } from 'express';
 import { decodeAnswer, MalformedPayload } from '../devices/payloads.ts';
 import type { Output } from '../inference/task.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { Ending } from './gateway-user.ts';
+import type { RequestOutcome } from './gateway-user.ts';
 
 /** These headers stop caches and reverse proxies from buffering a stream. */
 export const STREAM_HEADERS = { 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' } as const;
@@ -24,7 +24,7 @@ export function disconnectSignal(response: Response): AbortSignal {
  */
 export function readOutput(
   live: LiveNode,
-  { answer, question: { task } }: Ending,
+  { answer, question: { task } }: RequestOutcome,
   streamed: string,
 ): Output | null {
   const bytes = answer === null ? undefined : live.contents.get(answer.answer);

@@ -14,26 +14,26 @@ import { isSigned } from '../base/signed-request.ts';
 import { answerToJson } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { disconnectSignal, readOutput, STREAM_HEADERS } from './answers.ts';
-import type { Client, Ending, GatewayUser, Question } from './gateway-user.ts';
+import type { Client, RequestOutcome, GatewayUser, InferenceRequest } from './gateway-user.ts';
 import {
   describeRefusal,
   nameOf,
   readKey,
   requestIdOf,
-  sendFault,
+  sendError,
   sendKeyReused,
   sendRefused,
 } from './http-replies.ts';
 import type { Metrics } from './metrics.ts';
 import { beganMsOf } from './open-requests.ts';
-import { readDocument, sendWrong, type Authenticator } from './authenticator.ts';
+import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
 import { readQuestion } from './ask-request.ts';
 
 const BODY_LIMIT = 512 * 1024;
 const NDJSON = 'application/x-ndjson';
 
 /** The outcome that replaces an answer that arrived after the deadline. */
-const LATE: Pick<Ending, 'code' | 'answer' | 'refused'> = {
+const LATE: Pick<RequestOutcome, 'code' | 'answer' | 'refused'> = {
   code: DEADLINE_EXCEEDED,
   answer: null,
   refused: {
@@ -44,7 +44,7 @@ const LATE: Pick<Ending, 'code' | 'answer' | 'refused'> = {
   } satisfies Refused,
 };
 
-export function routeQuestions(
+export function routeAsk(
   app: Express,
   live: LiveNode,
   gateway: { user: GatewayUser; metrics: Metrics; authenticator: Authenticator; readBody: RequestHandler },
@@ -55,10 +55,10 @@ export function routeQuestions(
     response: Response,
     body: unknown,
     key: string | null,
-    ask: (question: Question, client: Client) => Promise<Ending>,
+    ask: (question: InferenceRequest, client: Client) => Promise<RequestOutcome>,
   ): Promise<void> {
     const question = readQuestion(body, live.driver.node.config.manifest.region);
-    if (typeof question === 'string') return sendFault(response, 400, 'BAD_REQUEST', question);
+    if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
     try {
       const beganMs = beganMsOf(response);
       let streamed = '';
@@ -76,7 +76,7 @@ export function routeQuestions(
       // An answer with a receipt is billed, so it is delivered even if it is late.
       const isLate =
         ending.receipt === null && !response.headersSent && performance.now() - beganMs > question.deadlineMs;
-      sendEnding(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending, streamed);
+      sendOutcome(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending, streamed);
     } catch (error) {
       sendKeyReused(response, error);
     }
@@ -91,7 +91,7 @@ export function routeQuestions(
       const body = await readDocument(request, visit, BODY_LIMIT);
       await answer(response, body, key, (question, client) => user.askFor(person, question, key, client));
     } catch (error) {
-      sendWrong(live, response, null, error);
+      sendRequestError(live, response, null, error);
     }
   });
   app.post('/v1/ask', readBody, async (request, response) => {
@@ -100,12 +100,12 @@ export function routeQuestions(
     await answer(response, request.body, key, (question, client) => user.ask(question, key, client));
   });
   app.all('/v1/ask', (_request, response) => {
-    sendFault(response.setHeader('Allow', 'POST'), 405, 'METHOD_NOT_ALLOWED', 'use POST');
+    sendError(response.setHeader('Allow', 'POST'), 405, 'METHOD_NOT_ALLOWED', 'use POST');
   });
 }
 
 /** Sends the outcome as a JSON body or, after a stream has begun, as its last line. */
-function sendEnding(live: LiveNode, response: Response, ending: Ending, streamed: string): void {
+function sendOutcome(live: LiveNode, response: Response, ending: RequestOutcome, streamed: string): void {
   const requestId = requestIdOf(live, ending);
   const totalMs = (ending.endedWallUs - ending.askedWallUs) / 1_000;
   const { answer, receipt } = ending;
@@ -130,7 +130,7 @@ function sendEnding(live: LiveNode, response: Response, ending: Ending, streamed
     tokens: { context: answer.contextTokens, generated: answer.generatedTokens },
     timings: { totalMs, queuedMs: answer.queuedUs / 1_000, computedMs: answer.computedUs / 1_000 },
     requestId,
-    ...(receipt === null ? {} : { receipt: tellUse(live, receipt) }),
+    ...(receipt === null ? {} : { receipt: receiptToJson(live, receipt) }),
   };
   if (!response.headersSent) return void response.json(body);
   const rest = output.kind === 'text' ? output.text.slice(streamed.length) : '';
@@ -144,6 +144,6 @@ function writeLine(response: Response, value: object): void {
 }
 
 /** Converts a receipt to the JSON form that files also use. */
-export function tellUse(live: LiveNode, use: Use): unknown {
+export function receiptToJson(live: LiveNode, use: Use): unknown {
   return toJson(useShape, use, (peer) => live.ids.idOf(peer));
 }

@@ -3,7 +3,7 @@ import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
-import type { Question } from './gateway-user.ts';
+import type { InferenceRequest } from './gateway-user.ts';
 
 const FIELDS = ['model', 'text', 'minTrust', 'regions', 'deadlineMs', 'untilMs', 'maxTokens', 'stream'];
 export const MAX_TOKENS = 1_000_000;
@@ -17,28 +17,29 @@ const DEFAULT_DEADLINE_MS = 30_000;
 const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 
 /** Parses the body, or returns an error message. Without `regions`, the prompt never leaves `homeRegion` (R5.3-4). */
-export function readQuestion(body: unknown, homeRegion: string): Question | string {
+export function readQuestion(body: unknown, homeRegion: string): InferenceRequest | string {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     return 'a JSON object is expected, sent as application/json: {"model": "…", "text": "…"}';
   const fields = body as Record<string, unknown>;
   const unknown = findUnknownField(fields, FIELDS, 'a question');
   if (unknown !== null) return unknown;
   const { model, text, minTrust = 1, regions = [homeRegion], deadlineMs = DEFAULT_DEADLINE_MS } = fields;
-  if (!isName(model)) return `model: the name of a model is expected, found ${shown(model)}`;
+  if (!isName(model)) return `model: the name of a model is expected, found ${describeValue(model)}`;
   if (typeof text !== 'string' || text === '' || text.length > MAX_TEXT_CHARACTERS)
-    return `text: a text of 1 to ${MAX_TEXT_CHARACTERS} characters is expected, found ${measure(text)}`;
-  const terms = readTerms(minTrust, regions);
+    return `text: a text of 1 to ${MAX_TEXT_CHARACTERS} characters is expected, found ${describeLength(text)}`;
+  const terms = readPlacementTerms(minTrust, regions);
   if (typeof terms === 'string') return terms;
   const isTime = Number.isInteger(deadlineMs);
   if (!isTime || (deadlineMs as number) < LEAST_DEADLINE_MS || (deadlineMs as number) > MAX_DEADLINE_MS)
-    return `deadlineMs: a whole number of ${LEAST_DEADLINE_MS} to ${MAX_DEADLINE_MS} is expected, found ${shown(deadlineMs)}`;
+    return `deadlineMs: a whole number of ${LEAST_DEADLINE_MS} to ${MAX_DEADLINE_MS} is expected, found ${describeValue(deadlineMs)}`;
   const until = fields['untilMs'] === undefined ? {} : { untilMs: fields['untilMs'] as number };
-  if (until.untilMs !== undefined && !isNow(until.untilMs))
+  if (until.untilMs !== undefined && !isValidExpiry(until.untilMs))
     return `untilMs: expected an expiry time in milliseconds since 1970, at most a minute ahead; the gateway's time is ${Date.now()}`;
   const { maxTokens = DEFAULT_MAX_TOKENS, stream: isStreamed = false } = fields;
   if (!isCount(maxTokens, MAX_TOKENS))
-    return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${shown(maxTokens)}`;
-  if (typeof isStreamed !== 'boolean') return `stream: true or false is expected, found ${shown(isStreamed)}`;
+    return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${describeValue(maxTokens)}`;
+  if (typeof isStreamed !== 'boolean')
+    return `stream: true or false is expected, found ${describeValue(isStreamed)}`;
   const task = { kind: 'text', text } as const;
   return { model, task, maxTokens, isStreamed, ...terms, deadlineMs: deadlineMs as number, ...until };
 }
@@ -50,7 +51,7 @@ export function isCount(value: unknown, most: number): value is number {
 /** Tolerated clock skew. */
 const MAX_SKEW_MS = WALL_SKEW_BOUND_US / 1_000;
 
-function isNow(untilMs: unknown): boolean {
+function isValidExpiry(untilMs: unknown): boolean {
   const aheadMs = Number.isSafeInteger(untilMs) ? (untilMs as number) - Date.now() : NaN;
   return aheadMs > -MAX_SKEW_MS && aheadMs <= MAX_DEADLINE_MS + MAX_SKEW_MS;
 }
@@ -64,25 +65,25 @@ export function findUnknownField(
   const unknown = Object.keys(fields).find((field) => !known.includes(field));
   if (unknown === undefined) return null;
   const hint = didYouMean(nearestSpelling(unknown, known)) || `there are ${known.join(', ')}`;
-  return `${shown(unknown)} is not a field of ${what}; ${hint}`;
+  return `${describeValue(unknown)} is not a field of ${what}; ${hint}`;
 }
 
 /** Restrictions on which nodes may process a request. */
-export interface Terms {
+export interface PlacementTerms {
   readonly minTrust: number;
   readonly regions: readonly string[];
 }
 
 /** Parses the restrictions, or returns an error message. */
-export function readTerms(minTrust: unknown, regions: unknown): Terms | string {
+export function readPlacementTerms(minTrust: unknown, regions: unknown): PlacementTerms | string {
   const level = typeof minTrust === 'string' ? TRUST_LEVELS.findIndex((name) => name === minTrust) : minTrust;
   if (!Number.isInteger(level) || (level as number) < 1 || (level as number) > 4)
-    return `minTrust: 1 to 4 or one of ${TRUST_LEVELS.slice(1).join(', ')} is expected, found ${shown(minTrust)}`;
+    return `minTrust: 1 to 4 or one of ${TRUST_LEVELS.slice(1).join(', ')} is expected, found ${describeValue(minTrust)}`;
   if (!Array.isArray(regions) || regions.length === 0 || regions.length > MAX_REGIONS)
-    return `regions: a list of 1 to ${MAX_REGIONS} regions is expected, found ${shown(regions)}`;
+    return `regions: a list of 1 to ${MAX_REGIONS} regions is expected, found ${describeValue(regions)}`;
   const badRegion: unknown = regions.find((region) => !isRegion(region));
   if (badRegion !== undefined)
-    return `regions: paths such as "eu" or "eu/fr" are expected, found ${shown(badRegion)}`;
+    return `regions: paths such as "eu" or "eu/fr" are expected, found ${describeValue(badRegion)}`;
   return { minTrust: level as number, regions: regions as string[] };
 }
 
@@ -97,11 +98,11 @@ function isRegion(region: unknown): boolean {
 }
 
 /** Describes a text by its length only, because errors must not quote private text. */
-export function measure(text: unknown): string {
+export function describeLength(text: unknown): string {
   if (typeof text === 'string') return `${text.length} characters`;
   return text === undefined ? 'nothing' : `a value of type ${text === null ? 'null' : typeof text}`;
 }
 
-export function shown(value: unknown): string {
+export function describeValue(value: unknown): string {
   return value === undefined ? 'nothing' : JSON.stringify(value).slice(0, 80);
 }

@@ -4,16 +4,16 @@ import type { Request, Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED, type ErrorCode } from '../../core/schema/outcomes.ts';
-import { readKey, sendFault, sendKeyReused, sendRefused } from './http-replies.ts';
+import { readKey, sendError, sendKeyReused, sendRefused } from './http-replies.ts';
 import { hashBytes, idOfPublicKey, PeerTableFull } from '../base/identity.ts';
-import { JsonFault, parseJson } from '../base/json-shape.ts';
+import { JsonError, parseJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { ParcelFault } from './pod-parcel.ts';
-import { HeardRequests } from './replay-guard.ts';
+import { ParcelError } from './pod-parcel.ts';
+import { ReplayGuard } from './replay-guard.ts';
 import { findTimeFault, readAuthorization, textOf, type Authorization } from '../base/signed-request.ts';
 
 /** An authenticated request. */
-export interface Visit {
+export interface SignedCall {
   readonly person: Peer;
   readonly key: string | null;
   readonly waitMs: number;
@@ -21,38 +21,38 @@ export interface Visit {
 }
 
 /** An authenticated request about a pod. */
-export interface PodVisit extends Visit {
+export interface SignedPodCall extends SignedCall {
   readonly owner: Peer;
   readonly number: number;
   readonly pod: string;
 }
 
-export const OTHER_BODY = 'the body does not match the signed hash';
+export const BODY_MISMATCH = 'the body does not match the signed hash';
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 60_000;
 
 export class Authenticator {
   private readonly live: LiveNode;
-  private heard: HeardRequests | null = null;
+  private heard: ReplayGuard | null = null;
 
   constructor(live: LiveNode) {
     this.live = live;
   }
 
   /** Authenticates a pod request. Returns null after sending an error response. */
-  admit(request: Request, response: Response): PodVisit | null {
+  admit(request: Request, response: Response): SignedPodCall | null {
     const visit = this.admitPerson(request, response);
     if (visit === null) return null;
     try {
       return { ...visit, ...this.podOf(request) };
     } catch (error) {
-      sendWrong(this.live, response, null, error);
+      sendRequestError(this.live, response, null, error);
       return null;
     }
   }
 
   /** Authenticates a request. Returns null after sending an error response. */
-  admitPerson(request: Request, response: Response): Visit | null {
+  admitPerson(request: Request, response: Response): SignedCall | null {
     const authorization = readAuthorization(request.get('Authorization'));
     if (authorization === null) {
       sendUnsigned(response, 'this request must be signed: Authorization: Watershed key=…');
@@ -62,27 +62,31 @@ export class Authenticator {
     if (key === undefined) return null;
     try {
       this.check(request, authorization, key);
-      return this.visitOf(request, authorization, key);
+      return this.signedCallOf(request, authorization, key);
     } catch (error) {
-      sendWrong(this.live, response, null, error);
+      sendRequestError(this.live, response, null, error);
       return null;
     }
   }
 
-  private podOf(request: Request): Pick<PodVisit, 'owner' | 'number' | 'pod'> {
+  private podOf(request: Request): Pick<SignedPodCall, 'owner' | 'number' | 'pod'> {
     const { ids } = this.live;
     // A request to list all pods has no pod number.
     const [ownerId, number] = [String(request.params['owner']), Number(request.params['number'] ?? 0)];
     if (!/^[0-9a-f]{64}$/.test(ownerId) || !Number.isSafeInteger(number) || number < 0)
-      throw new JsonFault('a pod path needs the id of its owner (64 hexadecimal digits) and a number');
+      throw new JsonError('a pod path needs the id of its owner (64 hexadecimal digits) and a number');
     const owner = ids.forStrangers.peerOf(ownerId);
     return { owner, number, pod: podIdOf(ids, owner, number) };
   }
 
-  private visitOf(request: Request, { publicKey, bodyHash }: Authorization, key: string | null): Visit {
+  private signedCallOf(
+    request: Request,
+    { publicKey, bodyHash }: Authorization,
+    key: string | null,
+  ): SignedCall {
     const waitMs = Number(request.query['waitMs'] ?? DEFAULT_WAIT_MS);
     if (!Number.isInteger(waitMs) || waitMs < 1 || waitMs > MAX_WAIT_MS)
-      throw new JsonFault(`waitMs: a whole number of 1 to ${MAX_WAIT_MS} is expected`);
+      throw new JsonError(`waitMs: a whole number of 1 to ${MAX_WAIT_MS} is expected`);
     const person = this.live.ids.forStrangers.peerOf(idOfPublicKey(publicKey));
     return { person, key, waitMs, bodyHash };
   }
@@ -95,33 +99,37 @@ export class Authenticator {
   ): void {
     const nowMs = Date.now();
     const late = findTimeFault(untilMs, nowMs);
-    if (late !== null) throw new Unsigned(late);
+    if (late !== null) throw new SignatureError(late);
     const { method, originalUrl: target } = request;
     const gateway = this.live.identity.id;
     const text = textOf({ method, target, gateway, key: key ?? '', untilMs, bodyHash });
     if (!this.live.ids.verifyRequest(publicKey, text, Buffer.from(signature, 'base64url')))
-      throw new Unsigned(`the signature does not match this request to ${this.live.config.name}`);
+      throw new SignatureError(`the signature does not match this request to ${this.live.config.name}`);
     // A write with an idempotency key is safe to replay.
     if (key !== null && method !== 'GET' && method !== 'HEAD') return;
-    this.heard ??= new HeardRequests(this.live.folder);
+    this.heard ??= new ReplayGuard(this.live.folder);
     const hearing = this.heard.take(hashBytes(`${publicKey}\n${text}`), untilMs, nowMs);
-    if (hearing === 'heard') throw new Unsigned('this request is a replay: sign it again');
+    if (hearing === 'heard') throw new SignatureError('this request is a replay: sign it again');
     if (hearing === 'full')
       throw new Refusal(OVERLOADED, 'too many signed requests: sign it again and retry later');
   }
 }
 
 /** Reads a JSON body and checks it against the signed hash. */
-export async function readDocument(request: Request, { bodyHash }: Visit, limit: number): Promise<unknown> {
+export async function readDocument(
+  request: Request,
+  { bodyHash }: SignedCall,
+  limit: number,
+): Promise<unknown> {
   if (Number(request.headers['content-length'] ?? Infinity) > limit)
-    throw new ParcelFault(413, `the body needs a Content-Length of at most ${limit} bytes`);
+    throw new ParcelError(413, `the body needs a Content-Length of at most ${limit} bytes`);
   const bytes = await buffer(request);
-  if (hashBytes(bytes) !== bodyHash) throw new Unsigned(OTHER_BODY);
+  if (hashBytes(bytes) !== bodyHash) throw new SignatureError(BODY_MISMATCH);
   return parseJson(bytes, 'the body');
 }
 
 /** The request's signature is invalid, expired or replayed, or does not match the body. */
-export class Unsigned extends Error {
+export class SignatureError extends Error {
   override readonly name = 'Unsigned';
 }
 
@@ -137,18 +145,23 @@ export class Refusal extends Error {
 }
 
 export function sendUnsigned(response: Response, detail: string): void {
-  sendFault(response.setHeader('WWW-Authenticate', 'Watershed'), 401, 'NOT_SIGNED', detail);
+  sendError(response.setHeader('WWW-Authenticate', 'Watershed'), 401, 'NOT_SIGNED', detail);
 }
 
 /** Sends the error response for a known request error, and rethrows any other error. */
-export function sendWrong(live: LiveNode, response: Response, visit: PodVisit | null, error: unknown): void {
+export function sendRequestError(
+  live: LiveNode,
+  response: Response,
+  visit: SignedPodCall | null,
+  error: unknown,
+): void {
   // The client disconnected, so there is no one to respond to.
   if ((error as NodeJS.ErrnoException).code === 'ECONNRESET') return;
-  if (error instanceof ParcelFault) {
+  if (error instanceof ParcelError) {
     const code = error.status === 413 ? 'TOO_LARGE' : 'BAD_REQUEST';
-    sendFault(response.setHeader('Connection', 'close'), error.status, code, error.message);
-  } else if (error instanceof JsonFault) sendFault(response, 400, 'BAD_REQUEST', error.message);
-  else if (error instanceof Unsigned) sendUnsigned(response, error.message);
+    sendError(response.setHeader('Connection', 'close'), error.status, code, error.message);
+  } else if (error instanceof JsonError) sendError(response, 400, 'BAD_REQUEST', error.message);
+  else if (error instanceof SignatureError) sendUnsigned(response, error.message);
   else if (error instanceof Refusal || error instanceof PeerTableFull) {
     const code = error instanceof Refusal ? error.code : OVERLOADED;
     const refused = { code, retryAfterUs: 1_000_000, detail: error.message, struck: [] };

@@ -2,13 +2,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { billsOf } from '../../core/economy/billing/bill.ts';
-import { charge, keepBooks, type Books, type Transaction } from '../../core/economy/billing/bookkeeping.ts';
+import { charge, deriveBooks, type Books, type Transaction } from '../../core/economy/billing/bookkeeping.ts';
 import { findKeepers } from '../../core/economy/usage/account-status.ts';
 import { recordsOfSubscriber } from '../../core/economy/usage/state.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 /** Bills and balances, computed from this gateway's usage records. */
-export interface KeptBooks {
+export interface LedgerSummary {
   readonly wallUs: number;
   /** Bills of the accounts that this node stores. */
   readonly bills: readonly Transaction[];
@@ -21,19 +21,19 @@ export interface KeptBooks {
 
 const TURN_MS = 10;
 /** A result is cached for this multiple of the time that it took to compute. */
-const REST = 20;
-const LEAST_REST_MS = 1_000;
+const CACHE_FACTOR = 20;
+const MIN_CACHE_MS = 1_000;
 
 export class Bookkeeper {
   private readonly live: LiveNode;
-  private last: Promise<KeptBooks> | null = null;
+  private last: Promise<LedgerSummary> | null = null;
   private againMs = 0;
 
   constructor(live: LiveNode) {
     this.live = live;
   }
 
-  read(): Promise<KeptBooks> {
+  read(): Promise<LedgerSummary> {
     if (this.last === null || performance.now() >= this.againMs) {
       this.againMs = Infinity;
       this.last = this.fold();
@@ -41,17 +41,17 @@ export class Bookkeeper {
     return this.last;
   }
 
-  private async fold(): Promise<KeptBooks> {
+  private async fold(): Promise<LedgerSummary> {
     const beganMs = performance.now();
     try {
       return await this.foldAll();
     } finally {
       const endMs = performance.now();
-      this.againMs = endMs + Math.max(LEAST_REST_MS, REST * (endMs - beganMs));
+      this.againMs = endMs + Math.max(MIN_CACHE_MS, CACHE_FACTOR * (endMs - beganMs));
     }
   }
 
-  private async foldAll(): Promise<KeptBooks> {
+  private async foldAll(): Promise<LedgerSummary> {
     const { node } = this.live.driver;
     const { parameters } = node.config;
     const wallUs = Date.now() * 1_000;
@@ -70,7 +70,7 @@ export class Bookkeeper {
       turnMs = performance.now();
     }
     const others = { ...records, subscriptions: new Map() };
-    const books = isExact ? keepBooks(node.pure, others, parameters, wallUs, bills) : null;
+    const books = isExact ? deriveBooks(node.pure, others, parameters, wallUs, bills) : null;
     return { wallUs, bills, books, accounts: records.subscriptions.size, kept };
   }
 }

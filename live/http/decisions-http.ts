@@ -13,7 +13,7 @@ import { toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
-export interface ToldDecisions {
+export interface DecisionsResponse {
   readonly format: 1;
   /** The responding node and its wall clock. */
   readonly node: string;
@@ -28,7 +28,7 @@ export interface ToldDecisions {
 }
 
 /** The node's own settings. */
-export interface ToldSettings {
+export interface SettingsResponse {
   readonly configured: Parameters;
   readonly inForce: Parameters;
   /** Settings on which the cluster overrides the council that it follows. */
@@ -36,10 +36,10 @@ export interface ToldSettings {
 }
 
 export function routeDecisions(app: Express, live: LiveNode): void {
-  app.get('/v1/decisions', (_request, response) => void response.json(tellDecisions(live)));
+  app.get('/v1/decisions', (_request, response) => void response.json(describeDecisions(live)));
 }
 
-function tellDecisions(live: LiveNode): ToldDecisions & ToldSettings {
+function describeDecisions(live: LiveNode): DecisionsResponse & SettingsResponse {
   const { ids, config, driver } = live;
   const { node } = driver;
   const { genesis, manifest } = node.given;
@@ -58,14 +58,14 @@ function tellDecisions(live: LiveNode): ToldDecisions & ToldSettings {
       const fields = toJson(documentShape, document, idOf) as Record<string, unknown>;
       return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
     }),
-    tariffs: tellTariffs(live),
+    tariffs: listTariffs(live),
     configured: node.given.parameters,
     inForce: node.config.parameters,
     divergences: governance === null ? [] : findDivergences(governance, genesis.region),
   };
 }
 
-function tellTariffs({ ids, driver: { node } }: LiveNode): ToldDecisions['tariffs'] {
+function listTariffs({ ids, driver: { node } }: LiveNode): DecisionsResponse['tariffs'] {
   const ledger = node.features['ledger'] as Ledger | null;
   const adopted = new Map(recordsOf(node).tariffs.map(({ name, fromWallUs }) => [name, fromWallUs]));
   return [...(ledger?.documents ?? [])]

@@ -27,13 +27,13 @@ import { PRIORITIES, type Priority } from '../../core/schema/priority.ts';
 import { MAX_STREAM_US, type RequestSpec } from '../../core/schema/request-spec.ts';
 import { decodePiece, encodeTask } from '../devices/payloads.ts';
 import type { Task } from '../inference/task.ts';
-import type { Answered } from './agent-calls.ts';
+import type { Reply } from './agent-calls.ts';
 import { AgentOwner } from './agent-owner.ts';
 import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
 import type { Identity } from '../base/identity.ts';
 import type { LiveNode, LocalUser } from '../node/live-node.ts';
 
-export interface Question {
+export interface InferenceRequest {
   readonly model: string;
   readonly task: Task;
   /** 0 means as many as the model's context allows. */
@@ -58,15 +58,15 @@ export interface Client {
 }
 
 /** A request's id. */
-interface Asked {
+interface RequestKey {
   readonly person: Peer;
   readonly boot: number;
   readonly n: number;
 }
 
 /** A request's outcome. */
-export interface Ending extends Asked {
-  readonly question: Question;
+export interface RequestOutcome extends RequestKey {
+  readonly question: InferenceRequest;
   readonly askedWallUs: number;
   readonly endedWallUs: number;
   readonly code: ErrorCode;
@@ -78,10 +78,10 @@ export interface Ending extends Asked {
   readonly priority: Priority | null;
 }
 
-interface OpenQuestion extends Asked {
-  readonly question: Question;
+interface PendingRequest extends RequestKey {
+  readonly question: InferenceRequest;
   readonly askedWallUs: number;
-  readonly waiters: { readonly client: Client; readonly resolve: (ending: Ending) => void }[];
+  readonly waiters: { readonly client: Client; readonly resolve: (ending: RequestOutcome) => void }[];
   /** Differs for each streamed call, so that the core can distinguish a reused key from a retransmission (R5.3-5). */
   readonly attempt: number;
   timer: NodeJS.Timeout;
@@ -108,8 +108,8 @@ export class GatewayUser implements LocalUser {
   /** The default user's agents. */
   readonly owner: AgentOwner;
   private readonly live: LiveNode;
-  private readonly onEnded: (ending: Ending) => void;
-  private readonly open = new Map<string, OpenQuestion>();
+  private readonly onEnded: (ending: RequestOutcome) => void;
+  private readonly open = new Map<string, PendingRequest>();
   private readonly keys: IdempotencyKeys;
   /** Idempotency keys of signed requests. */
   private readonly keysOfOthers: IdempotencyKeys;
@@ -118,7 +118,7 @@ export class GatewayUser implements LocalUser {
   private nextN = 1;
   private nextAttempt = 1;
 
-  constructor(live: LiveNode, identity: Identity, onEnded: (ending: Ending) => void) {
+  constructor(live: LiveNode, identity: Identity, onEnded: (ending: RequestOutcome) => void) {
     this.live = live;
     this.onEnded = onEnded;
     this.peer = live.ids.peerOf(identity.id);
@@ -136,7 +136,7 @@ export class GatewayUser implements LocalUser {
    * Submits a request and resolves to its outcome. A key that was used in the last two minutes returns the same outcome
    * without running the model again (R5.3-2). Throws KeyReused if the key was used for a different request.
    */
-  ask(question: Question, key: string | null, client: Client = {}): Promise<Ending> {
+  ask(question: InferenceRequest, key: string | null, client: Client = {}): Promise<RequestOutcome> {
     const known = key === null ? undefined : this.keys.find(key, question);
     const n = known ?? this.nextN++;
     if (key !== null && known === undefined) this.keys.remember(key, n, question);
@@ -145,7 +145,12 @@ export class GatewayUser implements LocalUser {
   }
 
   /** Like `ask`, for a signed request. The same key identifies the same request at every gateway. */
-  askFor(person: Peer, question: Question, key: string | null, client: Client): Promise<Ending> {
+  askFor(
+    person: Peer,
+    question: InferenceRequest,
+    key: string | null,
+    client: Client,
+  ): Promise<RequestOutcome> {
     const place = `${person} ${key}`;
     const isKnown = key !== null && this.keysOfOthers.find(place, question) !== undefined;
     // Nodes cache answers by request id without knowing the key, so the id must also depend on the request's content.
@@ -160,7 +165,7 @@ export class GatewayUser implements LocalUser {
   }
 
   /** Sends a feature's message, and resolves to the reply, or to null on timeout. */
-  say(kind: number, body: unknown, ms: number): Promise<Answered | null> {
+  say(kind: number, body: unknown, ms: number): Promise<Reply | null> {
     const id = { owner: this.peer, boot: this.live.bootNumber, n: this.nextN++ };
     return this.owner.calls.ask(id, kind, body, ms);
   }
@@ -193,24 +198,24 @@ export class GatewayUser implements LocalUser {
   }
 
   private begin(
-    asked: Asked,
-    question: Question,
+    asked: RequestKey,
+    question: InferenceRequest,
     client: Client,
     isRepeated: boolean,
     salt?: Uint8Array,
-  ): Promise<Ending> {
+  ): Promise<RequestOutcome> {
     const id = keyOf(asked);
     return new Promise((resolve) => {
       const already = this.open.get(id);
       if (already?.hasPieces === true) return resolve(refuseKeyInUse(already));
       const leftMs = Math.max(1, question.deadlineMs - (client.waitedMs ?? 0));
-      const open: OpenQuestion = already ?? {
+      const open: PendingRequest = already ?? {
         ...asked,
         question,
         askedWallUs: Date.now() * 1_000,
         waiters: [],
         attempt: question.isStreamed ? this.nextAttempt++ : 0,
-        timer: this.giveUpAfter(id, leftMs),
+        timer: this.timeOutAfter(id, leftMs),
         hasPieces: false,
         isRepeated,
         priority: priorityAt(this.live.driver.node, asked.person, untilMsOf(question, leftMs) * 1_000),
@@ -237,12 +242,12 @@ export class GatewayUser implements LocalUser {
     });
   }
 
-  private giveUpAfter(id: string, ms: number): NodeJS.Timeout {
+  private timeOutAfter(id: string, ms: number): NodeJS.Timeout {
     return setTimeout(() => this.end(id, UNKNOWN_OUTCOME, null, null), ms + PATIENCE_MS);
   }
 
   /** Hands the request to the core. Returns why the gateway cannot take it, or null. */
-  private submit(open: OpenQuestion, leftMs: number, salt?: Uint8Array): string | null {
+  private submit(open: PendingRequest, leftMs: number, salt?: Uint8Array): string | null {
     const { question } = open;
     const prompt = this.live.contents.put(encodeTask(question.task, salt));
     if (prompt === null) return "the gateway's content buffer is full; retry later";
@@ -262,17 +267,17 @@ export class GatewayUser implements LocalUser {
     return reason === null ? null : `the gateway cannot take the request: ${reason}`;
   }
 
-  private send({ person, boot, n, attempt }: OpenQuestion, kind: number, body: unknown): string | null {
+  private send({ person, boot, n, attempt }: PendingRequest, kind: number, body: unknown): string | null {
     const { driver } = this.live;
     const header = { kind, from: person, origin: person, to: driver.node.self, originBoot: boot, n, attempt };
     return driver.deliverOwn(Object.assign(new Envelope(), header, { body }));
   }
 
-  private relay(id: string, open: OpenQuestion, piece: Piece): void {
+  private relay(id: string, open: PendingRequest, piece: Piece): void {
     if (!open.hasPieces) {
       open.hasPieces = true;
       clearTimeout(open.timer);
-      open.timer = this.giveUpAfter(id, MAX_STREAM_US / 1_000);
+      open.timer = this.timeOutAfter(id, MAX_STREAM_US / 1_000);
     }
     let text: string;
     try {
@@ -294,7 +299,18 @@ export class GatewayUser implements LocalUser {
     const receipt = ended.receipt ?? (answer === null ? null : (this.receipts.get(answer) ?? null));
     if (answer !== null && receipt !== null) this.receipts.set(answer, receipt);
     const times = { askedWallUs, endedWallUs: Date.now() * 1_000 };
-    const ending: Ending = { person, boot, n, question, priority, ...times, code, answer, refused, receipt };
+    const ending: RequestOutcome = {
+      person,
+      boot,
+      n,
+      question,
+      priority,
+      ...times,
+      code,
+      answer,
+      refused,
+      receipt,
+    };
     if (!isRepeated) {
       countIn(this.outcomes, ERROR_CODES[code]!);
       if (priority !== null) countIn(code === OK ? this.answered : this.unanswered, PRIORITIES[priority]!);
@@ -304,7 +320,7 @@ export class GatewayUser implements LocalUser {
   }
 }
 
-function refuseKeyInUse({ person, boot, n, question, priority }: OpenQuestion): Ending {
+function refuseKeyInUse({ person, boot, n, question, priority }: PendingRequest): RequestOutcome {
   const detail = 'the stream of this Idempotency-Key has already begun; use a new key';
   const refused = { code: INVALID_REQUEST, retryAfterUs: 0, detail, struck: [] };
   const nowUs = Date.now() * 1_000;
@@ -317,10 +333,10 @@ function countIn(counts: Map<string, number>, name: string): void {
 }
 
 /** Returns the request's expiry time, which is also its billing date. */
-function untilMsOf({ untilMs }: Question, leftMs: number): number {
+function untilMsOf({ untilMs }: InferenceRequest, leftMs: number): number {
   return untilMs ?? Date.now() + leftMs;
 }
 
-function keyOf({ person, boot, n }: Asked): string {
+function keyOf({ person, boot, n }: RequestKey): string {
   return `${person}/${boot}/${n}`;
 }

@@ -64,7 +64,7 @@ export function describeRefusal(
 }
 
 /** Sends a definite, non-retryable error about the HTTP request itself. */
-export function sendFault(response: Response, status: number, code: string, detail: string): void {
+export function sendError(response: Response, status: number, code: string, detail: string): void {
   response.status(status).json({
     code,
     definite: true,
@@ -82,14 +82,14 @@ export function readKey(request: Request, response: Response): string | null | u
   const key = request.get('Idempotency-Key') ?? null;
   if (key === null || (key !== '' && key.length <= MAX_KEY_CHARACTERS)) return key;
   const detail = `Idempotency-Key: 1 to ${MAX_KEY_CHARACTERS} characters are expected`;
-  sendFault(response, 400, 'BAD_REQUEST', detail);
+  sendError(response, 400, 'BAD_REQUEST', detail);
   return undefined;
 }
 
 /** Responds to KeyReused, and rethrows any other error. */
 export function sendKeyReused(response: Response, error: unknown): void {
   if (!(error instanceof KeyReused)) throw error;
-  sendFault(
+  sendError(
     response,
     409,
     'KEY_REUSED',

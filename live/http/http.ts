@@ -13,26 +13,26 @@ import { OVERLOADED } from '../../core/schema/outcomes.ts';
 import { effectiveTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isHostAllowed } from '../base/host-check.ts';
 import { routeAccounts } from './accounts-http.ts';
-import { AgentVisits } from './signed-agents.ts';
+import { SignedAgents } from './signed-agents.ts';
 import { routeAgents } from './agents-http.ts';
 import { Bookkeeper } from './bookkeeper.ts';
 import { routeContents } from './contents-http.ts';
 import { routeDecisions } from './decisions-http.ts';
 import type { GatewayUser } from './gateway-user.ts';
-import { sendFault, sendRefused } from './http-replies.ts';
+import { sendError, sendRefused } from './http-replies.ts';
 import { describeBodyError, jsonReader } from './json-body.ts';
 import { OPENAI_PATH, openAiRouter } from './openai/router.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { Metrics } from './metrics.ts';
 import { routePods } from './pods-http.ts';
-import type { PodVisitors } from './pod-requests.ts';
+import type { PodRequests } from './pod-requests.ts';
 import { OpenRequests } from './open-requests.ts';
 import { routeMessages } from './messages-http.ts';
 import { routeModels } from './models-http.ts';
 import { routeOwnPods, routePodHosts, routeInventory } from './pod-inventory.ts';
 import { countPods } from '../node/pod-counts.ts';
 import { Authenticator } from './authenticator.ts';
-import { routeQuestions } from './ask-http.ts';
+import { routeAsk } from './ask-http.ts';
 import { routeSettlements } from './settlements-http.ts';
 
 const BODY_LIMIT = '512kb';
@@ -44,14 +44,14 @@ const BUSY: Refused = {
   detail: 'this gateway has too many open requests; retry later',
   struck: [],
 };
-const OF_GATEWAYS = /^\/v1\/(ask|agents|messages|pods|ledger|account|bill|receipts)(\/|$)/;
+const GATEWAY_PATHS = /^\/v1\/(ask|agents|messages|pods|ledger|account|bill|receipts)(\/|$)/;
 const PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
 
 /** Creates the Express app. `user` and `visitors` are null except on a gateway. `onFault` receives internal errors. */
 export function createHttp(
   live: LiveNode,
   user: GatewayUser | null,
-  visitors: PodVisitors | null,
+  visitors: PodRequests | null,
   onFault: (error: unknown) => void,
 ): Express {
   const app = express();
@@ -65,7 +65,7 @@ export function createHttp(
   app.use((request, response, next) => {
     const fault = findSiteFault(request);
     if (fault === null) next();
-    else sendFault(response, 403, 'OTHER_SITE', fault);
+    else sendError(response, 403, 'OTHER_SITE', fault);
   });
   app.use(
     ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods'],
@@ -82,12 +82,12 @@ export function createHttp(
   const authenticator = new Authenticator(live);
   routeSettlements(app, live, authenticator);
   if (user !== null) {
-    routeQuestions(app, live, { user, metrics, authenticator, readBody: readJson });
+    routeAsk(app, live, { user, metrics, authenticator, readBody: readJson });
     routeMessages(app, live, user, readJson);
     routeAccounts(app, live, authenticator, bookkeeper);
   }
   if (user !== null && visitors !== null) {
-    const visits = new AgentVisits(live, user.owner.calls, visitors);
+    const visits = new SignedAgents(live, user.owner.calls, visitors);
     routeAgents(app, live, { owner: user.owner, visits, authenticator, readBody: readJson });
   }
   routePodHosts(app, live);
@@ -95,14 +95,14 @@ export function createHttp(
   routeInventory(app, live, authenticator);
   if (visitors !== null) routePods(app, live, authenticator, visitors);
   app.use((request, response) => {
-    const isOfGateways = OF_GATEWAYS.test(request.path);
+    const isOfGateways = GATEWAY_PATHS.test(request.path);
     const detail =
       isOfGateways && user === null
         ? 'this node is not a gateway; use the address of a gateway'
         : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
-    sendFault(response, 404, 'NOT_FOUND', detail);
+    sendError(response, 404, 'NOT_FOUND', detail);
   });
-  app.use(answerFault(onFault));
+  app.use(handleError(onFault));
   return app;
 }
 
@@ -156,18 +156,18 @@ function ownNameOf({ driver }: LiveNode): string[] {
 }
 
 /** Handles body parser errors. Internal errors go to `onFault`, and their details are hidden from the client. */
-function answerFault(onFault: (error: unknown) => void): ErrorRequestHandler {
+function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
   return (error: { status?: number; type?: string }, _request, response, next) => {
     const status = error.status ?? 500;
     if (status >= 500) onFault(error);
     if (response.headersSent) return next(error);
     if (status < 500)
-      sendFault(
+      sendError(
         response,
         status,
         status === 413 ? 'TOO_LARGE' : 'BAD_REQUEST',
         describeBodyError(error, BODY_LIMIT),
       );
-    else sendFault(response, 500, 'INTERNAL', 'the gateway failed');
+    else sendError(response, 500, 'INTERNAL', 'the gateway failed');
   };
 }

@@ -5,11 +5,11 @@ import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { OVERLOADED, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { PeerTableFull } from '../base/identity.ts';
-import { fromJson, JsonFault, toJson } from '../base/json-shape.ts';
+import { fromJson, JsonError, toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { full } from './agent-calls.ts';
+import { overloaded } from './agent-calls.ts';
 import type { GatewayUser } from './gateway-user.ts';
-import { sendFault, sendRefused } from './http-replies.ts';
+import { sendError, sendRefused } from './http-replies.ts';
 
 const WAIT_MS = 5_000;
 
@@ -30,7 +30,7 @@ export function routeMessages(
   app.post('/v1/messages/:type/:operation', readBody, async (request, response) => {
     const message = MESSAGES.get(`${request.params['type']}/${request.params['operation']}`);
     if (message === undefined) {
-      sendFault(
+      sendError(
         response,
         404,
         'NOT_FOUND',
@@ -42,9 +42,9 @@ export function routeMessages(
     try {
       body = fromJson(message.body, request.body, live.ids.forStrangers, 'body');
     } catch (error) {
-      if (error instanceof JsonFault) sendFault(response, 400, 'BAD_REQUEST', error.message);
+      if (error instanceof JsonError) sendError(response, 400, 'BAD_REQUEST', error.message);
       else if (error instanceof PeerTableFull)
-        sendRefused(live, response, OVERLOADED, full('the peer table of this gateway is full'), {});
+        sendRefused(live, response, OVERLOADED, overloaded('the peer table of this gateway is full'), {});
       else throw error;
       return;
     }

@@ -3,13 +3,13 @@ import { certificateOf } from '../../core/membership/affiliation.ts';
 import { MEMBER_STATES } from '../../core/membership/member.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
-import type { Bookkeeper, KeptBooks } from './bookkeeper.ts';
+import type { Bookkeeper, LedgerSummary } from './bookkeeper.ts';
 import type { GatewayUser } from './gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { turnedAwayBy, viewOf, type NodeView } from '../node/node-view.ts';
+import { countRejections, viewOf, type NodeView } from '../node/node-view.ts';
 import type { OpenRequests } from './open-requests.ts';
 import type { PodCounts } from '../node/pod-counts.ts';
-import type { PodVisitors } from './pod-requests.ts';
+import type { PodRequests } from './pod-requests.ts';
 
 /** A node's Prometheus metrics, collected at each scrape. They never identify a user or reveal a prompt. */
 export class Metrics {
@@ -20,12 +20,12 @@ export class Metrics {
   private view: NodeView;
 
   private readonly bookkeeper: Bookkeeper;
-  private books: KeptBooks | null = null;
+  private books: LedgerSummary | null = null;
 
   constructor(
     live: LiveNode,
     user: GatewayUser | null,
-    visitors: PodVisitors | null,
+    visitors: PodRequests | null,
     open: OpenRequests,
     bookkeeper: Bookkeeper,
   ) {
@@ -96,7 +96,7 @@ export class Metrics {
       () => driver.undelivered,
     );
     this.countBy('turned_away', 'Envelopes that the core rejected', 'reason', () =>
-      turnedAwayBy(driver.node),
+      countRejections(driver.node),
     );
     this.seconds = user === null ? null : this.watchQuestions(user);
     if (user !== null) this.watchMoney(user);
@@ -133,7 +133,7 @@ export class Metrics {
     );
   }
 
-  private watchVisitors(visitors: PodVisitors): void {
+  private watchVisitors(visitors: PodRequests): void {
     this.gauge('pod_requests_open', 'Open HTTP pod requests', () => visitors.openCount);
     this.countBy('pod_requests', 'Finished HTTP pod requests', 'outcome', () => visitors.outcomes);
   }

@@ -3,7 +3,7 @@ import type { Express, Response } from 'express';
 import { countChunks, type ModelEntry } from '../../core/schema/model-documents.ts';
 import { isLoaded } from '../../core/models/loading.ts';
 import { keysInOrder, type ModelHost } from '../../core/models/model-state.ts';
-import { sendFault } from './http-replies.ts';
+import { sendError } from './http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 export interface ListedVersion {
@@ -48,7 +48,7 @@ export function routeModels(app: Express, live: LiveNode): void {
 
 function sendModels(live: LiveNode, response: Response): void {
   const { models } = live.driver.node;
-  if (models === null) sendFault(response, 404, 'NOT_FOUND', 'this node has no model registry');
+  if (models === null) sendError(response, 404, 'NOT_FOUND', 'this node has no model registry');
   else response.json({ node: live.config.name, models: listModels(live, models) });
 }
 

@@ -6,7 +6,7 @@ import type { RequestHandler, Response } from 'express';
 
 const MAX_OPEN = 1_024;
 /** This many requests are always admitted, whatever the lag. */
-const FEW = 32;
+const MIN_ADMITTED = 32;
 /** Event loop lag above which the node counts as overloaded. */
 const BUSY_MS = 500;
 const TICK_MS = 50;
@@ -48,7 +48,7 @@ export class OpenRequests {
   /** Returns middleware that admits a request, or calls `refuse` under overload. */
   guard(refuse: (response: Response) => void): RequestHandler {
     return (_request, response, next) => {
-      if (this.open >= MAX_OPEN || (this.open >= FEW && this.waitedMs > BUSY_MS)) {
+      if (this.open >= MAX_OPEN || (this.open >= MIN_ADMITTED && this.waitedMs > BUSY_MS)) {
         this.refused++;
         refuse(response);
         return;

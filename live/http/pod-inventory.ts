@@ -5,22 +5,22 @@ import { addressOf, hasMemberType, memberStateOf } from '../../core/membership/m
 import { ALIVE, LEFT } from '../../core/membership/member.ts';
 import type { Of } from '../../core/kernel/shape.ts';
 import { podPolicyShape } from '../../core/schema/pod-terms.ts';
-import { nameOf, sendFault } from './http-replies.ts';
+import { nameOf, sendError } from './http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeAbsence } from '../node/pod-counts.ts';
 import { toJson } from '../base/json-shape.ts';
-import type { Authenticator, PodVisit } from './authenticator.ts';
+import type { Authenticator, SignedPodCall } from './authenticator.ts';
 
 /** Returns true if this node is a pod host and the caller is the owner. Otherwise it sends an error response. */
-function isOwnersAsking({ driver }: LiveNode, visit: PodVisit, response: Response): boolean {
-  if (driver.node.pods === null) sendFault(response, 404, 'NOT_FOUND', 'this node is not a pod host');
+function requireOwner({ driver }: LiveNode, visit: SignedPodCall, response: Response): boolean {
+  if (driver.node.pods === null) sendError(response, 404, 'NOT_FOUND', 'this node is not a pod host');
   else if (visit.person !== visit.owner)
-    sendFault(response, 403, 'NOT_ADMITTED', 'only the owner may list pods and their replicas');
+    sendError(response, 403, 'NOT_ADMITTED', 'only the owner may list pods and their replicas');
   else return true;
   return false;
 }
 
-const PODS_A_PAGE = 256;
+const PODS_PER_PAGE = 256;
 
 /**
  * `GET /v1/pods/OWNER`: lists an owner's pods, for the owner only. Every host knows all pods of its cluster. With
@@ -29,10 +29,10 @@ const PODS_A_PAGE = 256;
 export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/pods/:owner', (request, response) => {
     const visit = authenticator.admit(request, response);
-    if (visit === null || !isOwnersAsking(live, visit, response)) return;
+    if (visit === null || !requireOwner(live, visit, response)) return;
     const from = request.query['from'] === undefined ? null : Number(request.query['from']);
     if (from !== null && !(Number.isSafeInteger(from) && from >= 0)) {
-      sendFault(response, 400, 'BAD_REQUEST', 'from: the number of a pod is expected');
+      sendError(response, 400, 'BAD_REQUEST', 'from: the number of a pod is expected');
       return;
     }
     const { node } = live.driver;
@@ -43,7 +43,7 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
       return owner === visit.owner && number >= (from ?? 0) ? [{ ...law, number }] : [];
     });
     all.sort((left, right) => left.number - right.number);
-    const page = from === null ? all : all.slice(0, PODS_A_PAGE);
+    const page = from === null ? all : all.slice(0, PODS_PER_PAGE);
     response.json({
       host: live.config.name,
       ...(page.length < all.length ? { next: all[page.length]!.number } : {}),
@@ -60,7 +60,7 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
 export function routeInventory(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/pods/:owner/:number/copy', (request, response) => {
     const visit = authenticator.admit(request, response);
-    if (visit === null || !isOwnersAsking(live, visit, response)) return;
+    if (visit === null || !requireOwner(live, visit, response)) return;
     const { node } = live.driver;
     const entry = node.pods!.entries.get(visit.pod);
     const versions = entry?.copy?.versions ?? [];

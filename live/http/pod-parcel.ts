@@ -1,6 +1,6 @@
 /** The HTTP body format for pods (a parcel): one line of JSON, followed by the concatenated contents. */
 import { createHash } from 'node:crypto';
-import { parseJson, type JsonFault } from '../base/json-shape.ts';
+import { parseJson, type JsonError } from '../base/json-shape.ts';
 
 export const PARCEL_TYPE = 'application/vnd.watershed.pod';
 /** Default size limit of the JSON line. */
@@ -14,7 +14,7 @@ export interface Parcel {
   readonly hash: string;
 }
 
-export class ParcelFault extends Error {
+export class ParcelError extends Error {
   override readonly name = 'ParcelFault';
   readonly status: 400 | 413;
 
@@ -51,7 +51,7 @@ export async function readParcel(
       const at = chunk.indexOf(LINE_BREAK);
       line = Buffer.concat([line, at < 0 ? chunk : chunk.subarray(0, at)]);
       if (line.length > maxHeadBytes)
-        throw new ParcelFault(400, `the first line has more than ${maxHeadBytes} bytes`);
+        throw new ParcelError(400, `the first line has more than ${maxHeadBytes} bytes`);
       if (at < 0) continue;
       head = parseHead(line);
       isHeadRead = true;
@@ -62,18 +62,18 @@ export async function readParcel(
     if (contentBytes > maxContentBytes) throw tooLarge(maxContentBytes);
     chunks.push(rest);
   }
-  if (!isHeadRead) throw new ParcelFault(400, 'a line of JSON is expected, and then the content');
+  if (!isHeadRead) throw new ParcelError(400, 'a line of JSON is expected, and then the content');
   return { head, content: Buffer.concat(chunks), hash: hash.digest('hex') };
 }
 
-export function tooLarge(maxContentBytes: number): ParcelFault {
-  return new ParcelFault(413, `the content exceeds the limit of ${maxContentBytes} bytes`);
+export function tooLarge(maxContentBytes: number): ParcelError {
+  return new ParcelError(413, `the content exceeds the limit of ${maxContentBytes} bytes`);
 }
 
 function parseHead(line: Buffer): unknown {
   try {
     return parseJson(line, 'the first line');
   } catch (error) {
-    throw new ParcelFault(400, (error as JsonFault).message);
+    throw new ParcelError(400, (error as JsonError).message);
   }
 }

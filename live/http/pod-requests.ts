@@ -3,7 +3,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
-import type { LiveNode, Visitors } from '../node/live-node.ts';
+import type { LiveNode, SignedClients } from '../node/live-node.ts';
 
 /** A pod request. `person`, `boot` and `n` identify it, and stay the same across retries. */
 export interface PodRequest {
@@ -21,18 +21,18 @@ interface PodAnswer {
 }
 
 /** The outcome, or null on timeout. */
-export type PodSaid = PodAnswer | { readonly refused: Refused } | null;
+export type PodOutcome = PodAnswer | { readonly refused: Refused } | null;
 
 /** Extra time for the core to report what it knows after the request's own timeout. */
 const PATIENCE_MS = 3_000;
 const MAX_WAITING = 1_024;
 
 interface Waiting {
-  readonly waiters: ((said: PodSaid) => void)[];
+  readonly waiters: ((said: PodOutcome) => void)[];
   readonly timer: NodeJS.Timeout;
 }
 
-export class PodVisitors implements Visitors {
+export class PodRequests implements SignedClients {
   /** Counts of finished requests, by OK or error code. */
   readonly outcomes = new Map<string, number>();
   private readonly live: LiveNode;
@@ -47,17 +47,20 @@ export class PodVisitors implements Visitors {
   }
 
   /** Resolves on a reply or a timeout. Duplicates of an open request share its outcome. */
-  ask(request: PodRequest): Promise<PodSaid> {
+  ask(request: PodRequest): Promise<PodOutcome> {
     const key = keyOf(request.person, request.boot, request.n);
     const already = this.waiting.get(key);
     if (already !== undefined) return new Promise((resolve) => already.waiters.push(resolve));
     if (this.waiting.size >= MAX_WAITING)
-      return Promise.resolve({ refused: full('this gateway has too many pending requests; retry later') });
+      return Promise.resolve({
+        refused: overloaded('this gateway has too many pending requests; retry later'),
+      });
     return new Promise((resolve) => {
       const timer = setTimeout(() => this.end(key, null), request.waitMs + PATIENCE_MS);
       this.waiting.set(key, { waiters: [resolve], timer });
       const reason = this.live.driver.deliverOwn(this.envelopeOf(request));
-      if (reason !== null) this.end(key, { refused: full(`the gateway cannot take the request: ${reason}`) });
+      if (reason !== null)
+        this.end(key, { refused: overloaded(`the gateway cannot take the request: ${reason}`) });
     });
   }
 
@@ -83,7 +86,7 @@ export class PodVisitors implements Visitors {
     return envelope;
   }
 
-  private end(key: string, said: PodSaid): void {
+  private end(key: string, said: PodOutcome): void {
     const ended = this.waiting.get(key);
     if (ended === undefined) return;
     this.waiting.delete(key);
@@ -98,6 +101,6 @@ function keyOf(person: Peer, boot: number, n: number): string {
   return `${person}/${boot}/${n}`;
 }
 
-function full(detail: string): Refused {
+function overloaded(detail: string): Refused {
   return { code: OVERLOADED, retryAfterUs: 1_000_000, detail, struck: [] };
 }

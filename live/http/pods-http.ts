@@ -16,20 +16,20 @@ import * as records from '../../core/schema/pod-records.ts';
 import { vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { MAX_CONTENT_BYTES } from '../devices/contents.ts';
-import { nameOf, sendFault, sendRefused } from './http-replies.ts';
+import { nameOf, sendError, sendRefused } from './http-replies.ts';
 import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
-import { fieldsOf, fromJson, JsonFault, parseJson, toJson } from '../base/json-shape.ts';
+import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from './pod-parcel.ts';
-import type { PodSaid, PodVisitors } from './pod-requests.ts';
+import type { PodOutcome, PodRequests } from './pod-requests.ts';
 import {
-  OTHER_BODY,
+  BODY_MISMATCH,
   readDocument,
   Refusal,
-  sendWrong,
-  Unsigned,
+  sendRequestError,
+  SignatureError,
   type Authenticator,
-  type PodVisit,
+  type SignedPodCall,
 } from './authenticator.ts';
 
 const DOCUMENT_LIMIT = 64 * 1024;
@@ -39,9 +39,9 @@ export function routePods(
   app: Express,
   live: LiveNode,
   authenticator: Authenticator,
-  visitors: PodVisitors,
+  visitors: PodRequests,
 ): void {
-  const counter = new PodCounter(live, authenticator, visitors);
+  const counter = new PodHandlers(live, authenticator, visitors);
   app.get(POD, (request, response) => counter.describe(request, response));
   app.get(`${POD}/contents`, (request, response) => counter.sendContents(request, response));
   app.put(`${POD}/contents`, (request, response) => counter.write(request, response));
@@ -56,7 +56,7 @@ export function routePods(
         : /\/(policy|deletion|consent)$/.test(path)
           ? 'PUT'
           : 'GET';
-      sendFault(
+      sendError(
         response.setHeader('Allow', allowed),
         405,
         'METHOD_NOT_ALLOWED',
@@ -66,15 +66,15 @@ export function routePods(
   );
 }
 
-class PodCounter {
+class PodHandlers {
   private readonly live: LiveNode;
   private readonly authenticator: Authenticator;
-  private readonly visitors: PodVisitors;
+  private readonly visitors: PodRequests;
   private readonly keys: IdempotencyKeys;
   /** The number of writes in progress for each content hash. */
   private readonly brought = new Map<string, number>();
 
-  constructor(live: LiveNode, authenticator: Authenticator, visitors: PodVisitors) {
+  constructor(live: LiveNode, authenticator: Authenticator, visitors: PodRequests) {
     this.live = live;
     this.authenticator = authenticator;
     this.visitors = visitors;
@@ -93,12 +93,12 @@ class PodCounter {
       const { content, hash } = await readParcel(parts, MAX_CONTENT_BYTES, (json) => {
         head = this.readWriteHead(json);
       });
-      if (hash !== visit.bodyHash) throw new Unsigned(OTHER_BODY);
+      if (hash !== visit.bodyHash) throw new SignatureError(BODY_MISMATCH);
       const opening = this.readConsent(request, 'Watershed-Opening', consentShape);
       await this.take(visit, head!, content, opening, response);
     } catch (error) {
       request.resume();
-      sendWrong(this.live, response, visit, error);
+      sendRequestError(this.live, response, visit, error);
     }
   }
 
@@ -107,7 +107,7 @@ class PodCounter {
     if (visit === null) return;
     const found = await this.read(visit, request, response);
     if (found === null) return;
-    this.letGo(found);
+    this.dropRelayed(found);
     response.json(
       this.documentOf(visit, records.podFoundBody, { ...found, copy: this.withPlainHashes(found) }),
     );
@@ -123,7 +123,7 @@ class PodCounter {
     const found = await this.read(visit, request, response);
     if (found === null) return;
     const contents = found.copy.versions.map(({ content }) => this.live.contents.get(content));
-    this.letGo(found);
+    this.dropRelayed(found);
     if (contents.some((bytes) => bytes === undefined)) {
       const detail = 'the gateway no longer has the contents; retry the read';
       const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 0, detail, struck: [] };
@@ -142,11 +142,11 @@ class PodCounter {
     try {
       const json = await readDocument(request, visit, DOCUMENT_LIMIT);
       const policy = fromJson(podPolicyShape, json, this.live.ids.forStrangers, 'policy') as PodPolicy;
-      this.findOtherPod(visit, policy.terms.owner, policy.terms.number);
+      this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
       const said = await this.ask(visit, kinds.POD_RULE, { policy, ...timeOf(visit) });
       this.send(response, visit, said, records.podRuledBody);
     } catch (error) {
-      sendWrong(this.live, response, visit, error);
+      sendRequestError(this.live, response, visit, error);
     }
   }
 
@@ -168,7 +168,7 @@ class PodCounter {
       const said = await this.ask(visit, kinds.POD_CONSENT, body);
       this.send(response, visit, said, records.podConsentedBody);
     } catch (error) {
-      sendWrong(this.live, response, visit, error);
+      sendRequestError(this.live, response, visit, error);
     }
   }
 
@@ -179,14 +179,14 @@ class PodCounter {
     try {
       const { signature } = fieldsOf(await readDocument(request, visit, DOCUMENT_LIMIT), 'deletion');
       if (typeof signature !== 'string' || signature.length > 256)
-        throw new JsonFault('deletion.signature: the signature of the owner is expected');
+        throw new JsonError('deletion.signature: the signature of the owner is expected');
       const { owner, number } = visit;
       const body = { deletion: { owner, number, signature }, circle: [], ...timeOf(visit) };
       const said = await this.ask(visit, kinds.POD_DELETE, body);
       const isPending = said !== null && 'body' in said && !(said.body as records.PodDeleted).isCertified;
       this.send(response, visit, said, records.podDeletedBody, isPending ? 202 : 200);
     } catch (error) {
-      sendWrong(this.live, response, visit, error);
+      sendRequestError(this.live, response, visit, error);
     }
   }
 
@@ -209,13 +209,13 @@ class PodCounter {
   }
 
   private async take(
-    visit: PodVisit,
+    visit: SignedPodCall,
     { policy, context }: { policy: PodPolicy; context: Vector },
     bytes: Uint8Array,
     opening: Consent | null,
     response: Response,
   ): Promise<void> {
-    this.findOtherPod(visit, policy.terms.owner, policy.terms.number);
+    this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
     const { contents } = this.live;
     const content = policy.terms.policy.encryptionRequired ? contents.putPrivate(bytes) : contents.put(bytes);
     if (content === null) throw new Refusal(OVERLOADED, 'gateway content buffer is full; retry later');
@@ -225,12 +225,12 @@ class PodCounter {
       const said = await this.ask(visit, kinds.POD_WRITE, body);
       this.send(response, visit, said, records.podWrittenBody);
     } finally {
-      this.letGoOf(content.hash);
+      this.release(content.hash);
     }
   }
 
   /** Drops an uploaded content from memory once no write in progress uses it. */
-  private letGoOf(hash: string): void {
+  private release(hash: string): void {
     const left = this.brought.get(hash)! - 1;
     if (left > 0) {
       this.brought.set(hash, left);
@@ -241,7 +241,7 @@ class PodCounter {
   }
 
   private async read(
-    visit: PodVisit,
+    visit: SignedPodCall,
     request: Request,
     response: Response,
   ): Promise<records.PodFound | null> {
@@ -257,7 +257,7 @@ class PodCounter {
       if (said !== null && 'body' in said) return said.body as records.PodFound;
       this.send(response, visit, said, records.podFoundBody);
     } catch (error) {
-      sendWrong(this.live, response, visit, error);
+      sendRequestError(this.live, response, visit, error);
     }
     return null;
   }
@@ -270,12 +270,12 @@ class PodCounter {
     return fromJson(shape, json, this.live.ids.forStrangers, 'consent');
   }
 
-  private findOtherPod(visit: PodVisit, owner: Peer, number: number): void {
+  private checkSamePod(visit: SignedPodCall, owner: Peer, number: number): void {
     if (owner !== visit.owner || number !== visit.number)
-      throw new JsonFault('the document names a different pod than the path');
+      throw new JsonError('the document names a different pod than the path');
   }
 
-  private ask(visit: PodVisit, kind: number, body: unknown): Promise<PodSaid> {
+  private ask(visit: SignedPodCall, kind: number, body: unknown): Promise<PodOutcome> {
     const { person, key, waitMs, bodyHash, pod } = visit;
     const { boot, n } = numbersOf(this.live.ids.idOf(person), key);
     if (key !== null) {
@@ -286,7 +286,7 @@ class PodCounter {
     return this.visitors.ask({ person, boot, n, kind, body, waitMs });
   }
 
-  private send(response: Response, visit: PodVisit, said: PodSaid, shape: Shape, status = 200): void {
+  private send(response: Response, visit: SignedPodCall, said: PodOutcome, shape: Shape, status = 200): void {
     const more = { pod: visit.pod };
     if (said === null) sendRefused(this.live, response, UNKNOWN_OUTCOME, null, more);
     else if ('refused' in said) sendRefused(this.live, response, said.refused.code, said.refused, more);
@@ -294,7 +294,7 @@ class PodCounter {
   }
 
   /** Converts a reply to JSON, and adds display names for the node ids in it. */
-  private documentOf({ pod }: PodVisit, shape: Shape, body: unknown): object {
+  private documentOf({ pod }: SignedPodCall, shape: Shape, body: unknown): object {
     const names: Record<string, string> = {};
     const said = toJson(shape, body, (peer) => {
       const id = this.live.ids.idOf(peer);
@@ -315,12 +315,12 @@ class PodCounter {
   }
 
   /** Drops contents from memory that the gateway only relayed. */
-  private letGo({ copy }: records.PodFound): void {
+  private dropRelayed({ copy }: records.PodFound): void {
     for (const { content } of copy.versions)
       if (!this.brought.has(content.hash)) this.live.contents.forget(content.hash);
   }
 }
 
-function timeOf({ waitMs }: PodVisit): { timeLeftUs: number; notAfterWallUs: number } {
+function timeOf({ waitMs }: SignedPodCall): { timeLeftUs: number; notAfterWallUs: number } {
   return { timeLeftUs: waitMs * 1_000, notAfterWallUs: (Date.now() + waitMs) * 1_000 };
 }

@@ -15,9 +15,9 @@ const UNTIL_BYTES = 8;
 const ENTRY_BYTES = 16;
 const ROW_BYTES = ROW_ENTRIES * ENTRY_BYTES;
 
-export type Hearing = 'new' | 'heard' | 'full';
+export type ReplayVerdict = 'new' | 'heard' | 'full';
 
-export class HeardRequests {
+export class ReplayGuard {
   private readonly table: Buffer;
   /** Null if the file cannot be created, in which case the table is kept only in memory. */
   private readonly file: number | null;
@@ -30,7 +30,7 @@ export class HeardRequests {
   }
 
   /** Records a request by the SHA-256 of its signed text. After `full`, signing it again will select another row. */
-  take(hash: string, untilMs: number, nowMs: number): Hearing {
+  take(hash: string, untilMs: number, nowMs: number): ReplayVerdict {
     const digest = Buffer.from(hash, 'hex');
     const row = (digest.readUInt32LE(0) % ROWS) * ROW_BYTES;
     const name = digest.subarray(UNTIL_BYTES, ENTRY_BYTES);

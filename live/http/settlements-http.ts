@@ -2,10 +2,15 @@
 import type { Express } from 'express';
 import { isOperator } from '../../core/economy/ledger/accounts.ts';
 import type { Arrears, Statement } from '../../core/economy/settlement/documents.ts';
-import { accountsOf, unsettledOf, type Held, type Settlement } from '../../core/economy/settlement/state.ts';
+import {
+  accountsOf,
+  unsettledOf,
+  type AccountState,
+  type Settlement,
+} from '../../core/economy/settlement/state.ts';
 import { nameOfOther } from '../../core/economy/settlement/parties.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { sendFault } from './http-replies.ts';
+import { sendError } from './http-replies.ts';
 import type { Authenticator } from './authenticator.ts';
 
 /** The value of the service given to, and taken from, the other cluster. */
@@ -14,7 +19,7 @@ interface Served {
   readonly takenMicros: number;
 }
 
-export interface ToldStatement extends Served {
+export interface StatementReport extends Served {
   readonly number: number;
   /** The end of the statement's period. */
   readonly wallUs: number;
@@ -26,13 +31,13 @@ export interface ToldStatement extends Served {
   readonly lastPaid: { readonly wallUs: number; readonly reference: string } | null;
 }
 
-export interface ToldSettlement {
+export interface SettlementReport {
   /** The other cluster's name. */
   readonly cluster: string;
   readonly left: string;
   readonly right: string;
   readonly currency: string;
-  readonly statements: readonly ToldStatement[];
+  readonly statements: readonly StatementReport[];
   /** Usage from closed periods that only this side has recorded. */
   readonly disputed: Served;
   /** Usage since the last statement. */
@@ -46,12 +51,12 @@ export interface ToldSettlement {
 export function routeSettlements(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/settlements', (request, response) => {
     const { node } = live.driver;
-    if (node.bridge === null) return sendFault(response, 404, 'NOT_FOUND', 'this node is not a bridge');
+    if (node.bridge === null) return sendError(response, 404, 'NOT_FOUND', 'this node is not a bridge');
     const visit = authenticator.admitPerson(request, response);
     if (visit === null) return;
     if (!isOperator(node, visit.person)) {
       const detail = 'only operators of the cluster may read its settlements';
-      return sendFault(response, 403, 'NOT_ADMITTED', detail);
+      return sendError(response, 403, 'NOT_ADMITTED', detail);
     }
     const settlement = node.features['settlement'] as Settlement | null;
     const settlements = (settlement === null ? [] : accountsOf(settlement)).map((held) => {
@@ -65,7 +70,7 @@ export function routeSettlements(app: Express, live: LiveNode, authenticator: Au
   });
 }
 
-function describe(held: Held, isLeft: boolean, cluster: string): ToldSettlement {
+function describe(held: AccountState, isLeft: boolean, cluster: string): SettlementReport {
   const { account, statements, remittances, arrears, notice } = held;
   const untilUs = statements.at(-1)?.wallUs ?? 0;
   const entries = [...unsettledOf(held).entries.values()];
@@ -77,7 +82,7 @@ function describe(held: Held, isLeft: boolean, cluster: string): ToldSettlement 
     givenMicros: sum(isOver, true),
     takenMicros: sum(isOver, false),
   });
-  const tell = ({ number, wallUs, leftMicros, rightMicros }: Statement): ToldStatement => {
+  const tell = ({ number, wallUs, leftMicros, rightMicros }: Statement): StatementReport => {
     const paid = remittances.get(number);
     return {
       ...{ number, wallUs, paidMicros: paid?.micros ?? 0 },

@@ -22,24 +22,30 @@ import {
   type ErrorCode,
 } from '../../core/schema/outcomes.ts';
 import type { PodOfRequest } from '../../core/schema/request-spec.ts';
-import { full, type AgentCalls, type AgentId, type FoundAgents, type Said } from './agent-calls.ts';
+import {
+  overloaded,
+  type AgentCalls,
+  type AgentId,
+  type FoundAgents,
+  type AgentOutcome,
+} from './agent-calls.ts';
 import { contentOf, refOf } from './agent-documents.ts';
 import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
-import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
+import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { PodVisitors } from './pod-requests.ts';
-import type { Visit } from './authenticator.ts';
+import type { PodRequests } from './pod-requests.ts';
+import type { SignedCall } from './authenticator.ts';
 
 /** Timeout for checking a pod's consent log before an agent starts. */
 const LOOK_MS = 2_000;
 
-export class AgentVisits {
+export class SignedAgents {
   private readonly live: LiveNode;
   private readonly calls: AgentCalls;
-  private readonly visitors: PodVisitors;
+  private readonly visitors: PodRequests;
   private readonly keys: IdempotencyKeys;
 
-  constructor(live: LiveNode, calls: AgentCalls, visitors: PodVisitors) {
+  constructor(live: LiveNode, calls: AgentCalls, visitors: PodRequests) {
     this.live = live;
     this.calls = calls;
     this.visitors = visitors;
@@ -50,7 +56,7 @@ export class AgentVisits {
    * Starts a signed plan. A retry with the same key at this gateway refers to the same agent. Throws JsonFault for an
    * invalid plan, and KeyReused if the key was used for another.
    */
-  async begin(visit: Visit, json: unknown): Promise<{ id: AgentId; said: Said }> {
+  async begin(visit: SignedCall, json: unknown): Promise<{ id: AgentId; said: AgentOutcome }> {
     const { person, key, waitMs, bodyHash } = visit;
     const id = { owner: person, ...numbersOf(`agents of ${this.live.ids.idOf(person)}`, key) };
     const place = `${person} ${key}`;
@@ -60,7 +66,7 @@ export class AgentVisits {
     if (refused !== null) return { id, said: { refused } };
     const areHeld = contents.every((bytes) => this.live.contents.put(bytes) !== null);
     if (!areHeld)
-      return { id, said: { refused: full('the content buffer of the gateway is full; retry later') } };
+      return { id, said: { refused: overloaded('the content buffer of the gateway is full; retry later') } };
     if (key !== null && !isKnown) this.keys.remember(place, id.n, bodyHash);
     return { id, said: await this.calls.begin(id, plan, waitMs) };
   }
@@ -75,15 +81,15 @@ export class AgentVisits {
     const plan = fromJson(planShape, fields['plan'], this.live.ids.forStrangers, 'plan') as Plan;
     const { texts, salt } = fields;
     if (!Array.isArray(texts) || !texts.every((text) => typeof text === 'string'))
-      throw new JsonFault('texts: a list of the texts that the plan names by their hashes is expected');
+      throw new JsonError('texts: a list of the texts that the plan names by their hashes is expected');
     if (salt !== undefined && (typeof salt !== 'string' || !/^[0-9a-f]{32}$/.test(salt)))
-      throw new JsonFault('salt: 32 hexadecimal digits are expected');
+      throw new JsonError('salt: 32 hexadecimal digits are expected');
     const contents = (texts as string[]).map((text) => contentOf(text, salt));
     const brought = contents.map(refOf);
     const isBrought = ({ hash, sizeBytes, keyId }: Ref): boolean =>
       keyId === 0 && brought.some((ref) => ref.hash === hash && ref.sizeBytes === sizeBytes);
     const needed = [plan.plan.proposal, ...plan.plan.steps.flatMap(({ prompt }) => prompt ?? [])];
-    if (!needed.every(isBrought)) throw new JsonFault('texts: a text that the plan refers to is missing');
+    if (!needed.every(isBrought)) throw new JsonError('texts: a text that the plan refers to is missing');
     return { plan, contents };
   }
 
@@ -114,19 +120,19 @@ export class AgentVisits {
       const { code, detail, retryAfterUs } = said.refused;
       // Hosts do not show another person's consent log to a stranger, so check the permission on its own.
       if (code === CONSENT_REQUIRED) {
-        const shut = this.findShutLock(person, pod, EMPTY_CONSENT_LOG);
+        const shut = this.findMissingConsent(person, pod, EMPTY_CONSENT_LOG);
         return shut === null ? null : refuse(code, shut);
       }
       // Nothing has been started yet, so the outcome is definite.
       return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, detail, retryAfterUs);
     }
     const { book, hasSealed } = said.body as PodConsented;
-    const shut = this.findShutLock(person, pod, book);
+    const shut = this.findMissingConsent(person, pod, book);
     if (shut !== null) return refuse(CONSENT_REQUIRED, shut);
     return hasSealed && !hasResultKey ? refuse(NO_ELIGIBLE_NODE, SEALED_FROM_AGENTS) : null;
   }
 
-  private findShutLock(
+  private findMissingConsent(
     reader: Peer,
     { owner, number, plan, permission }: PodOfRequest,
     book: ConsentLog,

@@ -30,10 +30,10 @@ export async function fetchContent(
   ended: AbortSignal,
 ): Promise<Fetched> {
   const bytes = new Uint8Array(content.sizeBytes);
-  const part = new Part(bytes);
+  const part = new PartialDownload(bytes);
   for (let tries = 0; tries < MAX_TRIES && !ended.aborted; tries++) {
     if (tries > 0) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    const isTold = await goOn(new URL(pathOf(content), urlOf(address)), part, token, ended);
+    const isTold = await resume(new URL(pathOf(content), urlOf(address)), part, token, ended);
     if (part.isFull || !isTold) break;
   }
   const isTrue = part.isFull && !part.isOver && isContentOf(content, bytes);
@@ -41,7 +41,7 @@ export async function fetchContent(
 }
 
 /** The bytes downloaded so far. */
-class Part {
+class PartialDownload {
   have = 0;
   cameBytes = 0;
   /** True if the server sent more than the content's size. */
@@ -68,7 +68,7 @@ class Part {
 }
 
 /** Requests the remaining bytes. Returns false if a retry cannot help. */
-async function goOn(url: URL, part: Part, token: string, ended: AbortSignal): Promise<boolean> {
+async function resume(url: URL, part: PartialDownload, token: string, ended: AbortSignal): Promise<boolean> {
   const silence = new AbortController();
   let timer = setTimeout(() => silence.abort(), SILENT_MS);
   const headers = { authorization: `Bearer ${token}`, range: `bytes=${part.have}-` };

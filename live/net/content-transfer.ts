@@ -4,23 +4,23 @@
  * its contents are verified, and is otherwise dropped.
  */
 import type { Ref } from '../../core/kernel/shape.ts';
-import type { Carried } from '../base/frames.ts';
+import type { FrameContent } from '../base/frames.ts';
 import { ContentGrants, isGrant } from './content-grants.ts';
 import { fetchContent, type FetchEnd } from './content-fetch.ts';
 import { CHUNK, MODEL_STOCK } from '../../core/schema/kinds.ts';
 import { isContentOf, MAX_CONTENT_BYTES, type Contents } from '../devices/contents.ts';
 
 /** Model chunks above this size are downloaded separately. */
-export const APART_BYTES = 1024 * 1024;
+export const MAX_INLINE_BYTES = 1024 * 1024;
 
 /** Returns true if a content is downloaded separately, because a large frame would block the frames behind it. */
-export function isApart(kind: number, { sizeBytes }: Ref): boolean {
-  return sizeBytes > APART_BYTES && (kind === CHUNK || kind === MODEL_STOCK);
+export function isOutOfBand(kind: number, { sizeBytes }: Ref): boolean {
+  return sizeBytes > MAX_INLINE_BYTES && (kind === CHUNK || kind === MODEL_STOCK);
 }
 
 /** Limits on envelopes that wait for downloads, in total and per peer. */
 const MAX_WAITING = 32;
-const MAX_WAITING_OF_ONE = 16;
+const MAX_WAITING_PER_PEER = 16;
 
 /** The reason why an envelope was not delivered. `isLie` is true if a content did not match its hash. */
 export interface Fault {
@@ -30,7 +30,7 @@ export interface Fault {
 
 const fault = (reason: string, isLie = false): Fault => ({ reason, isLie });
 
-export class ContentCarrier {
+export class ContentTransfer {
   /** Bytes of large contents served and downloaded, including incomplete transfers. */
   servedBytes = 0;
   fetchedBytes = 0;
@@ -44,11 +44,11 @@ export class ContentCarrier {
   }
 
   /** Returns the contents or tokens for a frame, or the reason why it cannot be sent. */
-  pack(kind: number, refs: readonly Ref[]): Carried[] | string {
-    const packed: Carried[] = [];
+  pack(kind: number, refs: readonly Ref[]): FrameContent[] | string {
+    const packed: FrameContent[] = [];
     for (const content of refs) {
-      const bytes = isApart(kind, content) ? undefined : this.contents.get(content);
-      if (isApart(kind, content) ? !this.contents.has(content) : bytes === undefined)
+      const bytes = isOutOfBand(kind, content) ? undefined : this.contents.get(content);
+      if (isOutOfBand(kind, content) ? !this.contents.has(content) : bytes === undefined)
         return 'content no longer held';
       packed.push(bytes ?? this.grants.give(content));
     }
@@ -66,12 +66,14 @@ export class ContentCarrier {
     if (carried.length !== refs.length) return fault('content missing');
     const missing: { content: Ref; token: string }[] = [];
     for (const [i, content] of refs.entries()) {
-      const found = isApart(kind, content) ? this.look(content, carried[i]) : check(content, carried[i]);
+      const found = isOutOfBand(kind, content)
+        ? this.planDownload(content, carried[i])
+        : check(content, carried[i]);
       if (found !== null && 'reason' in found) return found;
       if (found !== null) missing.push(found);
     }
     const areHeld = refs.every(
-      (content, i) => isApart(kind, content) || this.contents.keep(content, carried[i] as Uint8Array),
+      (content, i) => isOutOfBand(kind, content) || this.contents.keep(content, carried[i] as Uint8Array),
     );
     if (!areHeld) return fault('no room for content');
     if (missing.length === 0) return null;
@@ -79,7 +81,7 @@ export class ContentCarrier {
     const ofOne = this.waiting.get(from) ?? 0;
     let inAll = 0;
     for (const count of this.waiting.values()) inAll += count;
-    if (ofOne >= MAX_WAITING_OF_ONE || inAll >= MAX_WAITING)
+    if (ofOne >= MAX_WAITING_PER_PEER || inAll >= MAX_WAITING)
       return fault('too much content is being fetched');
     this.waiting.set(from, ofOne + 1);
     return this.fetchAll(missing, address).finally(() => {
@@ -95,7 +97,7 @@ export class ContentCarrier {
   }
 
   /** Returns the download that a large content needs, a fault, or null if it is already stored. */
-  private look(content: Ref, sent: unknown): Fault | { content: Ref; token: string } | null {
+  private planDownload(content: Ref, sent: unknown): Fault | { content: Ref; token: string } | null {
     if (content.sizeBytes > MAX_CONTENT_BYTES) return fault('content too large');
     if (this.contents.has(content)) return null;
     if (sent === null) return fault('content missing');

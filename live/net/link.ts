@@ -3,12 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { io, type Socket } from 'socket.io-client';
 import {
-  Hearer,
+  FrameReceiver,
   readNonce,
-  Speaker,
+  FrameSender,
   type FrameArguments,
-  type FramePlace,
-  type Parcel,
+  type FramePosition,
+  type OutgoingFrame,
 } from '../base/frames.ts';
 import { idOfPublicKey, type LiveIds } from '../base/identity.ts';
 import type { Session, SessionOpening } from './session.ts';
@@ -28,13 +28,13 @@ const CHALLENGE_BYTES = 32;
 const MAX_RECORDS = 8;
 
 interface QueuedParcel {
-  readonly parcel: Parcel;
+  readonly parcel: OutgoingFrame;
   readonly sinceMs: number;
 }
 
 export interface LinkEvents {
   /** Signs a frame. */
-  seal(parcel: Parcel, place: FramePlace): FrameArguments;
+  seal(parcel: OutgoingFrame, place: FramePosition): FrameArguments;
   /** Opens a session with the key that the peer offered. Returns null if it offered none. */
   openSession(nonce: Uint8Array, offered: unknown): { session: Session; opening: SessionOpening } | null;
   /** Called when the peer has authenticated at this address. */
@@ -44,7 +44,7 @@ export interface LinkEvents {
   /** Called when all the peer's addresses refuse connections, if a message was sent since the last call. */
   onUnreached(): void;
   /** Called for a frame from the peer, which uses this connection if it has no address for us. */
-  onFrame(frame: unknown[], hearer: Hearer): void;
+  onFrame(frame: unknown[], hearer: FrameReceiver): void;
 }
 
 /**
@@ -59,9 +59,9 @@ export class Link {
   private readonly addresses: () => readonly string[];
   private readonly events: LinkEvents;
   private socket: Socket | null = null;
-  private hearer = new Hearer();
+  private hearer = new FrameReceiver();
   /** Null until the peer has sent its nonce and authenticated. */
-  private speaker: Speaker | null = null;
+  private speaker: FrameSender | null = null;
   private session: Session | null = null;
   private queue: QueuedParcel[] = [];
   private timer: NodeJS.Timeout | undefined;
@@ -89,7 +89,7 @@ export class Link {
   }
 
   /** Returns null if the message was sent or queued, or else the reason. */
-  send(parcel: Parcel): string | null {
+  send(parcel: OutgoingFrame): string | null {
     this.isAwaited = true;
     if (this.speaker !== null) return this.emit(parcel, this.speaker) ? null : 'peer too slow';
     this.queue.push({ parcel, sinceMs: performance.now() });
@@ -116,14 +116,14 @@ export class Link {
   private open(address: string): void {
     this.address = address;
     this.attemptedMs = performance.now();
-    this.hearer = new Hearer();
+    this.hearer = new FrameReceiver();
     const socket = connect(address, (give) =>
       give({ nonce: Buffer.from(this.hearer.nonce).toString('hex') }),
     );
     this.socket = socket;
     socket.once('connect_error', (error) => this.openNext(isRefusal(error)));
     socket.once('disconnect', () => this.openNext());
-    socket.once('nonce', (sent: unknown, offered: unknown) => this.meet(socket, sent, offered));
+    socket.once('nonce', (sent: unknown, offered: unknown) => this.authenticate(socket, sent, offered));
     socket.on('envelope', (...frame: unknown[]) => this.events.onFrame(frame, this.hearer));
     this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
   }
@@ -150,24 +150,24 @@ export class Link {
     this.timer = setTimeout(() => this.open(this.next), Math.max(0, delayMs));
   }
 
-  private meet(socket: Socket, sent: unknown, offered: unknown): void {
+  private authenticate(socket: Socket, sent: unknown, offered: unknown): void {
     const nonce = readNonce(sent);
     if (nonce === null) return this.openNext();
-    askWho(socket, this.ids, (id) => {
+    challengePeer(socket, this.ids, (id) => {
       if (socket !== this.socket) return;
       if (id !== this.peer) return this.openNext();
       clearTimeout(this.timer);
       this.failures = 0;
-      this.speaker = new Speaker(nonce);
+      this.speaker = new FrameSender(nonce);
       const opened = this.events.openSession(nonce, offered);
       if (opened !== null) socket.emit('session', ...opened.opening);
       this.session = opened?.session ?? null;
       this.events.onMet(this.address);
-      this.sayWhatWaits(this.speaker);
+      this.flushQueue(this.speaker);
     });
   }
 
-  private sayWhatWaits(speaker: Speaker): void {
+  private flushQueue(speaker: FrameSender): void {
     const waiting = this.queue;
     this.queue = [];
     for (const { parcel, sinceMs } of waiting) {
@@ -177,7 +177,7 @@ export class Link {
     }
   }
 
-  private emit(parcel: Parcel, speaker: Speaker): boolean {
+  private emit(parcel: OutgoingFrame, speaker: FrameSender): boolean {
     const socket = this.socket!;
     if (isStalled(socket.io.engine)) return false;
     const place = speaker.nextPlace();
@@ -266,7 +266,7 @@ function dialUrl(url: string, address: string, wanted: string | null, ids: LiveI
     timer = setTimeout(() => resolve(fail(`no response from ${address}`)), DIAL_TIMEOUT_MS);
     socket.once('connect_error', () => resolve(fail(`cannot connect to ${address}`)));
     socket.once('connect', () => {
-      askWho(socket, ids, (id, own) => {
+      challengePeer(socket, ids, (id, own) => {
         if (id === null) resolve(fail(`the server at ${address} did not prove its identity`));
         else if (wanted !== null && id !== wanted) resolve(fail(`another node answers at ${address}`, id));
         else if (wanted !== null && own !== address) resolve(fail(`${address} is not its address`, id));
@@ -281,7 +281,11 @@ function dialUrl(url: string, address: string, wanted: string | null, ids: LiveI
 }
 
 /** Sends a challenge, and calls `respond` with the peer's id (null if unproven) and the address that it claims. */
-function askWho(socket: Socket, ids: LiveIds, respond: (id: string | null, own: string) => void): void {
+function challengePeer(
+  socket: Socket,
+  ids: LiveIds,
+  respond: (id: string | null, own: string) => void,
+): void {
   const challenge = randomBytes(CHALLENGE_BYTES);
   socket.emit('hello', challenge, (publicKey: unknown, own: unknown, signature: unknown) => {
     if (

@@ -21,7 +21,7 @@ import {
   type ECDH,
   type KeyObject,
 } from 'node:crypto';
-import { joinContents, type FramePlace, type Mark, type Parcel } from '../base/frames.ts';
+import { joinContents, type FramePosition, type ContentMark, type OutgoingFrame } from '../base/frames.ts';
 import { idOfPublicKey, signFrame, type Identity, type LiveIds } from '../base/identity.ts';
 
 /** For larger frames, base64 would cost more than the signature. */
@@ -29,7 +29,7 @@ const MAX_SESSION_FRAME_BYTES = 64 * 1024;
 
 export type SessionOpening = [publicKey: string, exchangeKey: Uint8Array, signature: Uint8Array];
 /** `bytes`, `mac` and `run` are in base64. */
-export type SessionFrame = [n: number, bytes: string, mac: string, marks: Mark[], run: string];
+export type SessionFrame = [n: number, bytes: string, mac: string, marks: ContentMark[], run: string];
 
 export function createExchange(): ECDH {
   const exchange = createECDH('prime256v1');
@@ -79,7 +79,7 @@ export class Session {
   }
 
   /** Returns null if the parcel is too large. Like a signature, the HMAC covers the contents through their hashes in the envelope. */
-  seal({ bytes, contents }: Parcel, n: number): SessionFrame | null {
+  seal({ bytes, contents }: OutgoingFrame, n: number): SessionFrame | null {
     const size = contents.reduce((sum, content) => sum + (content?.length ?? 0), bytes.length);
     if (size > MAX_SESSION_FRAME_BYTES) return null;
     const [marks, run] = joinContents(contents);
@@ -97,7 +97,7 @@ export class Session {
 }
 
 /** Frames are numbered from 1, so the signature of an opening is never valid for a frame. */
-function openingPlace(nonce: Uint8Array): FramePlace {
+function openingPlace(nonce: Uint8Array): FramePosition {
   return { nonce, n: 0 };
 }
 

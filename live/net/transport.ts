@@ -11,17 +11,17 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { STORE, typeOfKind } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
-import { ContentCarrier, type Fault } from './content-transfer.ts';
+import { ContentTransfer, type Fault } from './content-transfer.ts';
 import { MAX_POD_BYTES, type Contents } from '../devices/contents.ts';
 import {
-  Hearer,
+  FrameReceiver,
   joinContents,
   readNonce,
-  Speaker,
+  FrameSender,
   splitContents,
   type FrameArguments,
-  type FramePlace,
-  type Parcel,
+  type FramePosition,
+  type OutgoingFrame,
 } from '../base/frames.ts';
 import {
   idOfPublicKey,
@@ -36,7 +36,7 @@ import { createExchange, Session } from './session.ts';
 
 const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
 /** Number of inbound connections remembered for replying to peers without an address. The oldest are evicted. */
-const MAX_RETURNS = 1_024;
+const MAX_INBOUND = 1_024;
 /** Maximum known addresses per peer. */
 const MAX_ADDRESSES = 4;
 /** Maximum identity challenges per connection. */
@@ -68,9 +68,9 @@ export interface TransportOptions {
 }
 
 /** An inbound connection. `speaker` is null if the peer does not accept replies on it. */
-interface Return {
+interface InboundConnection {
   readonly socket: Socket;
-  readonly speaker: Speaker | null;
+  readonly speaker: FrameSender | null;
 }
 
 /** A frame whose sender has been verified. */
@@ -89,7 +89,7 @@ export class Transport {
   /** By node id. */
   readonly sentTo = new Map<string, SentCount>();
   received = 0;
-  readonly carrier: ContentCarrier;
+  readonly carrier: ContentTransfer;
   private readonly options: TransportOptions;
   private readonly server: Server;
   private readonly exchange = createExchange();
@@ -97,11 +97,11 @@ export class Transport {
   /** Candidate URLs by node id. The first is the last one verified, or else the first one learned. */
   private readonly routes = new Map<string, readonly string[]>();
   /** The latest inbound connection of each peer that has no advertised address. */
-  private readonly returns = new Map<string, Return>();
+  private readonly returns = new Map<string, InboundConnection>();
 
   constructor(options: TransportOptions) {
     this.options = options;
-    this.carrier = new ContentCarrier(options.contents);
+    this.carrier = new ContentTransfer(options.contents);
     this.server = new Server(options.http, {
       serveClient: false,
       transports: ['websocket'],
@@ -110,9 +110,9 @@ export class Transport {
     });
     this.server.on('connection', (socket) => {
       let hellos = 0;
-      const hearer = new Hearer();
+      const hearer = new FrameReceiver();
       const nonce = readNonce(socket.handshake.auth['nonce']);
-      const back = { socket, speaker: nonce === null ? null : new Speaker(nonce) };
+      const back = { socket, speaker: nonce === null ? null : new FrameSender(nonce) };
       let session: Session | null = null;
       socket.once('session', (...opening: unknown[]) => {
         session = Session.accept(options.ids, this.exchange, hearer.nonce, opening);
@@ -166,7 +166,7 @@ export class Transport {
   private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null {
     if (bytes.length > MAX_ENVELOPE_BYTES) return 'too large';
     const addresses = this.addressesOf(to);
-    const back = this.backTo(to);
+    const back = this.inboundFrom(to);
     if (addresses.length === 0 && back === null) return 'no address';
     const contents = this.carrier.pack(envelope.kind, refsOf(envelope));
     if (typeof contents === 'string') return contents;
@@ -178,14 +178,14 @@ export class Transport {
     return null;
   }
 
-  private seal({ bytes, contents }: Parcel, place: FramePlace): FrameArguments {
+  private seal({ bytes, contents }: OutgoingFrame, place: FramePosition): FrameArguments {
     const { identity } = this.options;
     const signature = signFrame(identity, place, bytes);
     return [identity.publicKey, place.n, bytes, signature, ...joinContents(contents)];
   }
 
   /** Returns the peer's inbound connection, unless the peer has an advertised address or a working outbound link. */
-  private backTo(id: string): Return | null {
+  private inboundFrom(id: string): InboundConnection | null {
     const back = this.returns.get(id);
     if (back?.socket.connected !== true || this.announcedBy(id) !== null) return null;
     return this.links.get(id)?.isSpeaking === true ? null : back;
@@ -244,12 +244,12 @@ export class Transport {
   }
 
   /** Returns the reason if the frame is refused. */
-  private readSignedFrame(frame: unknown[], hearer: Hearer): AuthenticFrame | string {
+  private readSignedFrame(frame: unknown[], hearer: FrameReceiver): AuthenticFrame | string {
     const [publicKey, n, bytes, signature, marks, run] = frame;
     const contents = splitContents(marks, run);
     if (
       typeof publicKey !== 'string' ||
-      !isPlace(n) ||
+      !isSequenceNumber(n) ||
       !(bytes instanceof Uint8Array) ||
       !(signature instanceof Uint8Array) ||
       contents === null
@@ -259,7 +259,11 @@ export class Transport {
     return { from: idOfPublicKey(publicKey), n, bytes, contents };
   }
 
-  private receive(frame: AuthenticFrame | string, hearer: Hearer, back: Return | null): void {
+  private receive(
+    frame: AuthenticFrame | string,
+    hearer: FrameReceiver,
+    back: InboundConnection | null,
+  ): void {
     if (typeof frame === 'string') return this.count(frame);
     let reason: string | null | undefined;
     try {
@@ -277,7 +281,11 @@ export class Transport {
   }
 
   /** Returns null if the envelope was delivered, the reason if it was rejected, or undefined while contents download. */
-  private tryReceive(frame: AuthenticFrame, hearer: Hearer, back: Return | null): string | null | undefined {
+  private tryReceive(
+    frame: AuthenticFrame,
+    hearer: FrameReceiver,
+    back: InboundConnection | null,
+  ): string | null | undefined {
     const { from, n, bytes, contents } = frame;
     const { ids, identity } = this.options;
     if (!hearer.admits(n)) return 'said before';
@@ -291,7 +299,7 @@ export class Transport {
     if (envelope.origin < 0) return 'wrong origin';
     if (typeOfKind(envelope.kind) === typeOfKind(STORE)) return 'device envelope';
     if (back !== null && back.speaker !== null && this.announcedBy(from) === null)
-      this.rememberReturn(from, back);
+      this.rememberInbound(from, back);
     const fault = this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, address);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
     // The envelope is counted when the download ends.
@@ -306,17 +314,22 @@ export class Transport {
     return fault.reason;
   }
 
-  private rememberReturn(from: string, back: Return): void {
+  private rememberInbound(from: string, back: InboundConnection): void {
     this.returns.delete(from);
     this.returns.set(from, back);
-    if (this.returns.size > MAX_RETURNS) this.returns.delete(this.returns.keys().next().value!);
+    if (this.returns.size > MAX_INBOUND) this.returns.delete(this.returns.keys().next().value!);
   }
 }
 
 /** Returns the reason if the frame is refused. */
 function readSessionFrame(frame: unknown[], session: Session | null): AuthenticFrame | string {
   const [n, encoded, mac, marks, run] = frame;
-  if (!isPlace(n) || typeof encoded !== 'string' || typeof mac !== 'string' || typeof run !== 'string')
+  if (
+    !isSequenceNumber(n) ||
+    typeof encoded !== 'string' ||
+    typeof mac !== 'string' ||
+    typeof run !== 'string'
+  )
     return 'malformed frame';
   // Contents are stored, so they must not keep a slice of Node's shared buffer pool alive.
   const contents = splitContents(marks, new Uint8Array(Buffer.from(run, 'base64')));
@@ -334,7 +347,7 @@ function refsOf(envelope: Envelope): Ref[] {
   return [...found.values()];
 }
 
-function isPlace(n: unknown): n is number {
+function isSequenceNumber(n: unknown): n is number {
   return Number.isSafeInteger(n) && (n as number) > 0;
 }
 

@@ -16,8 +16,8 @@ import {
 import type { ModelFile, Provider } from '../devices/accelerator.ts';
 import type { RosterEntry } from '../base/identity.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
-import type { JournalRoom } from '../devices/journal-ring.ts';
-import { fieldsOf, fromJson, JsonFault, toJson } from '../base/json-shape.ts';
+import type { JournalLimits } from '../devices/journal-ring.ts';
+import { fieldsOf, fromJson, JsonError, toJson } from '../base/json-shape.ts';
 
 export const CONFIG_FILE = 'config.json';
 
@@ -39,8 +39,8 @@ export interface LiveConfig {
   readonly roster: readonly RosterEntry[];
   /** NodeConfig with ids in place of peers. */
   readonly node: unknown;
-  /** Defaults to `JOURNAL_ROOM`. */
-  readonly journals?: JournalRoom;
+  /** Defaults to `JOURNAL_LIMITS`. */
+  readonly journals?: JournalLimits;
 }
 
 const parametersShape = record(
@@ -88,21 +88,21 @@ export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   const { upstreams, ...others } = fields;
   const config = fromJson(nodeConfigShape, { ...others, parameters }, ids, 'node');
   const detector = DETECTORS.find((one) => one === config.detector);
-  if (detector === undefined) throw new JsonFault(`node.detector: ${DETECTORS.join(' or ')} is expected`);
+  if (detector === undefined) throw new JsonError(`node.detector: ${DETECTORS.join(' or ')} is expected`);
   if (upstreams === undefined) return { ...config, detector };
   return { ...config, detector, upstreams: fromJson(upstreamsShape, upstreams, ids, 'node.upstreams') };
 }
 
 /** Throws JsonFault with the path of the bad field. */
 export function readRoster(json: unknown): RosterEntry[] {
-  if (!Array.isArray(json)) throw new JsonFault('roster: a list is expected');
+  if (!Array.isArray(json)) throw new JsonError('roster: a list is expected');
   return json.map((item: unknown, i) => {
     const place = `roster[${i}]`;
     const fields = fieldsOf(item, place);
     const textOf = (field: string): string => {
       const found = fields[field];
       if (typeof found === 'string') return found;
-      throw new JsonFault(`${place}.${field}: a text is expected`);
+      throw new JsonError(`${place}.${field}: a text is expected`);
     };
     return {
       id: textOf('id'),

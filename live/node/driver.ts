@@ -3,7 +3,7 @@ import { OBSERVER } from '../../core/kernel/peers.ts';
 import { NEVER_US, type Now } from '../../core/kernel/time.ts';
 import { decodeEnvelope, sizeOfEnvelope, Encoder } from '../../core/node/codec.ts';
 import { copyEnvelope, Envelope, Outbox } from '../../core/kernel/envelope.ts';
-import { classOfKind, Inbox, STEPS_A_TURN } from '../../core/node/inbox.ts';
+import { classOfKind, Inbox, STEPS_PER_TURN } from '../../core/node/inbox.ts';
 import { boot, receive, wake, type Boot } from '../../core/node/node.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { Clocks } from '../base/clocks.ts';
@@ -11,7 +11,7 @@ import type { Device } from '../devices/device.ts';
 import type { JournalStep } from '../devices/journal.ts';
 
 /** The driver's connections to the journal, devices and network. */
-export interface Surroundings {
+export interface DriverHost {
   readonly journal: { append(step: JournalStep): void } | null;
   deviceOf(envelope: Envelope): Device;
   /** Sends an envelope to another node or a user. The envelope object is reused, so copy anything you keep. */
@@ -33,7 +33,7 @@ export class Driver {
   steps = 0;
   /** Counts of undelivered messages from local devices and users, by reason. */
   readonly undelivered = new Map<string, number>();
-  private readonly surroundings: Surroundings;
+  private readonly surroundings: DriverHost;
   private readonly encoder: Encoder;
   private readonly inbox = new Inbox<Arrival>();
   private readonly out = new Outbox();
@@ -45,7 +45,7 @@ export class Driver {
   private isAlarmDue = false;
   private isRunning = false;
 
-  constructor(node: Node, surroundings: Surroundings) {
+  constructor(node: Node, surroundings: DriverHost) {
     this.node = node;
     this.surroundings = surroundings;
     this.encoder = new Encoder(node.pure);
@@ -94,7 +94,7 @@ export class Driver {
   /** Runs a bounded number of steps, so that sockets and timers are served between turns. */
   private takeTurn(): void {
     this.turn = null;
-    for (let i = 0; i < STEPS_A_TURN && this.isRunning; i++) {
+    for (let i = 0; i < STEPS_PER_TURN && this.isRunning; i++) {
       const arrival = this.inbox.take();
       if (arrival === undefined) break;
       const { envelope, bytes } = arrival;

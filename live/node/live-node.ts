@@ -16,17 +16,17 @@ import { AcceleratorDevice } from '../devices/accelerator-device.ts';
 import { readNodeConfig, type LiveConfig } from './config.ts';
 import { Contents, MAX_POD_BYTES } from '../devices/contents.ts';
 import type { Device } from '../devices/device.ts';
-import { Disk, takeBoot } from '../devices/disk.ts';
+import { Disk, recordBoot } from '../devices/disk.ts';
 import { Driver } from './driver.ts';
 import { LiveIds, namesOf, openIdentity, signHash, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 import { JOURNAL_FORMAT } from '../devices/journal.ts';
-import { JOURNAL_ROOM, JournalRing } from '../devices/journal-ring.ts';
+import { JOURNAL_LIMITS, JournalRing } from '../devices/journal-ring.ts';
 import { Keys } from '../devices/keys.ts';
 import { NetworkDevice } from '../net/network-device.ts';
 import { saveNode } from '../devices/node-snapshot.ts';
 import { PodContexts } from './pod-contexts.ts';
-import { DiskRoom, keepReserve } from '../devices/reserve.ts';
+import { DiskSpace, keepReserve } from '../devices/reserve.ts';
 import { Transport } from '../net/transport.ts';
 import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
 import { Upstream } from '../upstream/upstream.ts';
@@ -52,7 +52,7 @@ export interface LocalUser {
 }
 
 /** Receives the replies to signed HTTP requests. */
-export interface Visitors {
+export interface SignedClients {
   /** Returns false if no pending request matches the envelope. */
   receive(envelope: Envelope): boolean;
   close(): void;
@@ -76,14 +76,14 @@ export class LiveNode {
   /** Identifies this boot in request ids. It is unique even if the disk was lost. */
   readonly bootNumber: number;
   readonly journal: JournalRing;
-  readonly room: DiskRoom;
+  readonly room: DiskSpace;
   /** Counts of invalid model data received, by sender name. */
   readonly lies = new Map<string, number>();
   /** The gateway's default user. Set it before `start`. */
   user: LocalUser | null = null;
   /** The in-process operator console. */
   console: LocalUser | null = null;
-  visitors: Visitors | null = null;
+  visitors: SignedClients | null = null;
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;
@@ -101,7 +101,7 @@ export class LiveNode {
   static async open(folder: string, config: LiveConfig, events: LiveNodeEvents): Promise<LiveNode> {
     const { provider, models, cpuThreads = 1 } = config;
     // Load the models before counting the boot, because a node cannot start without its accelerator.
-    const isUsed = models.length > 0 || hasMovingModels(config);
+    const isUsed = models.length > 0 || runsPublishedModels(config);
     const accelerator = isUsed ? await Accelerator.create({ provider, models, cpuThreads }) : null;
     const http = createServer().on('timeout', closeIfIdle);
     try {
@@ -143,16 +143,16 @@ export class LiveNode {
       throw new Error(
         `${config.name}: maxPodBytes is ${maxPodBytes}; the limit in live mode is ${MAX_POD_BYTES}`,
       );
-    const { count, number } = takeBoot(folder, Date.now() * 1_000);
+    const { count, number } = recordBoot(folder, Date.now() * 1_000);
     keepReserve(folder);
-    this.room = new DiskRoom(folder);
+    this.room = new DiskSpace(folder);
     this.bootCount = count;
     this.bootNumber = number;
-    const boot = { bootCount: number, seedWords: drawSeedWords() };
+    const boot = { bootCount: number, seedWords: randomSeedWords() };
     this.journal = new JournalRing({
       folder,
       boot: this.bootCount,
-      room: config.journals ?? JOURNAL_ROOM,
+      room: config.journals ?? JOURNAL_LIMITS,
       header: {
         format: JOURNAL_FORMAT,
         version: VERSION,
@@ -212,8 +212,8 @@ export class LiveNode {
         this.podContexts.hear(envelope);
         return this.driver.deliver(envelope, bytes);
       },
-      onFalse: (envelope) => this.tellFalse(envelope),
-      onUnreached: (id) => this.tellUnreached(id),
+      onFalse: (envelope) => this.reportBadContent(envelope),
+      onUnreached: (id) => this.reportUnreachable(id),
     });
     this.network = new NetworkDevice(this.ids, this.transport);
   }
@@ -265,18 +265,18 @@ export class LiveNode {
   }
 
   /** Tells the core that a received content did not match its hash. */
-  private tellFalse({ from, origin, originBoot, n, attempt }: Envelope): void {
+  private reportBadContent({ from, origin, originBoot, n, attempt }: Envelope): void {
     const body: ContentFalse = { peer: from };
-    this.tell({ kind: CONTENT_FALSE, origin, originBoot, n, attempt, body });
+    this.notifyCore({ kind: CONTENT_FALSE, origin, originBoot, n, attempt, body });
   }
 
   /** Tells the core that a peer refused a connection. */
-  private tellUnreached(id: string): void {
+  private reportUnreachable(id: string): void {
     const body: Dialled = { peer: this.ids.peerOf(id), isReached: false, detail: '' };
-    this.tell({ kind: DIALLED, origin: this.driver.node.self, body });
+    this.notifyCore({ kind: DIALLED, origin: this.driver.node.self, body });
   }
 
-  private tell(said: Partial<Envelope>): void {
+  private notifyCore(said: Partial<Envelope>): void {
     const place = { from: NETWORK, to: this.driver.node.self };
     this.driver.deliverOwn(Object.assign(new Envelope(), place, said));
   }
@@ -292,7 +292,7 @@ export class LiveNode {
 const LOADED_FOLDER = 'loaded';
 
 /** Returns true if the node may have to download and run published models. */
-function hasMovingModels({ node }: LiveConfig): boolean {
+function runsPublishedModels({ node }: LiveConfig): boolean {
   const fields = fieldsOf(node, 'node');
   const { types } = fieldsOf(fields['manifest'], 'node.manifest') as { types?: unknown };
   const { publishers } = fields;
@@ -340,7 +340,7 @@ function regionOf({ node }: LiveConfig): string {
   return String(fieldsOf(fieldsOf(node, 'node')['manifest'], 'node.manifest')['region']);
 }
 
-function drawSeedWords(): number[] {
+function randomSeedWords(): number[] {
   const bytes = randomBytes(16);
   return [0, 4, 8, 12].map((offset) => bytes.readUInt32LE(offset));
 }

@@ -6,7 +6,7 @@ import { countPods, type PodCounts } from './pod-counts.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 
 /** A member that this node does not consider alive. */
-export type Opinion = readonly [id: string, view: 'suspect' | 'dead' | 'left'];
+export type MemberStatus = readonly [id: string, view: 'suspect' | 'dead' | 'left'];
 
 export interface NodeView {
   /** Member counts, indexed like MEMBER_STATES. Null if the node has no membership table. */
@@ -15,7 +15,7 @@ export interface NodeView {
   readonly directory: number | null;
   /** Agent counts, indexed like AGENT_STATES. */
   readonly agents: readonly number[];
-  readonly opinions: readonly Opinion[];
+  readonly opinions: readonly MemberStatus[];
   /** Null unless this is a pod host. */
   readonly pods: PodCounts | null;
 }
@@ -28,23 +28,23 @@ export function viewOf(node: Node, names: ReadonlyMap<string, string>): NodeView
     members: table === undefined ? null : countEach(MEMBER_STATES.length, states),
     directory: node.index?.directory.size ?? null,
     agents: countEach(AGENT_STATES.length, node.agents?.agents.entries().map(({ state }) => state) ?? []),
-    opinions: opinionsOf(node),
+    opinions: unhealthyMembers(node),
     pods: countPods(node, names),
   };
 }
 
-function opinionsOf({ membership, pure }: Node): Opinion[] {
+function unhealthyMembers({ membership, pure }: Node): MemberStatus[] {
   if (membership === null) return [];
   const { suspicions, departed, table } = membership;
-  const gone = departed.flatMap(({ peer }): Opinion[] => {
+  const gone = departed.flatMap(({ peer }): MemberStatus[] => {
     const state = table.stateAt(table.find(peer));
     return state === DEAD ? [[pure.idOf(peer), 'dead']] : state === LEFT ? [[pure.idOf(peer), 'left']] : [];
   });
-  return [...suspicions.map(({ peer }): Opinion => [pure.idOf(peer), 'suspect']), ...gone];
+  return [...suspicions.map(({ peer }): MemberStatus => [pure.idOf(peer), 'suspect']), ...gone];
 }
 
 /** Counts the envelopes that the core rejected in this boot, by reason. */
-export function turnedAwayBy(node: Node): Map<string, number> {
+export function countRejections(node: Node): Map<string, number> {
   return new Map(REFUSALS.map((reason, i) => [reason, node.refusals[i]!]));
 }
 

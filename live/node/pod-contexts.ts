@@ -9,7 +9,7 @@ import type { PodFound } from '../../core/schema/pod-records.ts';
 import type { Contents } from '../devices/contents.ts';
 
 /** Time allowed for a job or a gateway read to claim a newly arrived content. */
-const TAKEN_UP_MS = 5_000;
+const CLAIM_MS = 5_000;
 const SWEEP_MS = 1_000;
 
 export class PodContexts {
@@ -46,7 +46,7 @@ export class PodContexts {
 
   private sweep(): void {
     const nowMs = performance.now();
-    const beforeMs = nowMs - TAKEN_UP_MS;
+    const beforeMs = nowMs - CLAIM_MS;
     // Refresh the contents of queued jobs. This also starts tracking decrypted contents, which have new hashes.
     for (const hash of this.awaited()) this.came.set(hash, nowMs);
     for (const [hash, cameMs] of [...this.came]) if (cameMs < beforeMs) this.forget(hash);

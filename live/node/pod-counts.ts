@@ -52,7 +52,7 @@ export function countPods(node: Node, names: ReadonlyMap<string, string>): PodCo
       for (const { content } of entry.copy.versions) bytes += content.sizeBytes;
       if (holdersKnown(node, pods, entry) < node.config.parameters.podCopies) short++;
     }
-    const gone = missingOfAsked(node, pods, entry);
+    const gone = unconfirmedHosts(node, pods, entry);
     if (gone.length > 0) deleting++;
     for (const peer of gone) missing.add(peer);
   }
@@ -71,7 +71,7 @@ function holdersKnown(node: Node, pods: PodHost, { pod, law, others, revision }:
 }
 
 /** Returns the hosts that have not confirmed a deletion. Only the host that coordinates it tracks them. */
-function missingOfAsked(node: Node, pods: PodHost, entry: PodEntry): number[] {
+function unconfirmedHosts(node: Node, pods: PodHost, entry: PodEntry): number[] {
   if (entry.law.deletion === null || entry.isCertified) return [];
   const isAsked =
     entry.confirmed.length > 0 ||

@@ -18,7 +18,7 @@ import {
   type JournalHeader,
   type JournalSeal,
 } from '../devices/journal.ts';
-import { fieldsOf, JsonFault, toJson } from '../base/json-shape.ts';
+import { fieldsOf, JsonError, toJson } from '../base/json-shape.ts';
 import { restoreNode } from '../devices/node-snapshot.ts';
 
 /** The first difference between a journal and its replay. */
@@ -44,12 +44,12 @@ export interface ReplayResult {
 }
 
 /** The file is not a valid journal. */
-export class JournalFault extends Error {
+export class JournalError extends Error {
   override readonly name = 'JournalFault';
 }
 
 /** Another version wrote the journal, and this version cannot load it. */
-export class OtherVersionJournal extends JournalFault {
+export class OtherVersionJournal extends JournalError {
   readonly version: string;
 
   constructor(path: string, version: string) {
@@ -62,7 +62,7 @@ export class OtherVersionJournal extends JournalFault {
 export function replayJournal(path: string): ReplayResult {
   const lines = readLines(path);
   const head = splitLine(lines[0]!);
-  if (head === null) throw new JournalFault(`${path}: not a journal: its first line has no chain hash`);
+  if (head === null) throw new JournalError(`${path}: not a journal: its first line has no chain hash`);
   const replay = openReplay(head.value, chainOf('', head.text), path);
   const { header } = replay;
   let verdict: ReplayResult['verdict'] =
@@ -88,12 +88,12 @@ function readLines(path: string): string[] {
   try {
     text = readFileSync(path, 'utf8');
   } catch (error) {
-    throw new JournalFault(`${path}: ${(error as Error).message}`);
+    throw new JournalError(`${path}: ${(error as Error).message}`);
   }
   const lines = text.split('\n');
   // Text after the last line break is an incomplete write.
   lines.pop();
-  if (lines.length === 0) throw new JournalFault(`${path}: not a journal: it has no complete line`);
+  if (lines.length === 0) throw new JournalError(`${path}: not a journal: it has no complete line`);
   return lines;
 }
 
@@ -101,18 +101,18 @@ function readHeader(value: unknown, path: string): { ids: LiveIds; header: Journ
   try {
     const fields = fieldsOf(value, 'header');
     if (fields['format'] !== JOURNAL_FORMAT)
-      throw new JsonFault(`header.format: ${JOURNAL_FORMAT} is expected`);
+      throw new JsonError(`header.format: ${JOURNAL_FORMAT} is expected`);
     const ids = new LiveIds(readRoster(fields['roster']));
     const header = fields as unknown as JournalHeader;
     const { bootCount, seedWords } = fieldsOf(fields['boot'], 'header.boot');
     if (!Number.isSafeInteger(bootCount) || !Array.isArray(seedWords))
-      throw new JsonFault('header.boot: bootCount and seedWords are expected');
+      throw new JsonError('header.boot: bootCount and seedWords are expected');
     // Restore the peer numbers, which are assigned in order of first appearance.
     for (const id of header.state?.ids ?? []) ids.peerOf(id);
-    if (!ids.knows(header.self)) throw new JsonFault('header.self: it is not on the roster');
+    if (!ids.knows(header.self)) throw new JsonError('header.self: it is not on the roster');
     return { ids, header, self: ids.peerOf(header.self) };
   } catch (error) {
-    throw new JournalFault(`${path}: not a journal: ${(error as Error).message}`);
+    throw new JournalError(`${path}: not a journal: ${(error as Error).message}`);
   }
 }
 
@@ -123,8 +123,8 @@ function openReplay(fields: Record<string, unknown>, chain: string, path: string
   } catch (error) {
     const { version } = fields;
     if (typeof version === 'string' && version !== VERSION) throw new OtherVersionJournal(path, version);
-    if (error instanceof JournalFault) throw error;
-    throw new JournalFault(`${path}: it cannot be replayed: ${(error as Error).message}`);
+    if (error instanceof JournalError) throw error;
+    throw new JournalError(`${path}: it cannot be replayed: ${(error as Error).message}`);
   }
 }
 

@@ -2,16 +2,16 @@
 import type { Archive } from '../../core/governance/documents/archive.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';
-import { DecisionStories } from '../../sim/record/proposal-histories.ts';
+import { ProposalHistories } from '../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
-import { callOperator } from '../client/decision-log.ts';
+import { operatorLabel } from '../client/decision-log.ts';
 import { nameOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 export class DecisionReports {
   private readonly live: LiveNode;
   private readonly startedWallUs: number;
-  private readonly stories: DecisionStories;
+  private readonly stories: ProposalHistories;
   private revision = '';
 
   /** Reported times are relative to `startedWallUs`. */
@@ -19,9 +19,9 @@ export class DecisionReports {
     this.live = live;
     this.startedWallUs = startedWallUs;
     const { genesis, manifest, parameters } = live.driver.node.given;
-    this.stories = new DecisionStories({
+    this.stories = new ProposalHistories({
       ...{ cluster: manifest.cluster, pure: live.ids, parameters },
-      operatorOf: (operator) => callOperator({ ids: live.ids, genesis, archive: this.archive }, operator),
+      operatorOf: (operator) => operatorLabel({ ids: live.ids, genesis, archive: this.archive }, operator),
       nodeOf: (node) => nameOf(live, node),
       timeOf: (wallUs) => Math.max(0, wallUs - startedWallUs),
     });

@@ -18,7 +18,7 @@ import { FRAME_PERIOD_MS, LiveRecorder } from './live-recorder.ts';
 import { openLog } from '../base/log.ts';
 import { NodeChild } from './node-child.ts';
 import type { NodeView } from '../node/node-view.ts';
-import { foldersOf, layOut, writeConfig, type LaidOut, type LayoutOptions } from './layout.ts';
+import { foldersOf, layOut, writeConfig, type PreparedNode, type LayoutOptions } from './layout.ts';
 import { locateModels } from './model-locations.ts';
 import { findPorts, HOST } from './ports.ts';
 import { keepReserve, withReserve } from '../devices/reserve.ts';
@@ -118,7 +118,7 @@ async function startIn(scenario: ResolvedScenario, options: FederationOptions): 
   }
 }
 
-interface Member extends LaidOut {
+interface Member extends PreparedNode {
   child: NodeChild | null;
   url: string;
   isKilled: boolean;

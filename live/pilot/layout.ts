@@ -20,7 +20,7 @@ import {
   type Identity,
   type RosterEntry,
 } from '../base/identity.ts';
-import { JOURNAL_ROOM, type JournalRoom } from '../devices/journal-ring.ts';
+import { JOURNAL_LIMITS, type JournalLimits } from '../devices/journal-ring.ts';
 import type { ModelLocation } from '../models/archive.ts';
 import type { UpstreamEntry } from '../upstream/config.ts';
 import { localModelsOf, upstreamsOf } from './model-locations.ts';
@@ -35,7 +35,7 @@ export interface LayoutOptions {
   /** Default `cpu`. */
   readonly provider?: Provider;
   /** Journal size limit per node. Default 64 MB. */
-  readonly journals?: JournalRoom;
+  readonly journals?: JournalLimits;
   /** Threads that each compute node gives to a model on the CPU. Default 1. */
   readonly cpuThreads?: number;
   /**
@@ -48,7 +48,7 @@ export interface LayoutOptions {
 }
 
 /** A node that is ready to start. */
-export interface LaidOut {
+export interface PreparedNode {
   readonly spec: ResolvedNode;
   readonly folder: string;
   readonly config: LiveConfig;
@@ -60,9 +60,9 @@ export const PUBLISHER_FOLDER = join('publishers', '1');
 
 const DAY_MS = 24 * 3_600_000;
 /** Lifetime of an admission certificate. It is renewed while the nodes run. */
-export const ADMITTED_MS = 365 * DAY_MS;
+export const ADMISSION_MS = 365 * DAY_MS;
 /** Lifetime of an attestation. It is long because a running node cannot receive a new one. */
-const ATTESTED_MS = 10 * ADMITTED_MS;
+const ATTESTATION_MS = 10 * ADMISSION_MS;
 
 export function foldersOf({ nodes }: ResolvedScenario, folder: string): string[] {
   return nodes.map(({ name }) => join(folder, 'nodes', name.replaceAll('/', '.')));
@@ -74,7 +74,7 @@ export function layOut(
   options: LayoutOptions,
   models: ReadonlyMap<string, ModelLocation>,
   ports: readonly number[] = scenario.nodes.map(() => 0),
-): LaidOut[] {
+): PreparedNode[] {
   const folders = foldersOf(scenario, folder);
   const keys = folders.map(openIdentity);
   const attestors = new Map(
@@ -101,7 +101,7 @@ export function layOut(
   const ids = new LiveIds(roster);
   const configs = configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort);
   const assigned = upstreamsOf(scenario, options.upstreams);
-  return scenario.nodes.map((spec, i): LaidOut => {
+  return scenario.nodes.map((spec, i): PreparedNode => {
     const upstreams = assigned.get(spec.name) ?? [];
     const routed = upstreams.map(({ model, region, mayReceivePods }) => ({ model, region, mayReceivePods }));
     const config: LiveConfig = {
@@ -115,7 +115,7 @@ export function layOut(
       ...(upstreams.length > 0 && { upstreams }),
       roster,
       node: writeNodeConfig({ ...configs[i]!, ...(routed.length > 0 && { upstreams: routed }) }, ids),
-      journals: options.journals ?? JOURNAL_ROOM,
+      journals: options.journals ?? JOURNAL_LIMITS,
     };
     writeConfig(folders[i]!, config);
     return { spec, folder: folders[i]!, config, id: keys[i]!.id };
@@ -146,7 +146,7 @@ function configureLive(
     [...[...operators.values()].flat(), ...keys].map((identity) => [ids.peerOf(identity.id), identity]),
   );
   const fromWallUs = nowUs - DAY_MS * 1_000;
-  const attested = { fromWallUs, untilWallUs: nowUs + ATTESTED_MS * 1_000 };
+  const attested = { fromWallUs, untilWallUs: nowUs + ATTESTATION_MS * 1_000 };
   const sign = (signer: Peer, hash: string): string => {
     const key = signers.get(signer);
     // Attestations are signed below, once they have their real dates.
@@ -170,7 +170,7 @@ function configureLive(
         : certify(
             ids,
             config.genesis,
-            { subject: config.manifest.id, fromWallUs, untilWallUs: nowUs + ADMITTED_MS * 1_000 },
+            { subject: config.manifest.id, fromWallUs, untilWallUs: nowUs + ADMISSION_MS * 1_000 },
             sign,
           ),
     attestations: config.attestations.map((claimed) => {

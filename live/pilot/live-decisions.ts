@@ -1,5 +1,5 @@
 /** Merges the decision reports of all nodes in a live federation. */
-import type { Decisions, ProposalStory } from '../../sim/record/decisions.ts';
+import type { Decisions, ProposalHistory } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, NodeState } from '../../sim/record/frame.ts';
 
 export class LiveDecisions {
@@ -62,7 +62,7 @@ export class LiveDecisions {
   }
 }
 
-function extentOf({ said, polls, tallies, entries, extendedUs, droppedUs }: ProposalStory): number {
+function extentOf({ said, polls, tallies, entries, extendedUs, droppedUs }: ProposalHistory): number {
   const turns = entries.flatMap(({ contestedUs, settledUs }) => [contestedUs, settledUs]);
   const known = [extendedUs, droppedUs, ...turns].filter((atUs) => atUs !== null);
   return said.length + polls.length + tallies.length + entries.length + known.length;

@@ -1,15 +1,15 @@
 /** Daily counts of lifeline and other requests, which show whether lifeline requests get priority. */
 import { dayOf, startOfDay, type Billing } from '../../core/economy/billing/calendar.ts';
 import { LIFELINE } from '../../core/schema/priority.ts';
-import { SOON_US } from '../../sim/checks/lifelines.ts';
-import type { DayOfLifelines } from '../../viz/data/money.ts';
-import type { Ended } from './process-messages.ts';
+import { LIFELINE_START_US } from '../../sim/checks/lifelines.ts';
+import type { LifelineDay } from '../../viz/data/money.ts';
+import type { RequestEnded } from './process-messages.ts';
 
 const NONE = { lifelines: 0, begunSoon: 0, refused: 0, others: 0, othersRefused: 0 };
 type Counts = typeof NONE;
 
 /** Number of recent days to report. A billing day can be as short as a minute. */
-const MOST_DAYS = 400;
+const MAX_DAYS = 400;
 
 export class LiveLifelines {
   private readonly billing: Billing;
@@ -22,7 +22,7 @@ export class LiveLifelines {
     this.startedWallUs = startedWallUs;
   }
 
-  take(cluster: string, { story, priority, computedUs }: Ended): void {
+  take(cluster: string, { story, priority, computedUs }: RequestEnded): void {
     if (priority === null) return;
     const { askedWallUs, endedWallUs, outcome } = story;
     const days = this.clusters.get(cluster) ?? new Map<number, Counts>();
@@ -30,20 +30,20 @@ export class LiveLifelines {
     const day = dayOf(this.billing, askedWallUs);
     const counts = days.get(day) ?? { ...NONE };
     days.set(day, counts);
-    if (days.size > MOST_DAYS) days.delete(days.keys().next().value!);
+    if (days.size > MAX_DAYS) days.delete(days.keys().next().value!);
     const isLifeline = priority === LIFELINE;
     counts[isLifeline ? 'lifelines' : 'others']++;
     if (outcome === 'OVERLOADED') counts[isLifeline ? 'refused' : 'othersRefused']++;
     // The estimated start time includes the response's return trip, so it is never too early.
-    if (isLifeline && computedUs !== null && endedWallUs - computedUs - askedWallUs <= SOON_US)
+    if (isLifeline && computedUs !== null && endedWallUs - computedUs - askedWallUs <= LIFELINE_START_US)
       counts.begunSoon++;
   }
 
   /** Returns every day up to now, including days without requests. */
-  tell(cluster: string, wallUs: number): DayOfLifelines[] {
+  tell(cluster: string, wallUs: number): LifelineDay[] {
     const { billing, startedWallUs } = this;
     const last = dayOf(billing, wallUs);
-    const first = Math.max(dayOf(billing, startedWallUs), last - MOST_DAYS + 1);
+    const first = Math.max(dayOf(billing, startedWallUs), last - MAX_DAYS + 1);
     return Array.from({ length: last - first + 1 }, (_, i) => {
       const startUs = startOfDay(billing, first + i);
       const name = new Date(startUs / 1_000).toISOString().slice(0, 10);

@@ -6,22 +6,22 @@ import { charge, type Transaction } from '../../core/economy/billing/bookkeeping
 import { monthOf, startOfMonth, type Billing } from '../../core/economy/billing/calendar.ts';
 import { PURPOSES, type Purpose } from '../../core/economy/ledger/documents.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
-import type { Money, MonthOfMoney } from '../../viz/data/money.ts';
+import type { Money, BillingMonth } from '../../viz/data/money.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
-import { sayMonth } from '../base/months.ts';
+import { formatMonth } from '../base/months.ts';
 import { CallFailed } from '../client/caller.ts';
-import { currencyOf, readLedger, type ToldLedger } from '../client/ledger-client.ts';
+import { currencyOf, readLedger, type LedgerReport } from '../client/ledger-client.ts';
 import { readTransfers, type Transfer } from '../client/settlement-client.ts';
 import type { RunningNode } from './federation.ts';
 import { LiveLifelines } from './live-lifelines.ts';
 import { paidOut } from '../../sim/checks/money.ts';
 
 /** How long a result is cached. */
-const FRESH_MS = 1_000;
+const CACHE_MS = 1_000;
 /** Number of recent months to report. A billing month can be as short as a minute. */
-const MOST_MONTHS = 400;
+const MAX_MONTHS = 400;
 
-type ToldOfOne = Required<Pick<Money, 'money' | 'tariffs'>>;
+type ClusterMoney = Required<Pick<Money, 'money' | 'tariffs'>>;
 
 export class LiveMoney {
   readonly lifelines: LiveLifelines;
@@ -29,7 +29,7 @@ export class LiveMoney {
   private readonly startedWallUs: number;
   private readonly nodes: () => readonly RunningNode[];
   /** The latest result of each cluster that has a tariff. */
-  private readonly known = new Map<string, ToldOfOne>();
+  private readonly known = new Map<string, ClusterMoney>();
   /** The latest transfers that each cluster's bridges reported. */
   private readonly transfers = new Map<string, readonly Transfer[]>();
   private last: Promise<Money> | null = null;
@@ -47,7 +47,7 @@ export class LiveMoney {
   read(): Promise<Money> {
     if (this.last === null || performance.now() >= this.againMs) {
       this.againMs = Infinity;
-      this.last = this.readAll().finally(() => (this.againMs = performance.now() + FRESH_MS));
+      this.last = this.readAll().finally(() => (this.againMs = performance.now() + CACHE_MS));
     }
     return this.last;
   }
@@ -73,7 +73,7 @@ export class LiveMoney {
   }
 
   /** Returns null if no gateway responds or the cluster has no tariff. */
-  private async readOne(cluster: string, urls: readonly string[]): Promise<ToldOfOne | null> {
+  private async readOne(cluster: string, urls: readonly string[]): Promise<ClusterMoney | null> {
     const folder = join(this.folder, 'operators', cluster);
     const ids = new LiveIds([]);
     try {
@@ -90,7 +90,7 @@ export class LiveMoney {
           return { cluster, fromUs: fromWallUs - startedWallUs, ...prices };
         });
         const transfers = await this.readTransfers(cluster, identity, currencyOf(ledger));
-        return { tariffs, money: tellMonths(ids, ledger, ledger.records, startedWallUs, transfers) };
+        return { tariffs, money: summarizeMonths(ids, ledger, ledger.records, startedWallUs, transfers) };
       }
     } catch (error) {
       if (!(error instanceof CallFailed)) throw error;
@@ -128,18 +128,18 @@ interface Sums {
 }
 
 /** Returns the totals of recent months with activity, and of the current month. */
-export function tellMonths(
+export function summarizeMonths(
   ids: LiveIds,
-  ledger: Pick<ToldLedger, 'cluster' | 'billing' | 'wallUs' | 'tariffs' | 'bills'>,
+  ledger: Pick<LedgerReport, 'cluster' | 'billing' | 'wallUs' | 'tariffs' | 'bills'>,
   records: Records,
   startedWallUs: number,
   transfers: readonly Transfer[] = [],
-): MonthOfMoney[] {
+): BillingMonth[] {
   const { cluster, billing, wallUs } = ledger;
   const months = new Map<number, Sums>();
   const sumsOf = (atUs: number): Sums => {
     const month = monthOf(billing, atUs);
-    const sums = months.get(month) ?? nothing();
+    const sums = months.get(month) ?? emptySums();
     months.set(month, sums);
     return sums;
   };
@@ -175,14 +175,14 @@ export function tellMonths(
       const { incomeMicros, fromOthersMicros, toOthersMicros, spentMicros } = sums;
       reserveMicros += putMicros - spentMicros.infrastructure;
       cashMicros += incomeMicros + fromOthersMicros - toOthersMicros - paidOut(spentMicros);
-      const name = billing.billingMonthUs === 0 ? { name: sayMonth(billing, month) } : {};
+      const name = billing.billingMonthUs === 0 ? { name: formatMonth(billing, month) } : {};
       const fromUs = startOfMonth(billing, month) - startedWallUs;
       return { cluster, currency: currencyOf(ledger), fromUs, ...name, ...sums, reserveMicros, cashMicros };
     })
-    .slice(-MOST_MONTHS);
+    .slice(-MAX_MONTHS);
 }
 
-function nothing(): Sums {
+function emptySums(): Sums {
   const none = { operations: 0, infrastructure: 0, jobs: 0, levy: 0, rebate: 0 };
   return {
     ...{ chargedMicros: 0, fixedMicros: 0, incomeMicros: 0, putMicros: 0 },

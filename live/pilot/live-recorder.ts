@@ -11,7 +11,7 @@ import { MembershipChanges, membershipViewOf } from '../../sim/checks/membership
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import type { NodeView } from '../node/node-view.ts';
 import { LiveDecisions } from './live-decisions.ts';
-import type { EndedStory, FromNode, NodeReport, NotedStep } from './process-messages.ts';
+import type { EndedTrace, FromNode, NodeReport, TraceStep } from './process-messages.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
 /** Notes from other processes can arrive this long after a request has ended. */
@@ -36,7 +36,7 @@ export class LiveRecorder {
   /** The nodes that are down, and the up and down transitions since the last frame. */
   private readonly downs = new Set<number>();
   private turns: Omit<MemberChange, 'timeUs'>[] = [];
-  private readonly steps = new Map<string, NotedStep[]>();
+  private readonly steps = new Map<string, TraceStep[]>();
   private readonly timer: NodeJS.Timeout;
   private traffic = new Map<string, [number, number, number, number]>();
   private outcomes: Record<string, number> = {};
@@ -121,7 +121,7 @@ export class LiveRecorder {
     }
   }
 
-  private takeEnd(node: number, story: EndedStory): void {
+  private takeEnd(node: number, story: EndedTrace): void {
     this.outcomes[story.outcome] = (this.outcomes[story.outcome] ?? 0) + 1;
     if (story.servedBy !== null) this.served[story.servedBy]++;
     // The last report may still count this request as open.
@@ -129,7 +129,7 @@ export class LiveRecorder {
     setTimeout(() => this.finishStory(node, story), STORY_DELAY_MS).unref();
   }
 
-  private finishStory(node: number, story: EndedStory): void {
+  private finishStory(node: number, story: EndedTrace): void {
     const { name, cluster } = this.source.header.nodes[node]!;
     const steps = this.steps.get(story.request) ?? [];
     this.steps.delete(story.request);

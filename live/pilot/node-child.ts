@@ -75,7 +75,7 @@ export class NodeChild {
         if (message.type === type) end(message as Extract<FromNode, { type: T }>);
       };
       const onExit = (): void =>
-        end(new Error(`${this.name} did not start: ${this.failure ?? this.lastWords()}`));
+        end(new Error(`${this.name} did not start: ${this.failure ?? this.stderrTail()}`));
       const end = (result: Error | Extract<FromNode, { type: T }>): void => {
         clearTimeout(timer);
         this.child.off('message', onMessage).off('exit', onExit);
@@ -107,7 +107,7 @@ export class NodeChild {
     await this.exited;
   }
 
-  private lastWords(): string {
+  private stderrTail(): string {
     const text = readFileSync(join(this.folder, 'stderr.log'), 'utf8').trim();
     return text === '' ? 'its process ended' : text.split('\n').slice(-12).join('\n');
   }

@@ -22,14 +22,14 @@ import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcom
 import type { StoryStep } from '../../sim/record/frame.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
 import { CONFIG_FILE, type LiveConfig } from '../node/config.ts';
-import { GatewayUser, type Ending } from '../http/gateway-user.ts';
+import { GatewayUser, type RequestOutcome } from '../http/gateway-user.ts';
 import { createHttp } from '../http/http.ts';
 import { nameOf, requestIdOf } from '../http/http-replies.ts';
 import { openUser } from '../base/identity.ts';
 import { LiveNode } from '../node/live-node.ts';
 import { openLog } from '../base/log.ts';
 import { viewOf } from '../node/node-view.ts';
-import { PodVisitors } from '../http/pod-requests.ts';
+import { PodRequests } from '../http/pod-requests.ts';
 import { DecisionReports } from './decision-reports.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 
@@ -77,12 +77,12 @@ try {
   await open(folder);
 } catch (error) {
   log.fatal({ reason: (error as Error).message }, 'the node failed to start');
-  tell({ type: 'failed', message: (error as Error).message });
+  send({ type: 'failed', message: (error as Error).message });
   await stop('startup failed', EXIT_NOT_STARTED);
 }
 
 async function open(path: string): Promise<void> {
-  let visitors: PodVisitors | null = null;
+  let visitors: PodRequests | null = null;
   live = await LiveNode.open(path, config, {
     onNoted,
     onFailed: fail,
@@ -94,7 +94,7 @@ async function open(path: string): Promise<void> {
     const asking = (user = new GatewayUser(live, openUser(path), onEnded));
     live.user = asking;
     const { calls } = asking.owner;
-    const pending = (visitors = new PodVisitors(live));
+    const pending = (visitors = new PodRequests(live));
     live.visitors = {
       receive: (envelope) => pending.receive(envelope) || asking.hear(envelope) || calls.receive(envelope),
       close: () => pending.close(),
@@ -105,7 +105,7 @@ async function open(path: string): Promise<void> {
   );
   const { port } = live;
   log.info({ port, bootCount: live.bootCount, provider: config.provider }, 'listening');
-  tell({ type: 'listening', port });
+  send({ type: 'listening', port });
   setInterval(report, REPORT_MS).unref();
   setInterval(warnOfExpiry, DAY_MS).unref();
 }
@@ -123,7 +123,7 @@ function onNoted(envelope: Envelope, wallUs: number): void {
   if (noted.note === NOTE_READY) {
     log.info('ready');
     warnOfExpiry();
-    tell({ type: 'ready' });
+    send({ type: 'ready' });
     report();
   }
   const liar = live?.liarIn(envelope) ?? null;
@@ -134,7 +134,7 @@ function onNoted(envelope: Envelope, wallUs: number): void {
   if (noted.note === NOTE_POD_OVERRIDE) log.warn({ operator: live?.ids.idOf(noted.chosen) }, noted.why);
   if (live === null || noted.note > NOTE_OUTCOME) return;
   const node = live;
-  tellLater({
+  sendLater({
     type: 'note',
     request: `${node.ids.idOf(envelope.origin)}/${envelope.originBoot}/${envelope.n}`,
     step: {
@@ -153,7 +153,7 @@ function onNoted(envelope: Envelope, wallUs: number): void {
   });
 }
 
-function onEnded(ending: Ending): void {
+function onEnded(ending: RequestOutcome): void {
   if (live === null) return;
   const { person, boot, n, question, askedWallUs, endedWallUs, answer, refused, priority } = ending;
   const outcome = ERROR_CODES[ending.code]!;
@@ -164,7 +164,7 @@ function onEnded(ending: Ending): void {
   const { model } = question;
   const computedUs = answer?.computedUs ?? null;
   const story = { request, askedWallUs, endedWallUs, model, outcome, servedBy, server, detail };
-  tellLater({ type: 'ended', story, priority, computedUs });
+  sendLater({ type: 'ended', story, priority, computedUs });
   log.info({ request: requestIdOf(live, ending), model, outcome, servedBy, server }, 'request ended');
 }
 
@@ -179,7 +179,7 @@ function report(): void {
   }
   const { node } = live.driver;
   live.room.look();
-  tell({
+  send({
     type: 'report',
     state: node.phase === READY ? 'up' : 'starting',
     load: node.compute?.jobs.length ?? 0,
@@ -191,15 +191,15 @@ function report(): void {
     traffic,
   });
   const decisions = decided?.takeNews() ?? null;
-  if (decisions !== null) tell({ type: 'decisions', decisions });
+  if (decisions !== null) send({ type: 'decisions', decisions });
 }
 
-function tell(message: FromNode): void {
+function send(message: FromNode): void {
   batch.push(message);
   sendBatch();
 }
 
-function tellLater(message: FromNode): void {
+function sendLater(message: FromNode): void {
   if (batch.push(message) === 1) setTimeout(sendBatch, BATCH_MS).unref();
 }
 
@@ -209,7 +209,7 @@ function sendBatch(): void {
 
 function fail(error: Error): void {
   log.fatal({ reason: error.message, stack: error.stack }, 'the node failed');
-  tell({ type: 'failed', message: error.message });
+  send({ type: 'failed', message: error.message });
   void stop('it failed', EXIT_FAILED);
 }
 

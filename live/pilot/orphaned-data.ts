@@ -6,7 +6,7 @@ import { CONFIG_FILE } from '../node/config.ts';
 import { foldersOf } from './layout.ts';
 
 /** The relevant parts of a node's previous configuration. */
-interface Last {
+interface PreviousConfig {
   readonly manifest: { readonly types: readonly string[]; readonly region: string };
   readonly genesis: {
     readonly cluster: string;
@@ -17,13 +17,13 @@ interface Last {
 }
 
 /** Returns one warning per line. Call it before `layOut` overwrites the configurations. */
-export function findLeftBehind(scenario: ResolvedScenario, folder: string): string[] {
+export function findOrphanedData(scenario: ResolvedScenario, folder: string): string[] {
   return [...findRefounded(scenario, folder), ...findStrandedPods(scenario, folder)];
 }
 
 /** Finds clusters whose genesis record changed, which invalidates everything that their operators signed. */
 function findRefounded(scenario: ResolvedScenario, folder: string): string[] {
-  const before = foldersOf(scenario, folder).flatMap((own) => readLast(own)?.genesis ?? []);
+  const before = foldersOf(scenario, folder).flatMap((own) => readPreviousConfig(own)?.genesis ?? []);
   return scenario.clusters.flatMap(({ name, region, operators: { count = 1, threshold = 1 } = {} }) => {
     const was = before.find(({ cluster }) => cluster === name);
     if (
@@ -40,7 +40,7 @@ function findStrandedPods(scenario: ResolvedScenario, folder: string): string[] 
   const folders = foldersOf(scenario, folder);
   return listOf(join(folder, 'nodes')).flatMap((name) => {
     const own = join(folder, 'nodes', name);
-    const { types, region } = readLast(own)?.manifest ?? {};
+    const { types, region } = readPreviousConfig(own)?.manifest ?? {};
     if (!types?.includes('pod-host') || listOf(join(own, 'contents')).length === 0) return [];
     const node = scenario.nodes[folders.indexOf(own)];
     if (node === undefined || !node.types.includes('pod-host'))
@@ -60,7 +60,7 @@ function listOf(folder: string): string[] {
 }
 
 /** Returns null if the node has never run or its configuration is unreadable. */
-function readLast(folder: string): Last | null {
+function readPreviousConfig(folder: string): PreviousConfig | null {
   try {
     return JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')).node ?? null;
   } catch {

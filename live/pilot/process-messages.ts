@@ -12,8 +12,8 @@ export type FromNode =
   | NodeReport
   /** The node's full view of its cluster's decisions, sent whenever it changes. */
   | { readonly type: 'decisions'; readonly decisions: Decisions }
-  | { readonly type: 'note'; readonly request: string; readonly step: NotedStep }
-  | Ended;
+  | { readonly type: 'note'; readonly request: string; readonly step: TraceStep }
+  | RequestEnded;
 
 /** A status report, sent once a second. */
 export interface NodeReport {
@@ -32,9 +32,9 @@ export interface NodeReport {
 }
 
 /** A request has ended. */
-export interface Ended {
+export interface RequestEnded {
   readonly type: 'ended';
-  readonly story: EndedStory;
+  readonly story: EndedTrace;
   /** The request's priority class (see PRIORITIES), or null if the cluster does not bill. */
   readonly priority: Priority | null;
   /** Time on the accelerator, or null if the request was not served. */
@@ -42,11 +42,11 @@ export interface Ended {
 }
 
 /** A step of a request trace, with its wall time. */
-export interface NotedStep extends Omit<StoryStep, 'timeUs'> {
+export interface TraceStep extends Omit<StoryStep, 'timeUs'> {
   readonly wallUs: number;
 }
 
-export interface EndedStory {
+export interface EndedTrace {
   readonly request: string;
   readonly askedWallUs: number;
   readonly endedWallUs: number;

@@ -13,10 +13,10 @@ import { Caller, readFrom } from '../client/caller.ts';
 import { DecisionLog } from '../client/decision-log.ts';
 import { readNodeConfig, type LiveConfig } from '../node/config.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../base/identity.ts';
-import { ADMITTED_MS } from './layout.ts';
+import { ADMISSION_MS } from './layout.ts';
 
 /** Interval between expiry checks. */
-const LOOK_MS = 24 * 3_600_000;
+const CHECK_MS = 24 * 3_600_000;
 
 export interface Renewable {
   readonly config: LiveConfig;
@@ -37,17 +37,17 @@ export class Renewals {
   constructor(folder: string, log: Logger, nodes: () => readonly Renewable[]) {
     this.folder = folder;
     this.log = log;
-    this.timer = setInterval(() => void this.renew(nodes()), LOOK_MS);
+    this.timer = setInterval(() => void this.renew(nodes()), CHECK_MS);
     this.timer.unref();
   }
 
   /** Renews the certificates that expire within `withinMs`. Failures are retried at the next check. */
-  async renew(nodes: readonly Renewable[], withinMs = ADMITTED_MS / 2): Promise<void> {
+  async renew(nodes: readonly Renewable[], withinMs = ADMISSION_MS / 2): Promise<void> {
     for (const node of nodes) {
       if (!node.isMember || this.leftMs(node) > withinMs) continue;
       const { name } = node.config;
       try {
-        this.untilMs.set(node.id, await this.bring(node));
+        this.untilMs.set(node.id, await this.renewOne(node));
         this.log.info({ node: name }, 'admission renewed');
       } catch (error) {
         this.log.error({ node: name, reason: (error as Error).message }, 'cannot renew the admission');
@@ -69,7 +69,7 @@ export class Renewals {
     return untilMs - Date.now();
   }
 
-  private async bring({ id, cluster, url }: Renewable): Promise<number> {
+  private async renewOne({ id, cluster, url }: Renewable): Promise<number> {
     const folder = join(this.folder, 'operators', cluster);
     const keys = readdirSync(folder).map((name) => readIdentity(join(folder, name)));
     const caller = await Caller.open(url, readIdentity(join(folder, '1')));
@@ -86,7 +86,7 @@ export class Renewals {
           `renewal needs the keys of ${genesis.threshold} operators, but the folder has ${signers.length}`,
         );
       const fromMs = Date.now();
-      const untilMs = fromMs + ADMITTED_MS;
+      const untilMs = fromMs + ADMISSION_MS;
       const sign = (signer: Peer, hash: string): string => signHash(keyOf(signer)!, hash);
       const terms = { subject: ids.peerOf(id), fromWallUs: fromMs * 1_000, untilWallUs: untilMs * 1_000 };
       const certificate = certify(ids, genesis, terms, sign, signers.slice(0, genesis.threshold));

@@ -1,5 +1,5 @@
 /** Invalid input in an archive, a tree or one of their files. It never indicates an internal error. */
-export class ArchiveFault extends Error {
+export class ArchiveError extends Error {
   override readonly name = 'ArchiveFault';
   /** The location: a file in the archive, a resource path or a manifest field. */
   readonly where: string;

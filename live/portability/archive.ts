@@ -8,14 +8,14 @@
 import { z } from 'zod';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { hashBytes, signHash, type Identity, type LiveIds } from '../base/identity.ts';
-import { ArchiveFault } from './archive-error.ts';
+import { ArchiveError } from './archive-error.ts';
 import type { Naming } from './file-names.ts';
-import { FORM_NAMES, FORMS, type FormName } from './rdf-formats.ts';
+import { RDF_FORMAT_NAMES, RDF_FORMATS, type RdfFormatName } from './rdf-formats.ts';
 import { documentsFromJson, documentsToJson, type OwnerDocuments } from './owner-documents.ts';
 import { packFiles, unpackFiles, WHOLE, type Files } from './packing.ts';
 import { bytesOfJson, isTree, listedSchema, readJson } from './pod-content.ts';
 import { POD_ROOT } from './resource-path.ts';
-import { readTreeFiles, writeTreeFiles, type Listed } from './tree-files.ts';
+import { readTreeFiles, writeTreeFiles, type ManifestEntry } from './tree-files.ts';
 import { createTree, hashOfTree, type ResourceTree } from './tree.ts';
 
 /** A pod's contents: a resource tree, opaque bytes, or nothing if it was deleted. */
@@ -31,7 +31,7 @@ export interface PodArchive {
   /** Creation time by the owner's clock, in UTC: `2026-01-31T12:00:00.000Z`. */
   readonly madeAt: string;
   /** The RDF format of the graphs. */
-  readonly form: FormName;
+  readonly form: RdfFormatName;
   readonly contents: PodContents;
   readonly documents: OwnerDocuments;
 }
@@ -56,7 +56,7 @@ const manifestSchema = z.strictObject({
   number: z.int().nonnegative(),
   pod: z.string(),
   madeAt: z.iso.datetime({ precision: 3 }),
-  form: z.enum(FORM_NAMES),
+  form: z.enum(RDF_FORMAT_NAMES),
   /** The prefix of the pod's IRIs. */
   root: z.literal(POD_ROOT),
   contents: z.enum(['tree', 'bytes', 'none']),
@@ -72,10 +72,10 @@ const NAMING: Readonly<Record<Manifest['version'], Naming>> = { 1: 'encoded', 2:
 /** @throws ArchiveFault if the pod exceeds the archive limits, or the format cannot represent it */
 export async function writeArchive(archive: PodArchive, owner: Identity, ids: LiveIds): Promise<Uint8Array> {
   const { ownerId, number, madeAt, form, contents, documents } = archive;
-  if (owner.id !== ownerId) throw new ArchiveFault(SIGNATURE, 'only the owner of a pod can sign its archive');
+  if (owner.id !== ownerId) throw new ArchiveError(SIGNATURE, 'only the owner of a pod can sign its archive');
   const tree = treeOf(contents);
   const version = tree.resources.every(({ path }) => decodeURIComponent(path) === path) ? 1 : 2;
-  const { files, listed } = await writeTreeFiles(tree, FORMS[form], NAMING[version]);
+  const { files, listed } = await writeTreeFiles(tree, RDF_FORMATS[form], NAMING[version]);
   const manifest: Manifest = {
     format: FORMAT,
     version,
@@ -100,27 +100,27 @@ export function packSigned(manifest: Uint8Array, signature: string, files: Files
 }
 
 /** Serialises a tree with the format and file naming of an existing manifest. Throws ArchiveFault. */
-export async function filesAsIn(manifest: Uint8Array, tree: ResourceTree): Promise<Files> {
+export async function filesForManifest(manifest: Uint8Array, tree: ResourceTree): Promise<Files> {
   const { form, version, containers } = readJson(manifest, MANIFEST, manifestSchema);
   // An empty container has no file, so the file list would not reveal it.
   const added = tree.containers.find((one) => !containers.includes(one));
-  if (added !== undefined) throw new ArchiveFault(added, 'is not listed in the manifest');
-  return (await writeTreeFiles(tree, FORMS[form], NAMING[version])).files;
+  if (added !== undefined) throw new ArchiveError(added, 'is not listed in the manifest');
+  return (await writeTreeFiles(tree, RDF_FORMATS[form], NAMING[version])).files;
 }
 
 /** Reads and fully verifies an archive. Throws ArchiveFault. */
 export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];
-  if (isTree(bytes)) throw new ArchiveFault(WHOLE, 'is an unsigned tree, not an archive: use pod write');
+  if (isTree(bytes)) throw new ArchiveError(WHOLE, 'is an unsigned tree, not an archive: use pod write');
   if (names[0] !== MANIFEST || names[1] !== SIGNATURE)
-    throw new ArchiveFault(WHOLE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
+    throw new ArchiveError(WHOLE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
   const signed = files.get(MANIFEST)!;
   const manifest = readJson(signed, MANIFEST, manifestSchema);
   const owner = ids.peerOf(manifest.owner);
   checkSignature(signed, files.get(SIGNATURE)!, owner, ids);
   if (manifest.pod !== podIdOf(ids, owner, manifest.number))
-    throw new ArchiveFault(`${MANIFEST}.pod`, 'does not match the owner and number');
+    throw new ArchiveError(`${MANIFEST}.pod`, 'does not match the owner and number');
   const where = `${MANIFEST}.documents`;
   const documents = documentsFromJson(manifest.documents, ids, owner, manifest.number, where);
   const tree = await readTree(files, manifest, names);
@@ -134,15 +134,15 @@ async function readTree(
   { form, version, resources, containers, treeHash }: Manifest,
   names: string[],
 ) {
-  const listed: readonly Listed[] = resources;
+  const listed: readonly ManifestEntry[] = resources;
   const expected = [MANIFEST, SIGNATURE, ...listed.map(({ file }) => file)];
   const stray = names.findIndex((name, i) => name !== expected[i]);
-  if (stray >= 0) throw new ArchiveFault(names[stray]!, 'is not in the order of the manifest');
-  const tree = await readTreeFiles(files, listed, containers, FORMS[form], NAMING[version]);
+  if (stray >= 0) throw new ArchiveError(names[stray]!, 'is not in the order of the manifest');
+  const tree = await readTreeFiles(files, listed, containers, RDF_FORMATS[form], NAMING[version]);
   if (tree.containers.join() !== containers.join())
-    throw new ArchiveFault(`${MANIFEST}.containers`, 'do not match the sorted containers of the tree');
+    throw new ArchiveError(`${MANIFEST}.containers`, 'do not match the sorted containers of the tree');
   if (hashOfTree(tree) !== treeHash)
-    throw new ArchiveFault(
+    throw new ArchiveError(
       `${MANIFEST}.treeHash`,
       'does not match the tree: the triples read differ from those written',
     );
@@ -159,7 +159,7 @@ function checkSignature(signed: Uint8Array, file: Uint8Array, owner: number, ids
     Buffer.from(signature, 'base64').toString('base64') === signature &&
     Buffer.from(publicKey, 'base64url').toString('base64url') === publicKey;
   if (!isOneWay || !ids.verify(owner, signedHash(signed), text.trimEnd()))
-    throw new ArchiveFault(SIGNATURE, 'the owner has not signed this manifest');
+    throw new ArchiveError(SIGNATURE, 'the owner has not signed this manifest');
 }
 
 function signedHash(manifest: Uint8Array): string {
@@ -175,14 +175,14 @@ function treeOf(contents: PodContents): ResourceTree {
 function contentsOf({ contents }: Manifest, tree: ResourceTree, { deletion }: OwnerDocuments): PodContents {
   const where = `${MANIFEST}.contents`;
   if ((contents === 'none') !== (deletion !== null))
-    throw new ArchiveFault(where, 'must be "none" if and only if the pod is deleted');
+    throw new ArchiveError(where, 'must be "none" if and only if the pod is deleted');
   if (contents === 'tree') return { kind: 'tree', tree };
   const [resource, more] = tree.resources;
   if (contents === 'none') {
-    if (resource !== undefined) throw new ArchiveFault(where, 'a deleted pod must have no resources');
+    if (resource !== undefined) throw new ArchiveError(where, 'a deleted pod must have no resources');
     return { kind: 'none' };
   }
   if (more !== undefined || resource?.kind !== 'bytes' || resource.path !== OWN_BYTES)
-    throw new ArchiveFault(where, `a pod of plain bytes must have exactly one resource, named ${OWN_BYTES}`);
+    throw new ArchiveError(where, `a pod of plain bytes must have exactly one resource, named ${OWN_BYTES}`);
   return { kind: 'bytes', bytes: resource.bytes };
 }

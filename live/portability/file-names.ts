@@ -1,5 +1,5 @@
 /** Names a tree's files in an archive, and finds names that collide or are invalid on other systems. */
-import type { Form } from './rdf-formats.ts';
+import type { RdfFormat } from './rdf-formats.ts';
 import type { Resource } from './tree.ts';
 
 /** `given`: decoded names. `encoded`: percent-encoded names, as in a pod's stored content and version 1 archives. */
@@ -8,7 +8,7 @@ export type Naming = 'given' | 'encoded';
 const TREE = 'tree/';
 
 /** Follows the file naming of Solid servers: `card$.ttl` is the resource `card`, in Turtle. */
-export function fileOf({ kind, path }: Resource, { ending }: Form, naming: Naming): string {
+export function fileOf({ kind, path }: Resource, { ending }: RdfFormat, naming: Naming): string {
   const name = naming === 'given' ? decodeURIComponent(path) : path;
   return TREE + name + (kind === 'graph' && !path.endsWith(ending) ? `$${ending}` : '');
 }
@@ -21,7 +21,7 @@ export function isInTree(file: string): boolean {
 const NOT_ON_WINDOWS = /[<>:"|?*]|[. ]$|^(con|prn|aux|nul|(com|lpt)[1-9¹²³])(\.|$)/i;
 
 /** Returns a warning for each name that could be lost when unpacked on Windows or macOS. */
-export function findLostNames(resources: readonly Resource[], form: Form): string[] {
+export function findUnportableNames(resources: readonly Resource[], form: RdfFormat): string[] {
   const names = resources.map((resource) => fileOf(resource, form, 'given').slice(TREE.length));
   const alike = new Map<string, string[]>();
   for (const name of names) {

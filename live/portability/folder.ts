@@ -1,8 +1,8 @@
 /** Reads a folder of ordinary files as a pod's resource tree. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ArchiveFault } from './archive-error.ts';
-import { checkMediaType, FORMS, textOf } from './rdf-formats.ts';
+import { ArchiveError } from './archive-error.ts';
+import { checkMediaType, RDF_FORMATS, textOf } from './rdf-formats.ts';
 import { MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { iriOfPath } from './resource-path.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
@@ -34,7 +34,7 @@ const MEDIA_TYPES: Readonly<Record<string, string>> = {
 };
 const ANY_BYTES = 'application/octet-stream';
 /** Metadata files of desktop systems, in lower case. */
-const OF_DESKTOPS = ['.ds_store', 'thumbs.db', 'desktop.ini'];
+const DESKTOP_FILES = ['.ds_store', 'thumbs.db', 'desktop.ini'];
 
 /**
  * Turtle, JSON-LD and N-Quads files become graphs, with IRIs relative to the file. `card$.ttl` becomes the resource
@@ -46,9 +46,9 @@ export async function readFolder(folder: string, output?: string): Promise<Resou
   const walk = async (below: string, path: string): Promise<void> => {
     const entries = readdirSync(join(folder, below), { withFileTypes: true });
     if (resources.length + entries.length > MAX_RESOURCES)
-      throw new ArchiveFault(join(folder, below), `a pod has at most ${MAX_RESOURCES} resources`);
+      throw new ArchiveError(join(folder, below), `a pod has at most ${MAX_RESOURCES} resources`);
     for (const entry of entries.sort((left, right) => (left.name < right.name ? -1 : 1))) {
-      if (OF_DESKTOPS.includes(entry.name.toLowerCase())) continue;
+      if (DESKTOP_FILES.includes(entry.name.toLowerCase())) continue;
       const file = join(below, entry.name);
       if (output !== undefined && resolve(folder, file) === resolve(output)) continue;
       const at = path + segmentOf(entry.name);
@@ -57,8 +57,8 @@ export async function readFolder(folder: string, output?: string): Promise<Resou
         await walk(file, `${at}/`);
       } else if (entry.isFile()) resources.push(await readFile(join(folder, file), path, entry.name));
       else if (entry.isSymbolicLink())
-        throw new ArchiveFault(join(folder, file), 'is a link, and links are not followed');
-      else throw new ArchiveFault(join(folder, file), 'is neither a file nor a folder');
+        throw new ArchiveError(join(folder, file), 'is a link, and links are not followed');
+      else throw new ArchiveError(join(folder, file), 'is neither a file nor a folder');
     }
   };
   await walk('', '');
@@ -72,9 +72,9 @@ function segmentOf(name: string): string {
 
 async function readFile(file: string, container: string, name: string): Promise<Resource> {
   if (statSync(file).size > MAX_RESOURCE_BYTES)
-    throw new ArchiveFault(file, `has more than ${MAX_RESOURCE_BYTES} bytes`);
+    throw new ArchiveError(file, `has more than ${MAX_RESOURCE_BYTES} bytes`);
   const bytes = readFileSync(file);
-  const form = Object.values(FORMS).find(({ ending }) => name.toLowerCase().endsWith(ending));
+  const form = Object.values(RDF_FORMATS).find(({ ending }) => name.toLowerCase().endsWith(ending));
   if (form === undefined) {
     const ending = /\.([a-z0-9]+)$/i.exec(name)?.[1]?.toLowerCase() ?? '';
     const mediaType = MEDIA_TYPES[ending] ?? ANY_BYTES;

@@ -4,13 +4,13 @@
  */
 import type { BaseQuad, Literal, Term } from '@rdfjs/types';
 import { canonize } from 'rdf-canonize';
-import { ArchiveFault } from './archive-error.ts';
-import { MAX_CLOSER_LOOKS, MAX_IRI, MAX_RESOURCE_BYTES, MAX_TRIPLES_OF_RESOURCE } from './limits.ts';
+import { ArchiveError } from './archive-error.ts';
+import { MAX_DEEP_ITERATIONS, MAX_IRI, MAX_RESOURCE_BYTES, MAX_TRIPLES_OF_RESOURCE } from './limits.ts';
 
 /** An absolute IRI (RFC 3987) that all three formats can write without escapes. */
 const IRI = /^[A-Za-z][A-Za-z0-9+.-]*:[^\u0000-\u0020<>"{}|\\^`\u007f-\u009f]*$/;
 /** A lone surrogate, which UTF-8 cannot encode. */
-export const HALF_CHARACTER = /\p{Surrogate}/u;
+export const LONE_SURROGATE = /\p{Surrogate}/u;
 const LANGUAGE = /^[a-z]{1,8}(-[a-z0-9]{1,8})*$/;
 
 const LANGUAGE_TYPES = ['langString', 'dirLangString'].map(
@@ -79,7 +79,7 @@ export class GraphReader {
       text = await canonize([...this.quads.values()], {
         algorithm: 'RDFC-1.0',
         format: 'application/n-quads',
-        maxDeepIterations: MAX_CLOSER_LOOKS + this.quads.size,
+        maxDeepIterations: MAX_DEEP_ITERATIONS + this.quads.size,
       });
     } catch (error) {
       throw this.fault(`its blank nodes are too similar to canonicalise: ${(error as Error).message}`);
@@ -101,7 +101,7 @@ export class GraphReader {
   }
 
   private literalOf({ value, language, direction, datatype }: Literal): PlainTerm {
-    if (HALF_CHARACTER.test(value)) throw this.fault('a literal has half a character (a lone surrogate)');
+    if (LONE_SURROGATE.test(value)) throw this.fault('a literal has half a character (a lone surrogate)');
     if (direction) throw this.fault('the direction of a text (RDF 1.2) is not supported');
     // Language tags are case-insensitive (RDF 1.1 Concepts, 3.3).
     const lower = language.toLowerCase();
@@ -114,12 +114,12 @@ export class GraphReader {
 
   private checkIri(iri: string): string {
     if (iri.length > MAX_IRI) throw this.fault(`an IRI has at most ${MAX_IRI} characters`);
-    if (!IRI.test(iri) || HALF_CHARACTER.test(iri))
+    if (!IRI.test(iri) || LONE_SURROGATE.test(iri))
       throw this.fault(`${JSON.stringify(iri)} is not an absolute IRI`);
     return iri;
   }
 
-  private fault(message: string): ArchiveFault {
-    return new ArchiveFault(this.where, message);
+  private fault(message: string): ArchiveError {
+    return new ArchiveError(this.where, message);
   }
 }

@@ -1,8 +1,8 @@
 /** JSON-LD (https://www.w3.org/TR/json-ld11/). It is written in expanded form, so readers need no context. */
 import type { Quad, Term } from '@rdfjs/types';
 import { JsonLdParser } from 'jsonld-streaming-parser';
-import { ArchiveFault } from './archive-error.ts';
-import { GraphReader, HALF_CHARACTER } from './graph.ts';
+import { ArchiveError } from './archive-error.ts';
+import { GraphReader, LONE_SURROGATE } from './graph.ts';
 import { MAX_JSON_DEPTH } from './limits.ts';
 import { quadsOf } from './n-quads.ts';
 
@@ -62,10 +62,10 @@ export async function readJsonLd(text: string, iri: string, where: string): Prom
   try {
     for await (const quad of parser) graph.add(quad as Quad);
   } catch (error) {
-    if (error instanceof ArchiveFault) throw error;
+    if (error instanceof ArchiveError) throw error;
     const { message } = error as Error;
     const [, term] = /^Invalid predicate IRI: (.*)$/s.exec(message) ?? [];
-    throw new ArchiveFault(
+    throw new ArchiveError(
       where,
       term === undefined ? message : `“${term}” is not in its @context: its value would be lost`,
     );
@@ -80,7 +80,7 @@ function checkNumber(number: string, text: string, at: number, where: string): v
   if (!/^-?\d{16,}(\.0*)?$/.test(number) || Number.isSafeInteger(Number(number))) return;
   const line = text.slice(0, at).split('\n').length;
   const exact = `{"@value": "${number}", "@type": "http://www.w3.org/2001/XMLSchema#integer"}`;
-  throw new ArchiveFault(where, `line ${line} has ${number}, which JSON rounds: write ${exact}`);
+  throw new ArchiveError(where, `line ${line} has ${number}, which JSON rounds: write ${exact}`);
 }
 
 /** Rejects deep nesting, which would overflow the stack, and lone surrogates, which would be silently replaced. */
@@ -99,9 +99,9 @@ function checkJson(text: string, where: string): void {
       checkNumber(number, text, i, where);
       i += number.length - 1;
     }
-    if (depth > MAX_JSON_DEPTH) throw new ArchiveFault(where, `nests deeper than ${MAX_JSON_DEPTH}`);
+    if (depth > MAX_JSON_DEPTH) throw new ArchiveError(where, `nests deeper than ${MAX_JSON_DEPTH}`);
   }
-  const isHalf = (value: unknown): boolean => typeof value === 'string' && HALF_CHARACTER.test(value);
+  const isHalf = (value: unknown): boolean => typeof value === 'string' && LONE_SURROGATE.test(value);
   try {
     JSON.parse(text, (key: string, value: unknown) => {
       if (isHalf(key) || isHalf(value))
@@ -109,6 +109,6 @@ function checkJson(text: string, where: string): void {
       return value;
     });
   } catch (error) {
-    throw new ArchiveFault(where, `is not valid JSON: ${(error as Error).message}`);
+    throw new ArchiveError(where, `is not valid JSON: ${(error as Error).message}`);
   }
 }

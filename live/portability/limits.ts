@@ -18,4 +18,4 @@ export const MAX_JSON_DEPTH = 64;
  * Limits the deep iterations of canonicalisation (plus one per triple), which take exponential time on "poison graphs".
  * See RDF Dataset Canonicalization, section 7.1.
  */
-export const MAX_CLOSER_LOOKS = 20_000;
+export const MAX_DEEP_ITERATIONS = 20_000;

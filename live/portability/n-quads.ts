@@ -1,7 +1,7 @@
 /** N-Quads (https://www.w3.org/TR/n-quads/). Each quad's graph name is the IRI of its resource. */
 import type { Quad } from '@rdfjs/types';
 import { Parser } from 'n3';
-import { ArchiveFault } from './archive-error.ts';
+import { ArchiveError } from './archive-error.ts';
 import { GraphReader } from './graph.ts';
 
 /** Number of characters fed to the parser at a time. Parsing can stop between pieces. */
@@ -40,7 +40,7 @@ export async function readWithN3(text: string, format: string, iri: string, wher
   parser.parse(source as never, (error, quad) => {
     if (fault.found !== null) return;
     try {
-      if (error !== null) fault.found = new ArchiveFault(where, (error as Error).message);
+      if (error !== null) fault.found = new ArchiveError(where, (error as Error).message);
       else if (quad !== null) graph.add(quad);
     } catch (thrown) {
       fault.found = thrown as Error;
@@ -51,7 +51,7 @@ export async function readWithN3(text: string, format: string, iri: string, wher
     if (fault.found === null) end();
   } catch (error) {
     // The parser can also throw, with or without reporting an error first.
-    fault.found ??= new ArchiveFault(where, `cannot be read: ${(error as Error).message}`);
+    fault.found ??= new ArchiveError(where, `cannot be read: ${(error as Error).message}`);
   }
   if (fault.found !== null) throw fault.found;
   return graph.canonical();

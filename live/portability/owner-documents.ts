@@ -1,7 +1,7 @@
 /** The documents that travel with a pod's archive: the owner's signed statements and the hosts' receipts. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { list, optional, record, type Of } from '../../core/kernel/shape.ts';
-import { isLogSigned, revokedTo } from '../../core/consent/consent-log.ts';
+import { isLogSigned, lastRevocation } from '../../core/consent/consent-log.ts';
 import {
   consentLogShape,
   EXECUTE,
@@ -18,9 +18,9 @@ import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../core/schema
 import { podDeletionShape, podPolicyShape } from '../../core/schema/pod-terms.ts';
 import { receiptShape } from '../../core/schema/pod-records.ts';
 import { LiveIds } from '../base/identity.ts';
-import { fromJson, JsonFault, toJson } from '../base/json-shape.ts';
-import { ArchiveFault } from './archive-error.ts';
-import type { Consented } from './solid-access.ts';
+import { fromJson, JsonError, toJson } from '../base/json-shape.ts';
+import { ArchiveError } from './archive-error.ts';
+import type { ConsentedReader } from './solid-access.ts';
 
 /** Only the most recent receipts are archived. */
 export const MAX_RECEIPTS = 65_536;
@@ -53,11 +53,11 @@ export function documentsFromJson(
   try {
     documents = fromJson(documentsShape, json, ids, where) as OwnerDocuments;
   } catch (error) {
-    if (!(error instanceof JsonFault)) throw error;
-    throw new ArchiveFault(where, error.message);
+    if (!(error instanceof JsonError)) throw error;
+    throw new ArchiveError(where, error.message);
   }
   const fault = findDocumentFault(documents, ids, owner, number);
-  if (fault !== null) throw new ArchiveFault(`${where}.${fault.field}`, fault.message);
+  if (fault !== null) throw new ArchiveError(`${where}.${fault.field}`, fault.message);
   return documents;
 }
 
@@ -97,7 +97,7 @@ export function consentedIn(
   ids: LiveIds,
   owner: Peer,
   number: number,
-): Consented[] {
+): ConsentedReader[] {
   const pod = podIdOf(ids, owner, number);
   return [
     ...consent.patterns
@@ -107,10 +107,10 @@ export function consentedIn(
   ];
 }
 
-function ofPattern({ terms }: Pattern, log: ConsentLog, ids: LiveIds): Consented[] {
+function ofPattern({ terms }: Pattern, log: ConsentLog, ids: LiveIds): ConsentedReader[] {
   const { authorisation, proposer, use, uses, wallUs } = terms;
   if (authorisation !== STANDING || proposer === null || use !== READING_USE) return [];
-  const revoked = revokedTo(log);
+  const revoked = lastRevocation(log);
   const isRevoked = revoked !== 0 && terms.number !== revoked;
   if (isRevoked || isWithdrawn(log, patternHash(ids, terms), wallUs)) return [];
   const untilWallUs = Math.min(terms.untilWallUs, wallUs + MAX_CONSENT_US);
@@ -121,9 +121,9 @@ function ofConsentRequest(
   { proposal: { terms }, understood, decided }: ConsentRequest,
   log: ConsentLog,
   ids: LiveIds,
-): Consented[] {
+): ConsentedReader[] {
   if (understood?.said !== UNDERSTOOD || decided?.said !== EXECUTE || terms.use !== READING_USE) return [];
-  const isRevoked = revokedTo(log) >= decided.version;
+  const isRevoked = lastRevocation(log) >= decided.version;
   if (isRevoked || isWithdrawn(log, proposedHash(ids, terms), decided.wallUs)) return [];
   const untilWallUs = Math.min(terms.untilWallUs, decided.untilWallUs, decided.wallUs + MAX_CONSENT_US);
   // A proposal is always restricted to the regions that it lists.

@@ -4,7 +4,7 @@
  * entries and stray bytes without checking for each.
  */
 import { unzipSync, zipSync, type Zippable } from 'fflate';
-import { ArchiveFault } from './archive-error.ts';
+import { ArchiveError } from './archive-error.ts';
 import { MAX_ARCHIVE_BYTES, MAX_RESOURCES } from './limits.ts';
 
 export type Files = ReadonlyMap<string, Uint8Array>;
@@ -33,24 +33,24 @@ export function unpackFiles(packed: Uint8Array): Files {
   let bytes = 0;
   const filter = ({ name, size, originalSize, compression }: FileEntry): boolean => {
     checkName(name);
-    if (names.includes(name)) throw new ArchiveFault(name, 'appears twice');
-    if (names.push(name) > MAX_FILES) throw new ArchiveFault(WHOLE, `has more than ${MAX_FILES} files`);
-    if (compression !== 0) throw new ArchiveFault(name, 'is compressed, which a pod archive does not allow');
+    if (names.includes(name)) throw new ArchiveError(name, 'appears twice');
+    if (names.push(name) > MAX_FILES) throw new ArchiveError(WHOLE, `has more than ${MAX_FILES} files`);
+    if (compression !== 0) throw new ArchiveError(name, 'is compressed, which a pod archive does not allow');
     bytes += Math.max(size, originalSize);
-    if (bytes > packed.length) throw new ArchiveFault(name, 'claims more bytes than the archive has');
+    if (bytes > packed.length) throw new ArchiveError(name, 'claims more bytes than the archive has');
     return true;
   };
   let found: Record<string, Uint8Array>;
   try {
     found = unzipSync(packed, { filter });
   } catch (error) {
-    throw error instanceof ArchiveFault
+    throw error instanceof ArchiveError
       ? error
-      : new ArchiveFault(WHOLE, `is not a ZIP file: ${(error as Error).message}`);
+      : new ArchiveError(WHOLE, `is not a ZIP file: ${(error as Error).message}`);
   }
   const files = new Map(names.map((name) => [name, found[name]!]));
   if (!Buffer.from(packFiles(files)).equals(packed))
-    throw new ArchiveFault(WHOLE, 'has bytes that do not belong to its files, or were changed');
+    throw new ArchiveError(WHOLE, 'has bytes that do not belong to its files, or were changed');
   return files;
 }
 
@@ -64,9 +64,9 @@ interface FileEntry {
 function checkName(name: string): void {
   const climbs = name.split('/').some((segment) => segment === '.' || segment === '..');
   if (name.length > 1_024 || climbs || !FILE_NAME.test(name))
-    throw new ArchiveFault(JSON.stringify(name.slice(0, 40)), 'is not a valid file name in a pod archive');
+    throw new ArchiveError(JSON.stringify(name.slice(0, 40)), 'is not a valid file name in a pod archive');
 }
 
-function tooLarge(bytes: number): ArchiveFault {
-  return new ArchiveFault(WHOLE, `has ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`);
+function tooLarge(bytes: number): ArchiveError {
+  return new ArchiveError(WHOLE, `has ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`);
 }

@@ -3,8 +3,8 @@
  * so have the same hash in every federation. A content that is not a tree is carried unchanged.
  */
 import { z } from 'zod';
-import { ArchiveFault } from './archive-error.ts';
-import { FORMS } from './rdf-formats.ts';
+import { ArchiveError } from './archive-error.ts';
+import { RDF_FORMATS } from './rdf-formats.ts';
 import { packFiles, unpackFiles } from './packing.ts';
 import { readTreeFiles, writeTreeFiles } from './tree-files.ts';
 import type { ResourceTree } from './tree.ts';
@@ -31,7 +31,7 @@ const listSchema = z.strictObject({
 });
 
 export async function contentOfTree(tree: ResourceTree): Promise<Uint8Array> {
-  const { files, listed } = await writeTreeFiles(tree, FORMS['n-quads']);
+  const { files, listed } = await writeTreeFiles(tree, RDF_FORMATS['n-quads']);
   const list = { format: FORMAT, version: 1, containers: tree.containers, resources: listed };
   return packFiles(new Map([[LIST, bytesOfJson(list)], ...files]));
 }
@@ -41,7 +41,7 @@ export async function treeOfContent(content: Uint8Array): Promise<ResourceTree |
   if (!isTree(content)) return null;
   const files = unpackFiles(content);
   const list = readJson(files.get(LIST)!, LIST, listSchema);
-  return readTreeFiles(files, list.resources, list.containers, FORMS['n-quads']);
+  return readTreeFiles(files, list.resources, list.containers, RDF_FORMATS['n-quads']);
 }
 
 /** Checks the name of the ZIP's first file, which starts at byte 30 (APPNOTE.TXT 4.3.7). */
@@ -60,14 +60,14 @@ export function readJson<T>(bytes: Uint8Array, where: string, schema: z.ZodType<
   try {
     json = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
   } catch (error) {
-    throw new ArchiveFault(where, `is not valid JSON: ${(error as Error).message}`);
+    throw new ArchiveError(where, `is not valid JSON: ${(error as Error).message}`);
   }
   const read = schema.safeParse(json);
   if (!read.success) {
     const [issue] = read.error.issues;
-    throw new ArchiveFault([where, ...issue!.path].join('.'), issue!.message);
+    throw new ArchiveError([where, ...issue!.path].join('.'), issue!.message);
   }
   if (!Buffer.from(bytesOfJson(read.data as object)).equals(bytes))
-    throw new ArchiveFault(where, 'is not in canonical form');
+    throw new ArchiveError(where, 'is not in canonical form');
   return read.data;
 }

@@ -1,19 +1,19 @@
 /** Exports a pod from one federation and imports it into another (R6.2-3). The key stays with the owner. */
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
-import { joinLogs, isEmptyLog, pruneLog } from '../../core/consent/consent-log.ts';
+import { mergeLogs, isEmptyLog, pruneLog } from '../../core/consent/consent-log.ts';
 import { EMPTY_CONSENT_LOG, type ConsentLog, type Pattern } from '../../core/schema/consent-documents.ts';
 import { expiryOf, withHome } from '../../core/schema/location-policy.ts';
 import { deletionHash } from '../../core/schema/pod-documents.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import { signHash } from '../base/identity.ts';
-import { GatewayRefused, versionsBeginning, type PodContents, type PodOwner } from '../client/pod-owner.ts';
+import { GatewayRefused, versionsWithPrefix, type PodContents, type PodOwner } from '../client/pod-owner.ts';
 import type { PodArchive } from './archive.ts';
-import type { FormName } from './rdf-formats.ts';
+import type { RdfFormatName } from './rdf-formats.ts';
 import { MAX_RECEIPTS } from './owner-documents.ts';
 import { contentOfTree, treeOfContent } from './pod-content.ts';
 
 export interface ExportOptions {
-  readonly form: FormName;
+  readonly form: RdfFormatName;
   readonly nowMs: number;
   /** A hash prefix that selects one of several concurrent versions. */
   readonly version?: string;
@@ -50,7 +50,7 @@ export async function exportPod(
   const found = await owner.read(number, owner.id, null, options.version ? 'all' : 'last');
   const { book, receipts } = await owner.say(number, {});
   const given = { ...EMPTY_CONSENT_LOG, patterns: [...(options.patterns ?? [])] };
-  const consent = joinLogs(owner.ids, owner.peer, book, given);
+  const consent = mergeLogs(owner.ids, owner.peer, book, given);
   const { bytes } = chooseVersion(found, options.version ?? '');
   const tree = await treeOfContent(bytes);
   const contents = tree === null ? ({ kind: 'bytes', bytes } as const) : ({ kind: 'tree', tree } as const);
@@ -129,11 +129,11 @@ export async function importPod(
     (homeRegion ?? there.policy.terms.homeRegion) === there.policy.terms.homeRegion;
   const policy = isSettled
     ? there.policy
-    : policyThere(owner, { carried, held, noted, known }, homeRegion, nowMs);
+    : chooseImportPolicy(owner, { carried, held, noted, known }, homeRegion, nowMs);
   if (policy !== there?.policy) await owner.setPolicy(policy);
   const written =
     there === null ? await owner.write(policy, bytes) : { vector: there.vector, isFragile: false };
-  const requestsLeftOut = await bringConsent(owner, number, pruneLog(documents.consent, nowMs * 1_000));
+  const requestsLeftOut = await importConsent(owner, number, pruneLog(documents.consent, nowMs * 1_000));
   return {
     policy,
     vector: written.vector,
@@ -147,7 +147,7 @@ export async function importPod(
  * Hosts accept a batch atomically, so withdrawals go first on their own, and delegations precede the delegates'
  * decisions. Returns the number of requests left out.
  */
-async function bringConsent(owner: PodOwner, number: number, log: ConsentLog): Promise<number> {
+async function importConsent(owner: PodOwner, number: number, log: ConsentLog): Promise<number> {
   const { withdrawals, all, patterns } = log;
   const matters = log.matters.filter(({ proposal, understood, decided }) =>
     [proposal.terms.proposer, understood?.by, decided?.by].includes(owner.peer),
@@ -185,7 +185,7 @@ function laterOf(one: PodPolicy, other: PodPolicy | null): PodPolicy {
  * Chooses the policy for an import. It is based on the latest one, so that an old archive cannot lift a legal hold,
  * encryption or a region limit. Expired retention is the exception, so that a backup can undo a mistyped period.
  */
-function policyThere(
+function chooseImportPolicy(
   owner: PodOwner,
   { carried, held, noted, known }: Policies,
   homeRegion: string | null,
@@ -223,9 +223,9 @@ function hasExpired({ terms }: PodPolicy, nowMs: number): boolean {
 }
 
 function chooseVersion(found: PodContents, beginning: string): PodContents['versions'][number] {
-  const chosen = versionsBeginning(found, beginning);
+  const chosen = versionsWithPrefix(found, beginning);
   if (chosen.length === 1) return chosen[0]!;
-  const hashes = versionsBeginning(found, '')
+  const hashes = versionsWithPrefix(found, '')
     .map(({ content }) => content.hash.slice(0, 12))
     .join(', ');
   throw GatewayRefused.definitely(

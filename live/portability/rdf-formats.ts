@@ -1,15 +1,15 @@
 /** The three RDF formats for a pod's graphs. */
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
-import { ArchiveFault } from './archive-error.ts';
+import { ArchiveError } from './archive-error.ts';
 import { readJsonLd, writeJsonLd } from './json-ld.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';
 import { readNQuads, writeNQuads } from './n-quads.ts';
 import { readTurtle, writeTurtle } from './turtle.ts';
 
-export type FormName = 'turtle' | 'json-ld' | 'n-quads';
+export type RdfFormatName = 'turtle' | 'json-ld' | 'n-quads';
 
-export interface Form {
-  readonly name: FormName;
+export interface RdfFormat {
+  readonly name: RdfFormatName;
   readonly mediaType: string;
   /** The file extension, with the dot. */
   readonly ending: string;
@@ -18,7 +18,7 @@ export interface Form {
   read(text: string, iri: string, where: string): Promise<string>;
 }
 
-export const FORMS: Readonly<Record<FormName, Form>> = {
+export const RDF_FORMATS: Readonly<Record<RdfFormatName, RdfFormat>> = {
   turtle: { name: 'turtle', mediaType: 'text/turtle', ending: '.ttl', write: writeTurtle, read: readTurtle },
   'json-ld': {
     name: 'json-ld',
@@ -35,10 +35,10 @@ export const FORMS: Readonly<Record<FormName, Form>> = {
     read: readNQuads,
   },
 };
-export const FORM_NAMES = Object.keys(FORMS) as FormName[];
+export const RDF_FORMAT_NAMES = Object.keys(RDF_FORMATS) as RdfFormatName[];
 
 /** Unsupported RDF types. They cannot be stored as bytes, because a Solid server would parse them as triples. */
-const OTHER_FORMS = [
+const UNSUPPORTED_RDF_TYPES = [
   ...['application/rdf+xml', 'application/trig', 'application/n-triples', 'text/n3', 'text/n-quads'],
   ...['application/xhtml+xml+rdfa', 'application/hal+json'],
 ];
@@ -47,21 +47,24 @@ const MEDIA_TYPE =
   /^(application|audio|example|font|haptics|image|message|model|multipart|text|video)\/[a-z0-9][a-z0-9!#$&^_.+-]{0,126}$/;
 
 export function isRdf(mediaType: string): boolean {
-  return OTHER_FORMS.includes(mediaType) || FORM_NAMES.some((name) => FORMS[name].mediaType === mediaType);
+  return (
+    UNSUPPORTED_RDF_TYPES.includes(mediaType) ||
+    RDF_FORMAT_NAMES.some((name) => RDF_FORMATS[name].mediaType === mediaType)
+  );
 }
 
 /** Throws ArchiveFault unless a byte resource may have this media type. */
 export function checkMediaType(mediaType: string, where: string): void {
   if (!MEDIA_TYPE.test(mediaType))
-    throw new ArchiveFault(
+    throw new ArchiveError(
       where,
       `${JSON.stringify(mediaType)} is not a known media type in lower case without parameters`,
     );
-  const form = FORM_NAMES.find((name) => FORMS[name].mediaType === mediaType);
+  const form = RDF_FORMAT_NAMES.find((name) => RDF_FORMATS[name].mediaType === mediaType);
   if (form !== undefined)
-    throw new ArchiveFault(where, `${mediaType} is read as triples, not carried as bytes`);
-  if (OTHER_FORMS.includes(mediaType))
-    throw new ArchiveFault(
+    throw new ArchiveError(where, `${mediaType} is read as triples, not carried as bytes`);
+  if (UNSUPPORTED_RDF_TYPES.includes(mediaType))
+    throw new ArchiveError(
       where,
       `${mediaType} is an unsupported RDF format: convert it to Turtle, JSON-LD or N-Quads`,
     );
@@ -70,8 +73,8 @@ export function checkMediaType(mediaType: string, where: string): void {
 /** Throws ArchiveFault. */
 export function textOf(bytes: Uint8Array, where: string): string {
   if (bytes.length > MAX_RESOURCE_BYTES)
-    throw new ArchiveFault(where, `has more than ${MAX_RESOURCE_BYTES} bytes`);
+    throw new ArchiveError(where, `has more than ${MAX_RESOURCE_BYTES} bytes`);
   const decoded = decodeText(bytes);
   if ('text' in decoded) return decoded.text;
-  throw new ArchiveFault(where, `${decoded.fault}: ${SAVE_AS_UTF8}`);
+  throw new ArchiveError(where, `${decoded.fault}: ${SAVE_AS_UTF8}`);
 }

@@ -2,7 +2,7 @@
  * Resource paths in a pod's tree. A path is relative, and each segment is encoded as by `encodeURIComponent`, so it is
  * ASCII and has one spelling.
  */
-import { ArchiveFault } from './archive-error.ts';
+import { ArchiveError } from './archive-error.ts';
 import { MAX_PATH, MAX_PATH_SEGMENTS } from './limits.ts';
 
 /**
@@ -24,13 +24,13 @@ export function iriOfPath(path: string): string {
 /** Throws ArchiveFault if the resource path is invalid. */
 export function checkPath(path: string): void {
   const fault = findPathFault(path);
-  if (fault !== null) throw new ArchiveFault(JSON.stringify(path), fault);
+  if (fault !== null) throw new ArchiveError(JSON.stringify(path), fault);
 }
 
 /** Throws ArchiveFault if the container path is invalid. */
 export function checkContainer(path: string): void {
   const fault = path.endsWith('/') ? findPathFault(path.slice(0, -1)) : 'a container path must end with “/”';
-  if (fault !== null) throw new ArchiveFault(JSON.stringify(path), fault);
+  if (fault !== null) throw new ArchiveError(JSON.stringify(path), fault);
 }
 
 /** Returns a path's ancestor containers, outermost first. */

@@ -11,7 +11,7 @@ const OWNER_MODES = 'acl:Read, acl:Write, acl:Control';
 export type AccessLanguage = 'wac' | 'acp';
 
 /** A reader whom the owner has authorised, by key id, and the consent's expiry. */
-export interface Consented {
+export interface ConsentedReader {
   readonly id: string;
   readonly untilWallUs: number;
   /** A restriction that a Solid server cannot enforce, or null. */
@@ -27,7 +27,7 @@ export interface Reader {
 }
 
 /** A consent that is not transferred to the Solid server, and the reason. */
-export interface NotCarried {
+export interface SkippedConsent {
   readonly id: string;
   readonly reason: string;
 }
@@ -35,18 +35,18 @@ export interface NotCarried {
 export interface SolidAccess {
   readonly ownerWebId: string;
   readonly readers: readonly Reader[];
-  readonly notCarried: readonly NotCarried[];
+  readonly notCarried: readonly SkippedConsent[];
 }
 
 /** @param webIds WebIDs by key id. A reader without one gets no access. */
 export function accessOf(
-  consented: readonly Consented[],
+  consented: readonly ConsentedReader[],
   ownerWebId: string,
   webIds: ReadonlyMap<string, string>,
   nowMs: number,
 ): SolidAccess {
   const readers: Reader[] = [];
-  const notCarried: NotCarried[] = [];
+  const notCarried: SkippedConsent[] = [];
   for (const { id, untilWallUs, limit } of consented) {
     const webId = webIds.get(id);
     const untilMs = Math.floor(untilWallUs / 1_000);
@@ -73,7 +73,11 @@ export function writeAccess(language: AccessLanguage, container: string, access:
  * Writes temporary rules for an empty container: only the owner controls access, but anyone may delete it. Some servers
  * also require read access for deletion.
  */
-export function writeTrial(language: AccessLanguage, container: string, ownerWebId: string): string {
+export function writeTemporaryAccess(
+  language: AccessLanguage,
+  container: string,
+  ownerWebId: string,
+): string {
   const [of, owner] = [container, ownerWebId].map((url) => new URL(url).href);
   if (language === 'wac')
     return `${writeWac(of!, [{ name: 'owner', webId: owner!, modes: OWNER_MODES }])}

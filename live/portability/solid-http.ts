@@ -1,9 +1,9 @@
 /** HTTP requests to a Solid server (https://solidproject.org/TR/protocol). */
-import { exchange, ExchangeFault, type Answer } from '../base/exchange.ts';
+import { exchange, ExchangeError, type Answer } from '../base/exchange.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';
 
 /** A pod's location on a Solid server. */
-export interface SolidPlace {
+export interface SolidLocation {
   /** Ends with `/`. */
   readonly url: string;
   /** Authentication headers, which the owner supplies. */
@@ -11,20 +11,20 @@ export interface SolidPlace {
 }
 
 /** A request to a Solid server failed. */
-export class SolidFault extends Error {
+export class SolidError extends Error {
   override readonly name = 'SolidFault';
 }
 
 /** Idle timeout. */
 const SILENT_MS = 30_000;
-const THERE = 'already exists and will not be replaced; choose an unused address';
+const ALREADY_EXISTS = 'already exists and will not be replaced; choose an unused address';
 
 /**
  * Throws SolidFault if there is no response.
  * @param path a path relative to the pod, or an absolute URL on the same server
  */
-export async function ask(
-  { url, headers }: SolidPlace,
+export async function solidRequest(
+  { url, headers }: SolidLocation,
   method: string,
   path: string,
   {
@@ -34,7 +34,7 @@ export async function ask(
 ): Promise<Answer> {
   const at = path.includes('://') ? path : url + path;
   if (new URL(at).origin !== new URL(url).origin)
-    throw new SolidFault(`${at}: is not on the server of ${url}, so your credentials are not sent there`);
+    throw new SolidError(`${at}: is not on the server of ${url}, so your credentials are not sent there`);
   try {
     // Following a redirect would leak the owner's credentials.
     const request = {
@@ -45,38 +45,42 @@ export async function ask(
     } as const;
     return await exchange(at, request, { silentMs: SILENT_MS, maxBytes });
   } catch (error) {
-    if (!(error instanceof ExchangeFault)) throw error;
-    throw new SolidFault(`${at}: ${error.message}`);
+    if (!(error instanceof ExchangeError)) throw error;
+    throw new SolidError(`${at}: ${error.message}`);
   }
 }
 
 /** Like `ask`, but also throws SolidFault on an error status. */
-export async function askFor(...[place, method, path, more]: Parameters<typeof ask>): Promise<Answer> {
-  const answer = await ask(place, method, path, more);
+export async function solidRequestOk(
+  ...[place, method, path, more]: Parameters<typeof solidRequest>
+): Promise<Answer> {
+  const answer = await solidRequest(place, method, path, more);
   if (!answer.ok) throw refused(answer, path.includes('://') ? path : place.url + path);
   return answer;
 }
 
 /** Explains an error status. A successful status means that a resource unexpectedly exists. */
-export function refused({ ok, status, statusText }: Answer, at: string): SolidFault {
+export function refused({ ok, status, statusText }: Answer, at: string): SolidError {
   const reasons: Record<number, string> = {
     401: 'not authenticated (401); check your credentials',
     403: 'permission denied (403)',
-    409: THERE,
-    412: THERE,
+    409: ALREADY_EXISTS,
+    412: ALREADY_EXISTS,
   };
-  return new SolidFault(`${at}: ${ok ? THERE : (reasons[status] ?? `${status} ${statusText}`.trimEnd())}`);
+  return new SolidError(
+    `${at}: ${ok ? ALREADY_EXISTS : (reasons[status] ?? `${status} ${statusText}`.trimEnd())}`,
+  );
 }
 
 /** Normalises an IRI for comparison, since servers differ in percent-encoding and doubled slashes. Throws SolidFault. */
-export function respell(iri: string): string {
+export function normalizeIri(iri: string): string {
   try {
     return iri
       .split(/\/+/)
       .map((segment) => encodeURIComponent(decodeURIComponent(segment)))
       .join('/');
   } catch {
-    throw new SolidFault(`${iri}: the percent-encoded bytes are not UTF-8`);
+    throw new SolidError(`${iri}: the percent-encoded bytes are not UTF-8`);
   }
 }
 

@@ -1,13 +1,13 @@
 /** Reads a pod from a Solid server, and restores its signed archive if `solid-upload.ts` put one there. */
 import type { LiveIds } from '../base/identity.ts';
-import { filesAsIn, MANIFEST, packSigned, readArchive, SIGNATURE } from './archive.ts';
-import { ArchiveFault } from './archive-error.ts';
-import { FORMS, isRdf, textOf, type FormName } from './rdf-formats.ts';
+import { filesForManifest, MANIFEST, packSigned, readArchive, SIGNATURE } from './archive.ts';
+import { ArchiveError } from './archive-error.ts';
+import { RDF_FORMATS, isRdf, textOf, type RdfFormatName } from './rdf-formats.ts';
 import { MAX_ARCHIVE_BYTES, MAX_CONTAINERS, MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { quadsOf } from './n-quads.ts';
 import { rebase } from './rebase.ts';
 import { iriOfPath, POD_ROOT, RESERVED_CONTAINER } from './resource-path.ts';
-import { askFor, respell, SolidFault, type SolidPlace } from './solid-http.ts';
+import { solidRequestOk, normalizeIri, SolidError, type SolidLocation } from './solid-http.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
 const CONTAINS = 'http://www.w3.org/ns/ldp#contains';
@@ -32,8 +32,8 @@ interface FoundResources {
 
 /** Throws SolidFault or ArchiveFault. The server's data is untrusted. */
 export async function readFromSolidServer(
-  place: SolidPlace,
-  form: FormName,
+  place: SolidLocation,
+  form: RdfFormatName,
   ids: LiveIds,
 ): Promise<FoundOnServer> {
   const { resources, containers, own, notKept } = await readResources(place, form);
@@ -42,7 +42,7 @@ export async function readFromSolidServer(
 }
 
 /** Throws SolidFault or ArchiveFault. */
-export async function readResources(place: SolidPlace, form: FormName): Promise<FoundResources> {
+export async function readResources(place: SolidLocation, form: RdfFormatName): Promise<FoundResources> {
   const found = {
     containers: [] as string[],
     resources: [] as Resource[],
@@ -70,7 +70,7 @@ export async function readResources(place: SolidPlace, form: FormName): Promise<
       }
     }
     if (found.resources.length > MAX_RESOURCES || found.containers.length > MAX_CONTAINERS)
-      throw new SolidFault(
+      throw new SolidError(
         `${place.url}: has more than ${MAX_RESOURCES} resources or ${MAX_CONTAINERS} containers`,
       );
   }
@@ -82,42 +82,42 @@ async function restore(tree: ResourceTree, own: ReadonlyMap<string, Uint8Array>,
   const [manifest, signature] = [own.get(MANIFEST), own.get(SIGNATURE)];
   if (manifest === undefined || signature === undefined) return null;
   try {
-    const files = await filesAsIn(manifest, tree);
+    const files = await filesForManifest(manifest, tree);
     const packed = packSigned(manifest, Buffer.from(signature).toString('latin1').trimEnd(), files);
     await readArchive(packed, ids);
     return packed;
   } catch (error) {
-    if (!(error instanceof ArchiveFault)) throw error;
+    if (!(error instanceof ArchiveError)) throw error;
     return null;
   }
 }
 
-async function listContainer(place: SolidPlace, container: string): Promise<string[]> {
+async function listContainer(place: SolidLocation, container: string): Promise<string[]> {
   const iri = place.url + container;
-  const { bytes } = await get(place, container, FORMS.turtle.mediaType);
-  const quads = quadsOf(await FORMS.turtle.read(textOf(bytes, iri), iri, iri));
+  const { bytes } = await get(place, container, RDF_FORMATS.turtle.mediaType);
+  const quads = quadsOf(await RDF_FORMATS.turtle.read(textOf(bytes, iri), iri, iri));
   const listed = quads.filter(({ predicate }) => predicate.value === CONTAINS);
-  const own = listed.filter(({ subject }) => respell(subject.value) === respell(iri));
+  const own = listed.filter(({ subject }) => normalizeIri(subject.value) === normalizeIri(iri));
   if (own.length === 0 && listed.length > 0)
-    throw new SolidFault(
+    throw new SolidError(
       `${iri}: the server lists ${listed[0]!.subject.value} instead: is that its address?`,
     );
   return own.map(({ object }) => pathBelow(place, object.value)).sort();
 }
 
-function pathBelow({ url }: SolidPlace, iri: string): string {
-  const [root, whole] = [respell(url), respell(iri)];
+function pathBelow({ url }: SolidLocation, iri: string): string {
+  const [root, whole] = [normalizeIri(url), normalizeIri(iri)];
   if (!whole.startsWith(root) || whole === root)
-    throw new SolidFault(`${url}: contains ${iri}, which is outside it`);
+    throw new SolidError(`${url}: contains ${iri}, which is outside it`);
   return whole.slice(root.length);
 }
 
 async function getResource(
-  place: SolidPlace,
+  place: SolidLocation,
   path: string,
-  formName: FormName,
+  formName: RdfFormatName,
 ): Promise<{ resource: Resource; charset: string }> {
-  const form = FORMS[formName];
+  const form = RDF_FORMATS[formName];
   // Accept any type first. If asked for RDF, Community Solid Server returns only the triples embedded in HTML, Markdown
   // or SVG.
   const stored = await get(place, path, '*/*');
@@ -129,17 +129,17 @@ async function getResource(
   const there = place.url + path;
   const served = await form.read(textOf(bytes, there), there, there);
   const here = rebase(served, place.url, POD_ROOT);
-  const canonical = await FORMS['n-quads'].read(here, iriOfPath(path), there);
+  const canonical = await RDF_FORMATS['n-quads'].read(here, iriOfPath(path), there);
   return { resource: { kind: 'graph', path, canonical }, charset: '' };
 }
 
 async function get(
-  place: SolidPlace,
+  place: SolidLocation,
   path: string,
   accept: string,
   maxBytes = MAX_RESOURCE_BYTES,
 ): Promise<{ bytes: Uint8Array; mediaType: string; charset: string }> {
-  const { headers, bytes } = await askFor(place, 'GET', path, { headers: { accept }, maxBytes });
+  const { headers, bytes } = await solidRequestOk(place, 'GET', path, { headers: { accept }, maxBytes });
   const [mediaType, ...parameters] = (headers.get('content-type') ?? '').toLowerCase().split(';');
   const charset = parameters.map((one) => /^\s*charset\s*=\s*"?([^"\s]*)/.exec(one)?.[1]).find(Boolean) ?? '';
   return { bytes, mediaType: mediaType!.trim(), charset };

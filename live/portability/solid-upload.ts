@@ -3,13 +3,21 @@
  * owner-only container `watershed/`, so an unchanged pod can be downloaded as the same signed archive.
  */
 import { MANIFEST, SIGNATURE, type PodArchive } from './archive.ts';
-import { ArchiveFault } from './archive-error.ts';
-import { FORMS } from './rdf-formats.ts';
+import { ArchiveError } from './archive-error.ts';
+import { RDF_FORMATS } from './rdf-formats.ts';
 import { unpackFiles } from './packing.ts';
 import { rebase } from './rebase.ts';
 import { POD_ROOT, RESERVED_CONTAINER } from './resource-path.ts';
-import { writeAccess, writeTrial, type AccessLanguage, type SolidAccess } from './solid-access.ts';
-import { ask, askFor, linkTo, refused, respell, SolidFault, type SolidPlace } from './solid-http.ts';
+import { writeAccess, writeTemporaryAccess, type AccessLanguage, type SolidAccess } from './solid-access.ts';
+import {
+  solidRequest,
+  solidRequestOk,
+  linkTo,
+  refused,
+  normalizeIri,
+  SolidError,
+  type SolidLocation,
+} from './solid-http.ts';
 import { readResources } from './solid-server.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
@@ -30,11 +38,11 @@ const OWN_FILES = [
 export async function putOnSolidServer(
   packed: Uint8Array,
   { contents }: PodArchive,
-  place: SolidPlace,
+  place: SolidLocation,
   access: SolidAccess,
 ): Promise<readonly string[]> {
   if (contents.kind === 'none')
-    throw new ArchiveFault(MANIFEST, 'the pod is deleted: there is nothing to upload');
+    throw new ArchiveError(MANIFEST, 'the pod is deleted: there is nothing to upload');
   const files = unpackFiles(packed);
   const tree =
     contents.kind === 'tree'
@@ -43,13 +51,16 @@ export async function putOnSolidServer(
           { kind: 'bytes', path: 'content', mediaType: 'application/octet-stream', bytes: contents.bytes },
         ]);
   // Check for an existing container first, because some servers ignore If-None-Match on containers.
-  const there = await ask(place, 'HEAD', '');
+  const there = await solidRequest(place, 'HEAD', '');
   if (!GONE.includes(there.status)) throw refused(there, place.url);
   const made: string[] = [];
   const put = async (path: string, headers: Record<string, string>, body: string | Uint8Array) => {
     // Record the path first: after a timeout or a proxy's 504, the resource may exist.
     made.push(path);
-    const answer = await ask(place, 'PUT', path, { headers: { ...headers, 'if-none-match': '*' }, body });
+    const answer = await solidRequest(place, 'PUT', path, {
+      headers: { ...headers, 'if-none-match': '*' },
+      body,
+    });
     if (answer.ok) return;
     if (answer.status < 500) made.pop();
     throw refused(answer, place.url + path);
@@ -71,16 +82,19 @@ export async function putOnSolidServer(
       await put(RESERVED_CONTAINER + name, { 'content-type': mediaType }, files.get(name)!);
     return await findChanged(place, tree, files);
   } catch (error) {
-    const left = await takeBack(place, made);
+    const left = await rollBack(place, made);
     if (left !== null)
-      throw new SolidFault(`${(error as Error).message}; the partial upload could not be removed: ${left}`);
+      throw new SolidError(`${(error as Error).message}; the partial upload could not be removed: ${left}`);
     throw error;
   }
 }
 
-async function writeResource(place: SolidPlace, resource: Resource): Promise<[string, string | Uint8Array]> {
+async function writeResource(
+  place: SolidLocation,
+  resource: Resource,
+): Promise<[string, string | Uint8Array]> {
   if (resource.kind === 'bytes') return [resource.mediaType, resource.bytes];
-  const { mediaType, write } = FORMS.turtle;
+  const { mediaType, write } = RDF_FORMATS.turtle;
   const text = await write(rebase(resource.canonical, POD_ROOT, place.url), place.url + resource.path);
   return [mediaType, Buffer.from(text)];
 }
@@ -89,43 +103,47 @@ async function writeResource(place: SolidPlace, resource: Resource): Promise<[st
  * Checks that the caller is the owner's WebID, because a wrong WebID would lock the owner out permanently. The empty
  * container gets temporary rules that only the owner can read, but that let anyone delete it.
  */
-async function checkOwner(place: SolidPlace, webId: string): Promise<void> {
+async function checkOwner(place: SolidLocation, webId: string): Promise<void> {
   const { url, language, subject } = await findAccess(place, '');
-  const body = writeTrial(language, subject, webId);
-  await askFor(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
-  const seen = await ask(place, 'HEAD', url);
+  const body = writeTemporaryAccess(language, subject, webId);
+  await solidRequestOk(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
+  const seen = await solidRequest(place, 'HEAD', url);
   if (!seen.ok)
-    throw new SolidFault(
+    throw new SolidError(
       `${place.url}: your credentials are not those of ${webId}, so you could not read the pod: check the exact spelling of the WebID`,
     );
 }
 
 /** Writes a container's access rules in the language that the server uses. */
-async function putAccess(place: SolidPlace, path: string, access: SolidAccess): Promise<void> {
+async function putAccess(place: SolidLocation, path: string, access: SolidAccess): Promise<void> {
   const { url, language, subject } = await findAccess(place, path);
   const body = writeAccess(language, subject, access);
-  await askFor(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
+  await solidRequestOk(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
 }
 
 /** Returns the URL and language of a container's access rules, and its IRI for use in them. Throws SolidFault. */
 export async function findAccess(
-  place: SolidPlace,
+  place: SolidLocation,
   path: string,
 ): Promise<{ url: string; language: AccessLanguage; subject: string }> {
   const at = place.url + path;
-  const target = linkTo(await askFor(place, 'HEAD', path), 'acl');
-  if (target === null) throw new SolidFault(`${at}: the server sends no link to its access rules`);
+  const target = linkTo(await solidRequestOk(place, 'HEAD', path), 'acl');
+  if (target === null) throw new SolidError(`${at}: the server sends no link to its access rules`);
   const url = new URL(target, at).href;
-  const about = await ask(place, 'HEAD', url);
+  const about = await solidRequest(place, 'HEAD', url);
   const isAcp = (about.headers.get('link') ?? '').includes(ACP_TYPE) || url.endsWith('.acr');
   // Use the server's spelling of the address. With any other, the rules match nothing and lock out the owner.
   const spelled = new URL('.', url).href;
-  return { url, language: isAcp ? 'acp' : 'wac', subject: respell(spelled) === respell(at) ? spelled : at };
+  return {
+    url,
+    language: isAcp ? 'acp' : 'wac',
+    subject: normalizeIri(spelled) === normalizeIri(at) ? spelled : at,
+  };
 }
 
 /** Reads everything back, because a server may rewrite what it stores. */
 async function findChanged(
-  place: SolidPlace,
+  place: SolidLocation,
   tree: ResourceTree,
   files: ReadonlyMap<string, Uint8Array>,
 ): Promise<string[]> {
@@ -151,10 +169,10 @@ function isSame(sent: Resource, found: Resource | undefined): boolean {
 }
 
 /** Deletes the created resources in reverse order. Returns the pod's URL if anything remains, and otherwise null. */
-async function takeBack(place: SolidPlace, made: readonly string[]): Promise<string | null> {
+async function rollBack(place: SolidLocation, made: readonly string[]): Promise<string | null> {
   let isGone = true;
   for (const path of made.toReversed()) {
-    const answer = await ask(place, 'DELETE', path).catch(() => null);
+    const answer = await solidRequest(place, 'DELETE', path).catch(() => null);
     if (answer === null) return place.url;
     isGone = answer.ok || GONE.includes(answer.status);
   }

@@ -3,7 +3,7 @@
  * canonical N-Quads, or bytes with a media type.
  */
 import { createHash } from 'node:crypto';
-import { ArchiveFault } from './archive-error.ts';
+import { ArchiveError } from './archive-error.ts';
 import { checkMediaType } from './rdf-formats.ts';
 import { MAX_CONTAINERS, MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { checkContainer, checkPath, containersAbove, POD_CONTAINERS } from './resource-path.ts';
@@ -33,7 +33,7 @@ export interface ResourceTree {
 /** Builds a tree from resources and optional empty containers. Throws ArchiveFault for an invalid or duplicate path. */
 export function createTree(resources: readonly Resource[], containers: readonly string[] = []): ResourceTree {
   if (resources.length > MAX_RESOURCES)
-    throw new ArchiveFault('tree', `has ${resources.length} resources; the limit is ${MAX_RESOURCES}`);
+    throw new ArchiveError('tree', `has ${resources.length} resources; the limit is ${MAX_RESOURCES}`);
   const all = new Set<string>(POD_CONTAINERS);
   const take = (path: string): void => {
     for (const container of containersAbove(path)) all.add(container);
@@ -46,16 +46,16 @@ export function createTree(resources: readonly Resource[], containers: readonly 
   const paths = new Set<string>();
   for (const resource of resources) {
     checkPath(resource.path);
-    if (paths.has(resource.path)) throw new ArchiveFault(resource.path, 'appears twice');
+    if (paths.has(resource.path)) throw new ArchiveError(resource.path, 'appears twice');
     paths.add(resource.path);
     take(resource.path);
     if (resource.kind === 'bytes') checkBytes(resource);
   }
   for (const container of all)
     if (paths.has(container.slice(0, -1)))
-      throw new ArchiveFault(container, 'is a container, and a resource has the same name');
+      throw new ArchiveError(container, 'is a container, and a resource has the same name');
   if (all.size > MAX_CONTAINERS)
-    throw new ArchiveFault('tree', `has ${all.size} containers; the limit is ${MAX_CONTAINERS}`);
+    throw new ArchiveError('tree', `has ${all.size} containers; the limit is ${MAX_CONTAINERS}`);
   return {
     containers: [...all].sort(inOrder),
     resources: [...resources].sort((left, right) => inOrder(left.path, right.path)),
@@ -79,7 +79,7 @@ export function hashOf(bytes: Uint8Array | string): string {
 function checkBytes({ path, mediaType, bytes }: ByteResource): void {
   checkMediaType(mediaType, path);
   if (bytes.length > MAX_RESOURCE_BYTES)
-    throw new ArchiveFault(path, `has ${bytes.length} bytes; the limit is ${MAX_RESOURCE_BYTES}`);
+    throw new ArchiveError(path, `has ${bytes.length} bytes; the limit is ${MAX_RESOURCE_BYTES}`);
 }
 
 /** Compares by code units, which does not depend on the locale. */

@@ -5,7 +5,10 @@ import type { ArmedFault } from '../faults/fault-handler.ts';
 type Of<K> = ArmedFault<Extract<ResolvedNodeFault, { readonly kind: K }>>;
 
 /** Returns the active faults of one kind on a machine, oldest first. */
-export function actingOn<K extends ResolvedNodeFault['kind']>(machine: Machine, kind: K): readonly Of<K>[] {
+export function activeFaults<K extends ResolvedNodeFault['kind']>(
+  machine: Machine,
+  kind: K,
+): readonly Of<K>[] {
   if (!machine.isHarmed) return NONE as readonly Of<K>[];
   return machine.faults.filter(
     ({ fault }) => fault.kind === kind,

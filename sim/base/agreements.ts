@@ -13,7 +13,7 @@ import type {
 } from '../scenario/resolved.ts';
 
 /** The part of a node's configuration that concerns other clusters. */
-export type Agreed = Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>;
+export type PeeringConfig = Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>;
 
 /** The signing function and genesis documents needed to create peerings. */
 export interface Registrar {
@@ -25,22 +25,25 @@ export interface Registrar {
 }
 
 /** A `Registrar` that can also look up bridges, for cluster records. */
-export interface Surveyor extends Registrar {
+export interface BridgeRegistrar extends Registrar {
   peerOf(node: ResolvedNode): Peer;
   addressOf(node: ResolvedNode): string;
 }
 
 /** Ten years, which is longer than any scenario. */
-const FOR_GOOD_US = 10 * 365 * 24 * 3_600 * 1_000_000;
+const NO_EXPIRY_US = 10 * 365 * 24 * 3_600 * 1_000_000;
 /** Number of seed bridges per remote cluster. With two, one may be down. */
 const SEEDS = 2;
 
 /** Creates the signed cluster record and peerings of each cluster, keyed by cluster name. */
-export function agree(scenario: ResolvedScenario, registrar: Surveyor): Map<string, Agreed> {
+export function configurePeerings(
+  scenario: ResolvedScenario,
+  registrar: BridgeRegistrar,
+): Map<string, PeeringConfig> {
   const peerings = scenario.peerings.map((peering) => mintPeering(peering, registrar));
   const bridges = bridgesByCluster(scenario);
   return new Map(
-    scenario.clusters.map((cluster): [string, Agreed] => [
+    scenario.clusters.map((cluster): [string, PeeringConfig] => [
       cluster.name,
       {
         record: mintRecord(cluster, bridges.get(cluster.name)!, registrar),
@@ -56,7 +59,7 @@ export function agree(scenario: ResolvedScenario, registrar: Surveyor): Map<stri
 function mintRecord(
   { name, region, exports }: ResolvedCluster,
   bridges: readonly ResolvedNode[],
-  registrar: Surveyor,
+  registrar: BridgeRegistrar,
 ): ClusterRecord {
   const { pure, geneses, startWallUs } = registrar;
   const genesis = geneses.get(name)!;
@@ -87,7 +90,7 @@ export function mintPeering(
     version,
     // An initial peering starts at wall time 0, so that it is valid even on nodes with slow clocks.
     fromWallUs: fromUs === 0 ? 0 : startWallUs + fromUs,
-    untilWallUs: startWallUs + (untilUs ?? FOR_GOOD_US),
+    untilWallUs: startWallUs + (untilUs ?? NO_EXPIRY_US),
     maxInFlight: maxInFlight ?? 0,
     price:
       price === undefined
@@ -117,8 +120,8 @@ function seedsOf(
   scenario: ResolvedScenario,
   { name, seedClusters = [] }: ResolvedCluster,
   bridges: ReadonlyMap<string, readonly ResolvedNode[]>,
-  registrar: Surveyor,
-): Agreed['seedBridges'] {
+  registrar: BridgeRegistrar,
+): PeeringConfig['seedBridges'] {
   const isSeed = ({ name: other }: ResolvedCluster): boolean =>
     other !== name &&
     (seedClusters.includes(other) ||

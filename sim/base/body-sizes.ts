@@ -6,9 +6,9 @@ import { sizeOfHead } from '../../core/node/codec.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { measureOf, type Measure } from './measures.ts';
 
-const PLACES = 1 << 10;
+const CACHE_SLOTS = 1 << 10;
 /** Maximum size of the member cache. */
-const MEMBER_PLACES = 1 << 14;
+const MAX_MEMBER_SLOTS = 1 << 14;
 
 /** For each message kind with a member list: the name of that field, and a size function for the other fields. */
 const WITH_MEMBERS = Array.from(KINDS, (entry) => (entry === undefined ? null : splitMembers(entry.body)));
@@ -38,16 +38,16 @@ export function measureEnvelope(envelope: Envelope): number {
 /** Computes encoded body sizes. Caches recent results, because most nodes send the same body repeatedly. */
 export class BodySizes {
   /** Direct-mapped cache by sender: the last body, its kind and its size. */
-  private readonly bodies = new Array<unknown>(PLACES).fill(null);
-  private readonly kinds = new Int32Array(PLACES);
-  private readonly bytes = new Int32Array(PLACES);
+  private readonly bodies = new Array<unknown>(CACHE_SLOTS).fill(null);
+  private readonly kinds = new Int32Array(CACHE_SLOTS);
+  private readonly bytes = new Int32Array(CACHE_SLOTS);
   /** Direct-mapped cache by peer: the last member entry that had a certificate, and its size. */
   private members: (Member | null)[] = [null];
   private memberBytes = new Int32Array(1);
 
   /** Returns the body's size in bytes. `sender` is only a cache key. */
   of(sender: number, { kind, body }: Envelope): number {
-    const place = sender & (PLACES - 1);
+    const place = sender & (CACHE_SLOTS - 1);
     if (this.bodies[place] === body && this.kinds[place] === kind) return this.bytes[place];
     this.bodies[place] = body;
     this.kinds[place] = kind;
@@ -79,7 +79,7 @@ export class BodySizes {
     const sizeBytes = measureMember(member);
     if (member.certificate === null) return sizeBytes;
     // The cache grows on demand, because fuzzing creates thousands of small worlds.
-    if (member.peer >= this.members.length && this.members.length < MEMBER_PLACES) this.makePlaces();
+    if (member.peer >= this.members.length && this.members.length < MAX_MEMBER_SLOTS) this.growMemberCache();
     else {
       this.members[place] = member;
       this.memberBytes[place] = sizeBytes;
@@ -88,7 +88,7 @@ export class BodySizes {
   }
 
   /** Enlarges the member cache and discards its contents. */
-  private makePlaces(): void {
+  private growMemberCache(): void {
     const places = 4 * this.members.length;
     this.members = new Array<Member | null>(places).fill(null);
     this.memberBytes = new Int32Array(places);

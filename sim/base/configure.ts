@@ -11,7 +11,7 @@ import { admissionHash } from '../../core/trust/admission.ts';
 import type { Certificate, Genesis, Seed } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import { agree } from './agreements.ts';
+import { configurePeerings } from './agreements.ts';
 import { WALL_EPOCH_US } from './clocks.ts';
 import type {
   ResolvedCluster,
@@ -24,7 +24,7 @@ import { SharedConfig, type ClusterConfig, type CertificateAuthority } from './s
 const NONE: never[] = [];
 
 /** The peer numbers of the nodes (in scenario order) and of each cluster's attestor and operators. */
-export interface Cast {
+export interface PeerAssignment {
   /** See `NodeConfig.hasAtomicJobs`. Never set for live nodes. */
   readonly hasAtomicJobs?: boolean;
   readonly nodes: readonly Peer[];
@@ -39,7 +39,7 @@ export interface Cast {
 /** Returns each node's boot configuration, in scenario order. `sign` signs attestations and certificates. */
 export function configureNodes(
   scenario: ResolvedScenario,
-  cast: Cast,
+  cast: PeerAssignment,
   pure: Pure,
   sign: (signer: Peer, hash: string) => string,
   startWallUs = WALL_EPOCH_US,
@@ -55,7 +55,7 @@ export function configureNodes(
   const bridges = new Map(
     scenario.nodes.flatMap((node, i) => (node.types.includes('bridge') ? [[node.name, cast.nodes[i]]] : [])),
   );
-  const agreed = agree(scenario, {
+  const agreed = configurePeerings(scenario, {
     pure,
     geneses,
     peerOf: ({ name }) => bridges.get(name)!,
@@ -99,7 +99,7 @@ function parametersFor(
 
 function createAuthority(
   scenario: ResolvedScenario,
-  cast: Cast,
+  cast: PeerAssignment,
   geneses: ReadonlyMap<string, Genesis>,
   pure: Pure,
   sign: (signer: Peer, hash: string) => string,
@@ -199,7 +199,7 @@ function termsOf(
 /** Returns each cluster's index nodes and seed nodes. The seeds are the index nodes and the first gateway. */
 function listSeeds(
   { nodes, clusters }: ResolvedScenario,
-  cast: Cast,
+  cast: PeerAssignment,
 ): Map<string, { readonly indexNodes: Peer[]; readonly seeds: Seed[] }> {
   const lists = new Map(
     clusters.map(({ name }) => [name, { indexNodes: [] as Peer[], seeds: [] as Seed[] }]),

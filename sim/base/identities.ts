@@ -3,7 +3,7 @@ import { assert } from '../../core/kernel/assert.ts';
 import { rankOfId, type Peer, type Pure } from '../../core/kernel/peers.ts';
 import { mixInteger, mixWord } from '../../core/kernel/rng.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
-import { rememberFolds } from '../../core/kernel/snapshot.ts';
+import { withDigestCache } from '../../core/kernel/snapshot.ts';
 import { Interner } from './interner.ts';
 import { keyOfName } from '../engine/seeds.ts';
 
@@ -18,13 +18,13 @@ const RECENT = 1 << 14;
 export class Identities implements Pure {
   readonly names: string[] = [];
   /** Recomputing an id takes about 0.5 µs, so only recent ones are cached. */
-  private readonly makeId = rememberRecent((peer) => idOfName(this.names[peer]));
-  private readonly keyOfSigner = rememberRecent((peer) => keyOfName(this.idOf(peer)));
+  private readonly makeId = memoizeByPeer((peer) => idOfName(this.names[peer]));
+  private readonly keyOfSigner = memoizeByPeer((peer) => keyOfName(this.idOf(peer)));
   private readonly ranks: number[] = [];
   /** Open-addressing table from rank to peer number + 1 (0 is empty), at most half full. A `Map` would be ten times larger. */
   private places = new Int32Array(64);
   /** The rank function for hashing the state of nodes that use the world's peer numbers. */
-  readonly ranking = rememberFolds((peer) => this.rank(peer));
+  readonly ranking = withDigestCache((peer) => this.rank(peer));
   /** Deduplicates equal values across nodes. */
   readonly alike = new Interner(this.ranking);
   private readonly root: number;
@@ -38,7 +38,7 @@ export class Identities implements Pure {
     const number = this.names.length;
     const rank = rankOfName(name);
     if (2 * number >= this.places.length) this.grow();
-    const place = this.placeOf(rank);
+    const place = this.slotOf(rank);
     assert(this.places[place] === 0, 'no two names of a world have the same rank');
     this.names.push(name);
     this.ranks.push(rank);
@@ -89,11 +89,11 @@ export class Identities implements Pure {
 
   /** Returns the peer with this rank, or −1. */
   private numberOf(rank: number): number {
-    return this.places[this.placeOf(rank)] - 1;
+    return this.places[this.slotOf(rank)] - 1;
   }
 
   /** Returns the table slot that holds this rank, or the empty slot where it belongs. */
-  private placeOf(rank: number): number {
+  private slotOf(rank: number): number {
     const mask = this.places.length - 1;
     let place = mixInteger(0, rank) & mask;
     while (this.places[place] !== 0 && this.ranks[this.places[place] - 1] !== rank)
@@ -104,7 +104,7 @@ export class Identities implements Pure {
   private grow(): void {
     this.places = new Int32Array(2 * this.places.length);
     for (let number = 0; number < this.names.length; number++)
-      this.places[this.placeOf(this.ranks[number])] = number + 1;
+      this.places[this.slotOf(this.ranks[number])] = number + 1;
   }
 }
 
@@ -137,7 +137,7 @@ function secondKeyOf(name: string): number {
 }
 
 /** Memoizes `make` in a direct-mapped cache. The closure hides the cache from code that copies or compares worlds. */
-function rememberRecent<T>(make: (peer: Peer) => T): (peer: Peer) => T {
+function memoizeByPeer<T>(make: (peer: Peer) => T): (peer: Peer) => T {
   // The cache grows on demand, because fuzzing creates thousands of small worlds.
   const recent: ({ readonly peer: Peer; readonly made: T } | null)[] = [];
   return (peer) => {

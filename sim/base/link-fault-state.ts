@@ -9,10 +9,10 @@ export const LIMITS = 3;
 export const DELAYS = 4;
 export const REORDERS = 5;
 export const SLOWS = 6;
-export const DOUBLES = 7;
+export const DUPLICATES = 7;
 
 /** Maximum number of envelopes that one fault holds on one link. Further envelopes are dropped. */
-export const MOST_HELD = 65_536;
+export const MAX_HELD = 65_536;
 
 /** The indexes of the affected senders and receivers. Null means the whole cluster. */
 export interface Ends {
@@ -27,7 +27,7 @@ export interface Held {
 }
 
 /** The state of one fault on one link. */
-export class LinkHarm {
+export class LinkFaultState {
   readonly armed: ArmedFault<LinkFault>;
   readonly act: number;
   /** 1 for each affected message kind. Null means all kinds. */
@@ -79,7 +79,7 @@ export class LinkHarm {
         this.ppm = fault.factorPpm;
         return;
       case 'duplicate':
-        this.act = DOUBLES;
+        this.act = DUPLICATES;
         this.ppm = fault.ppm;
         return;
     }

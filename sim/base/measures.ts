@@ -52,7 +52,7 @@ function termOf(shape: Shape, value: string, call: Call): string {
     case 'record':
       return termOfRecord(shape, value, call);
     case 'shared':
-      return call(remembering(shape.shape), value);
+      return call(memoizedMeasure(shape.shape), value);
     default:
       return walk();
   }
@@ -84,7 +84,7 @@ function sizeOfText(text: unknown): number {
 }
 
 /** Caches sizes by object identity. Shared values are immutable and are sent repeatedly. */
-function remembering(shape: Shape): Measure {
+function memoizedMeasure(shape: Shape): Measure {
   const measure = measureOf(shape);
   const sizes = new WeakMap<object, number>();
   return (value) => {

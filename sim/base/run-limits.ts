@@ -6,7 +6,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 const EVENTS_PER_NODE_SECOND = 500;
 
 /** Allowance for start-up in short runs. */
-const LEAST_EVENTS = 100_000;
+const MIN_EVENTS = 100_000;
 
 /** CPU time limit for one node step, which detects infinite loops. A normal step takes well under 1 ms. */
 export const STEP_CPU_MS = 20_000;
@@ -14,7 +14,7 @@ export const STEP_CPU_MS = 20_000;
 /** Returns the number of events after which a run is considered non-terminating. */
 export function eventBudgetOf({ nodes, durationUs }: ResolvedScenario): number {
   const nodeSeconds = (nodes.length * durationUs) / 1_000_000;
-  return LEAST_EVENTS + Math.ceil(EVENTS_PER_NODE_SECOND * nodeSeconds);
+  return MIN_EVENTS + Math.ceil(EVENTS_PER_NODE_SECOND * nodeSeconds);
 }
 
 export class BudgetExceeded extends Error {
@@ -22,4 +22,4 @@ export class BudgetExceeded extends Error {
 }
 
 /** The longest that a run continues past its scenario's duration while it waits for recovery. */
-export const MOST_LONGER_US = 120_000_000;
+export const MAX_OVERRUN_US = 120_000_000;

@@ -6,7 +6,7 @@ import type { Audit, Vouch } from '../../core/schema/standing-documents.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
 
 /** Default model disk size, in effect unlimited. */
-const ROOM_BYTES = 2 ** 50;
+const UNLIMITED_BYTES = 2 ** 50;
 const NONE: never[] = [];
 
 /** Creates and signs the documents that are specific to one node. */
@@ -18,7 +18,7 @@ export interface CertificateAuthority {
   auditsOf(node: ResolvedNode, peer: Peer): readonly Audit[];
 }
 
-type Alike = Pick<
+type ClusterWide = Pick<
   NodeConfig,
   | 'genesis'
   | 'orderedBy'
@@ -37,7 +37,7 @@ type Alike = Pick<
 >;
 
 /** The configuration that all nodes of a cluster share. */
-export interface ClusterConfig extends Alike {
+export interface ClusterConfig extends ClusterWide {
   readonly office: CertificateAuthority;
 }
 
@@ -96,7 +96,7 @@ export class SharedConfig implements NodeConfig {
   }
 
   get modelDiskBytes(): number {
-    return this.node.modelDiskBytes ?? ROOM_BYTES;
+    return this.node.modelDiskBytes ?? UNLIMITED_BYTES;
   }
 
   get slots(): number {

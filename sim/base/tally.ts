@@ -5,7 +5,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Fate } from '../world/world.ts';
 
 /** Envelope counters for a run, excluding device traffic. */
-export interface Tally {
+export interface EnvelopeCounts {
   /** Indexed by message kind. */
   readonly sent: Float64Array;
   readonly handled: Float64Array;
@@ -19,7 +19,7 @@ export interface Tally {
   readonly untransmitted: Float64Array;
 }
 
-export function createTally(scenario: ResolvedScenario): Tally {
+export function createEnvelopeCounts(scenario: ResolvedScenario): EnvelopeCounts {
   const clusters = scenario.clusters.length;
   return {
     sent: new Float64Array(KINDS.length),
@@ -43,17 +43,22 @@ export function createTally(scenario: ResolvedScenario): Tally {
 }
 
 /** Increments `traffic` or `untransmitted` for a pair of clusters. */
-export function countTraffic(counts: Float64Array, { clusters }: Tally, from: number, to: number): void {
+export function countTraffic(
+  counts: Float64Array,
+  { clusters }: EnvelopeCounts,
+  from: number,
+  to: number,
+): void {
   counts[from * clusters + to]++;
 }
 
 /** Adds a node's rejection counts from a boot that has ended. */
-export function countRefused({ refused }: Tally, refusals: readonly number[]): void {
+export function countRefused({ refused }: EnvelopeCounts, refusals: readonly number[]): void {
   for (let i = 0; i < refusals.length; i++) refused[i] += refusals[i];
 }
 
-/** Undelivered envelopes, counted by inspecting the queues and independently of `Tally`. */
-export interface Census {
+/** Undelivered envelopes, counted by inspecting the queues and independently of `EnvelopeCounts`. */
+export interface PendingCounts {
   /** In transit, or queued on a bandwidth-limited link. */
   travelling: number;
   /** Held by a fault. */
@@ -69,7 +74,10 @@ const DEVICE_KINDS = TYPES.indexOf('DEVICE') * 32;
  * Returns the number of envelopes that were sent or duplicated but are not handled, dropped or pending. It must be 0
  * between events. A negative result means that an envelope was counted twice.
  */
-export function countMissing({ sent, handled, dropped, duplicated }: Tally, census: Census): number {
+export function countMissing(
+  { sent, handled, dropped, duplicated }: EnvelopeCounts,
+  census: PendingCounts,
+): number {
   const begun = sumOf(sent.subarray(0, DEVICE_KINDS)) + duplicated;
   const ended = sumOf(handled.subarray(0, DEVICE_KINDS)) + sumOf(Object.values(dropped));
   return begun - ended - census.travelling - census.held - census.waiting;

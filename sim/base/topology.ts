@@ -19,24 +19,24 @@ export function findSinglePoints(scenario: ResolvedScenario): string[] {
   const countOf = (cluster: string, type: string): number => counts.get(`${cluster} ${type}`) ?? 0;
   const findings = NODE_TYPES.flatMap((type) => {
     const clusters = scenario.clusters.filter(({ name }) => countOf(name, type) === 1);
-    return clusters.length === 0 ? [] : [`one ${type} only: ${few(clusters.map(({ name }) => name))}`];
+    return clusters.length === 0 ? [] : [`one ${type} only: ${listSome(clusters.map(({ name }) => name))}`];
   });
   const alone = scenario.clusters.filter(({ name }) => graph.degree(name) === 0);
   if (scenario.clusters.length > 1 && alone.length > 0)
-    findings.push(`no peering: ${few(alone.map(({ name }) => name))}`);
+    findings.push(`no peering: ${listSome(alone.map(({ name }) => name))}`);
   const hanging = scenario.peerings.filter(
     ({ between: [left, right] }) => countOf(left, 'bridge') * countOf(right, 'bridge') === 1,
   );
   if (hanging.length > 0)
-    findings.push(`one session only: ${few(hanging.map(({ between }) => between.join('–')))}`);
+    findings.push(`one session only: ${listSome(hanging.map(({ between }) => between.join('–')))}`);
   return findings;
 }
 
-const MOST_NAMED = 12;
+const MAX_NAMED = 12;
 
-function few(names: readonly string[]): string {
-  const rest = names.length - MOST_NAMED;
-  return rest <= 0 ? names.join(', ') : `${names.slice(0, MOST_NAMED).join(', ')} and ${rest} more`;
+function listSome(names: readonly string[]): string {
+  const rest = names.length - MAX_NAMED;
+  return rest <= 0 ? names.join(', ') : `${names.slice(0, MAX_NAMED).join(', ')} and ${rest} more`;
 }
 
 /** Counts nodes, keyed by `"<cluster> <type>"`. */

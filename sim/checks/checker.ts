@@ -22,13 +22,13 @@ import { Coverage } from './coverage.ts';
 import { witnessesOfDecisions } from './decisions.ts';
 import { witnessesOfMoney } from './money.ts';
 import { witnessesOfConsent } from '../people/consent-intentions.ts';
-import { CalmWatch } from './recovery-watch.ts';
-import { chooseJudges, dispatchOf, type Dispatch, type Judges } from './dispatch.ts';
+import { RecoveryWatch } from './recovery-watch.ts';
+import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';
 import { createInvariants } from '../invariants/all.ts';
-import type { Breach, Invariant, Tier } from '../invariants/invariant.ts';
+import type { Violation, Invariant, Tier } from '../invariants/invariant.ts';
 import { Lineage } from './lineage.ts';
-import { RestartsAlike } from './restart-determinism.ts';
+import { RestartConsistency } from './restart-determinism.ts';
 import type { Machine } from '../world/machine.ts';
 import { TRUTHS } from '../scenario/resolved-expectations.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -60,7 +60,7 @@ export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
 };
 
 /** Maximum number of violations or stalls that a verdict lists. */
-const MAX_TOLD = 20;
+const MAX_REASONS = 20;
 
 /** How often an invariant was checked and violated in a run. */
 export interface InvariantCount {
@@ -73,7 +73,7 @@ export interface InvariantCount {
 }
 
 /** A violation, with the name of its invariant. */
-export interface ToldBreach extends Breach {
+export interface NamedViolation extends Violation {
   /** Name of the violated invariant. */
   readonly invariant: string;
   /** The tier of the invariant. Absent in runs recorded by earlier releases. */
@@ -97,20 +97,20 @@ export class Checker implements Watcher {
   readonly lineage = new Lineage();
   readonly accuracy = new DetectorAccuracy();
   readonly coverage = new Coverage();
-  private readonly calm: CalmWatch;
+  private readonly calm: RecoveryWatch;
   private readonly goals: GoalWatch;
-  private readonly judges: Judges;
+  private readonly judges: ActiveInvariants;
   private readonly dispatch: Dispatch;
   private readonly noteCounts = new Float64Array(NOTES.length);
 
   constructor(scenario: ResolvedScenario, isChecking = false) {
     const suspended: readonly string[] = scenario.expectations.suspends ?? [];
     const invariants = createInvariants(this.lineage, isChecking);
-    if (scenario.calm !== undefined) invariants.push(new RestartsAlike(this.lineage));
+    if (scenario.calm !== undefined) invariants.push(new RestartConsistency(this.lineage));
     this.invariants = invariants.filter(({ name }) => !suspended.includes(name));
-    this.calm = new CalmWatch(scenario);
+    this.calm = new RecoveryWatch(scenario);
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
-    this.judges = chooseJudges(invariants, scenario, isChecking);
+    this.judges = selectInvariants(invariants, scenario, isChecking);
     this.dispatch = dispatchOf(invariants);
   }
 
@@ -215,7 +215,7 @@ export class Checker implements Watcher {
 
   private violations(world: World, isComplete: boolean): string[] {
     const { never, okAtLeastPpm, levels } = world.scenario.expectations;
-    const reasons = this.describeBreaches();
+    const reasons = this.describeViolations();
     const seen = never.length === 0 ? {} : this.witnesses(world);
     for (const code of never) {
       if (seen[code] !== undefined)
@@ -237,14 +237,14 @@ export class Checker implements Watcher {
   }
 
   /** Returns the first 20 violations in time order. A verdict's reasons start with these. */
-  breaches(): ToldBreach[] {
+  breaches(): NamedViolation[] {
     const breaches = this.invariants.flatMap(({ name, tier, breaches }) =>
       breaches.map((breach) => ({ invariant: name, tier, ...breach })),
     );
-    return breaches.sort((left, right) => left.event - right.event).slice(0, MAX_TOLD);
+    return breaches.sort((left, right) => left.event - right.event).slice(0, MAX_REASONS);
   }
 
-  private describeBreaches(): string[] {
+  private describeViolations(): string[] {
     if (!this.isBreached) return [];
     const told = this.breaches().map(
       ({ invariant, what, atUs, event }) => `${invariant}: ${what} (at ${atUs} µs, event ${event})`,
@@ -261,7 +261,7 @@ export class Checker implements Watcher {
     const late = this.calm.late().map((what) => `did not recover: ${what}`);
     // In a recovery phase, clients send requests until the end, so only overdue requests count.
     const waiting = isCalm ? [] : open.map((request) => describeWait(world, request));
-    return [...late, ...waiting, ...this.goals.late(world)].slice(0, MAX_TOLD);
+    return [...late, ...waiting, ...this.goals.late(world)].slice(0, MAX_REASONS);
   }
 
   /** Lists the expectations that the run never exercised, which make its verdict `vacuous`. */

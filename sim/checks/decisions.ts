@@ -33,7 +33,7 @@ export function plannedProposals({ governance }: Scope): ResolvedProposal[] {
 }
 
 /** The result of one vote count. */
-export interface DecisionTold {
+export interface DecisionReport {
   /** The deciding body: a cluster name, a region such as `region eu`, or `council`. */
   readonly cluster: string;
   /** Position in the decision log. */
@@ -63,7 +63,7 @@ export interface DecisionTold {
 }
 
 /** Returns all vote counts in log order: first for clusters, then for regions and the council. */
-export function tellDecisions(world: World): DecisionTold[] {
+export function reportDecisions(world: World): DecisionReport[] {
   return world.scopes.flatMap((scope) => {
     const archive = archiveOf(world, scope);
     if (archive === null) return [];
@@ -76,7 +76,7 @@ export function tellDecisions(world: World): DecisionTold[] {
   });
 }
 
-function describeEntry(world: World, scope: Scope, before: Chain, entry: Entry): DecisionTold | null {
+function describeEntry(world: World, scope: Scope, before: Chain, entry: Entry): DecisionReport | null {
   const { proposal, count, wallUs, height } = entry;
   if (proposal === null || count === null) return null;
   const { outcome, yes, no, abstained, electorate } = count;

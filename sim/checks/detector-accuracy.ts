@@ -23,7 +23,7 @@ import type { Truth } from '../scenario/resolved-expectations.ts';
 import type { Watcher, World } from '../world/world.ts';
 
 /** Time allowed for news of a restarted member to spread. */
-const NEWS_US = 1_000_000;
+const GOSSIP_US = 1_000_000;
 
 /** Delay percentiles in ms. They are null if there are no samples. */
 export interface Delays {
@@ -125,7 +125,7 @@ export class DetectorAccuracy implements Watcher {
 
   private truthOf(world: World, by: Machine, about: Machine): Truth {
     const sinceUs = this.readySinceUs.get(about.spec.name) ?? Infinity;
-    if (about.pauses > 0 || world.nowUs < sinceUs + NEWS_US) return 'rightly';
+    if (about.pauses > 0 || world.nowUs < sinceUs + GOSSIP_US) return 'rightly';
     const isCut = isCutFrom(world, by, about, PING) || isCutFrom(world, about, by, ACK);
     return isCut ? 'cut-off' : 'falsely';
   }

@@ -7,14 +7,14 @@ import type { World } from '../world/world.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** The list of all invariants, with null in place of those that are disabled for this run. */
-export type Judges = readonly (Invariant | null)[];
+export type ActiveInvariants = readonly (Invariant | null)[];
 
 /** Disables suspended invariants. Except in checking runs, also disables those for features that the scenario lacks. */
-export function chooseJudges(
+export function selectInvariants(
   all: readonly Invariant[],
   scenario: ResolvedScenario,
   isChecking: boolean,
-): Judges {
+): ActiveInvariants {
   const { nodes, pods, agents, models, publishers, clusters, assemblies } = scenario;
   const suspended: readonly string[] = scenario.expectations.suspends ?? [];
   const has: Record<Subject, boolean> = {
@@ -30,7 +30,7 @@ export function chooseJudges(
   });
 }
 
-type Call<Arguments extends unknown[]> = (judges: Judges, world: World, ...rest: Arguments) => void;
+type Call<Arguments extends unknown[]> = (judges: ActiveInvariants, world: World, ...rest: Arguments) => void;
 
 /** Functions that call the subscribed invariants in order. The arrays are indexed by message kind or note type. */
 export interface Dispatch {

@@ -8,10 +8,10 @@ import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
 
 /** A lifeline request must start computing within this time (R2-5). */
-export const SOON_US = 5_000_000;
+export const LIFELINE_START_US = 5_000_000;
 
 /** One cluster's completed requests on one day. A lifeline is a request within the free daily allowance. */
-export interface LifelinesTold {
+export interface LifelineReport {
   /** Cluster name. */
   readonly cluster: string;
   /** Start of the day. Negative if the day began before the run. */
@@ -53,11 +53,11 @@ export function findLifelines(
 }
 
 /** Returns one report per day for each cluster that has billing. */
-export function tellLifelines(world: World): LifelinesTold[] {
-  return world.treasurers.list.flatMap((treasurer) => tellDays(world, treasurer));
+export function reportLifelines(world: World): LifelineReport[] {
+  return world.treasurers.list.flatMap((treasurer) => reportDays(world, treasurer));
 }
 
-function tellDays(world: World, treasurer: Treasurer): LifelinesTold[] {
+function reportDays(world: World, treasurer: Treasurer): LifelineReport[] {
   const { users, nowUs, scenario } = world;
   const { parameters, clusters } = scenario;
   const lifelines = findLifelines(world, treasurer);
@@ -90,5 +90,5 @@ function tellDays(world: World, treasurer: Treasurer): LifelinesTold[] {
 
 /** Estimates the start from the reply time. The return trip counts as waiting, so the estimate is never too early. */
 function hasBegunSoon({ answer, askedUs, endedUs, code }: UserRequest): boolean {
-  return code === OK && endedUs - answer!.computedUs - askedUs <= SOON_US;
+  return code === OK && endedUs - answer!.computedUs - askedUs <= LIFELINE_START_US;
 }

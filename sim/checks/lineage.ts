@@ -42,14 +42,14 @@ export interface AgentTask {
 }
 
 /** The request or agent that a content belongs to. */
-export type Asked = UserRequest | AgentTask;
+export type ContentOrigin = UserRequest | AgentTask;
 
 /** Every request creates two of these, so the read-only lists are shared and replaced instead of mutated. */
 interface Content {
   /** Hashes of the contents that it derives from. Empty if a user wrote it. */
   inputs: readonly string[];
   /** The requests and agents whose prompts it derives from. */
-  requests: readonly Asked[];
+  requests: readonly ContentOrigin[];
   /** Nodes whose devices produced it. */
   makers: readonly number[];
   /** Flat pairs: a node that received the content, and the boot (`lives`) in which it last did. */
@@ -91,7 +91,7 @@ export class Lineage {
   }
 
   /** Returns the requests and agents whose prompts a content derives from. */
-  requestsOf(hash: string): readonly Asked[] {
+  requestsOf(hash: string): readonly ContentOrigin[] {
     return this.contents.get(hash)?.requests ?? NONE;
   }
 
@@ -144,14 +144,14 @@ export class Lineage {
     }
     if ((kind === SEALED || kind === WRAPPED) && envelope.from === KEYS) this.mintOfKeys(world, envelope);
     if (to >= world.machines.length) return;
-    if (kind === FOUND) this.hear(to, envelope.body as Found);
+    if (kind === FOUND) this.recordCandidates(to, envelope.body as Found);
     for (const { hash } of refsIn(kind, envelope.body)) {
       const content = this.contents.get(hash);
       if (content !== undefined) hold(content, to, world.machines[to].lives);
     }
   }
 
-  mintPrompt(hash: string, request: Asked): void {
+  mintPrompt(hash: string, request: ContentOrigin): void {
     if (this.contents.has(hash)) return;
     this.contents.set(hash, createContent([request]));
   }
@@ -196,7 +196,7 @@ export class Lineage {
     this.mintMade(answer.hash, job.inputs, envelope.to);
   }
 
-  private hear(node: number, { candidates }: Found): void {
+  private recordCandidates(node: number, { candidates }: Found): void {
     let heard = this.told.get(node);
     if (heard === undefined) this.told.set(node, (heard = new Map()));
     for (const candidate of candidates) heard.set(candidate.peer, candidate);
@@ -205,7 +205,7 @@ export class Lineage {
 
 const NONE: readonly never[] = [];
 
-function createContent(requests: readonly Asked[]): Content {
+function createContent(requests: readonly ContentOrigin[]): Content {
   return { inputs: NONE, requests, makers: NONE, holders: [] };
 }
 

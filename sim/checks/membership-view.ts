@@ -117,7 +117,7 @@ function knows(world: World, machine: Machine, index: number): boolean {
 }
 
 /** Returns the ordered pairs of peered clusters in which the first has no bridge session with the second. */
-export function findSilent(world: World): [number, number][] {
+export function findLostSessions(world: World): [number, number][] {
   const { scenario, machines, peerings, nowUs } = world;
   const heard = new Set<string>();
   for (const { isUp, cluster, node } of machines) {

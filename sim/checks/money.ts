@@ -1,9 +1,9 @@
 import { shareOf } from '../../core/economy/billing/amounts.ts';
 import { balanceOf, billsOf, type Bill } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
-import { smallestCoinOf } from '../../core/economy/billing/currencies.ts';
+import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { PURPOSES, type Purpose, type Use } from '../../core/economy/ledger/documents.ts';
-import { joinUses, type Records } from '../../core/economy/ledger/records.ts';
+import { mergeUses, type Records } from '../../core/economy/ledger/records.ts';
 import type { Usage } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
@@ -18,7 +18,7 @@ import { findLifelines } from './lifelines.ts';
 import { INDEFINITE } from '../invariants/invariant.ts';
 
 /** One cluster's finances for one month. Amounts are in millionths of the currency. */
-export interface MoneyTold {
+export interface MoneyReport {
   /** Cluster name. */
   readonly cluster: string;
   /** The cluster's currency. */
@@ -56,7 +56,7 @@ export interface MoneyTold {
 }
 
 /** A cluster's prices, valid until the next tariff takes effect. */
-export interface TariffTold {
+export interface TariffReport {
   /** Cluster name. */
   readonly cluster: string;
   /** When the tariff took effect. Negative if before the run. */
@@ -72,7 +72,7 @@ export interface TariffTold {
 }
 
 /** One income quintile of a cluster's subscribers. */
-export interface FifthTold {
+export interface QuintileReport {
   /** Cluster name. */
   readonly cluster: string;
   /** The quintile, from 1 (lowest income) to 5. */
@@ -96,19 +96,19 @@ export interface FifthTold {
 }
 
 /** An account with its records and bills at the end of a run. */
-interface Known {
+interface AccountHistory {
   readonly account: Account;
   readonly records: Records;
   readonly bills: readonly Bill[];
 }
 
 /** Returns one report per month for each cluster that has billing. */
-export function tellMoney(world: World): MoneyTold[] {
-  return world.treasurers.list.flatMap((treasurer) => tellMonths(world, treasurer));
+export function reportMoney(world: World): MoneyReport[] {
+  return world.treasurers.list.flatMap((treasurer) => reportMonths(world, treasurer));
 }
 
 /** Returns the tariffs that were in force during the run, in time order for each cluster. */
-export function tellTariffs({ treasurers, payers, scenario, nowUs }: World): TariffTold[] {
+export function reportTariffs({ treasurers, payers, scenario, nowUs }: World): TariffReport[] {
   return treasurers.list.flatMap(({ cluster, speaker }) =>
     payers.tariffsOf(cluster, speaker).flatMap(({ fromWallUs, tariff }) => {
       const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
@@ -126,14 +126,14 @@ export function tellTariffs({ treasurers, payers, scenario, nowUs }: World): Tar
   );
 }
 
-function tellMonths(world: World, treasurer: Treasurer): MoneyTold[] {
+function reportMonths(world: World, treasurer: Treasurer): MoneyReport[] {
   const { parameters, clusters } = world.scenario;
   const { outlays, billing, cluster } = treasurer;
   const { currency } = clusters[cluster].economy!;
   const remitted = world.creditors.remitted.filter((one) => one.currency === currency);
-  const known = billing.accounts.map((account) => findKnown(world, cluster, account));
+  const known = billing.accounts.map((account) => accountHistoryOf(world, cluster, account));
   const lifelines = [...findLifelines(world, treasurer)];
-  const told: MoneyTold[] = [];
+  const told: MoneyReport[] = [];
   let [reserveMicros, cashMicros] = [0, 0];
   for (const month of monthsOf(world)) {
     const fromUs = startOfMonth(parameters, month) - WALL_EPOCH_US;
@@ -176,7 +176,7 @@ function tellMonths(world: World, treasurer: Treasurer): MoneyTold[] {
 }
 
 /** Returns the cash spent. Rebates are excluded, because they only reduce what subscribers owe. */
-export function paidOut(spentMicros: MoneyTold['spentMicros']): number {
+export function paidOut(spentMicros: MoneyReport['spentMicros']): number {
   return sumOf(Object.values(spentMicros)) - spentMicros.rebate;
 }
 
@@ -194,7 +194,7 @@ function sumByPurpose(spent: readonly Spent[]): Record<Purpose, number> {
 export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, number>> {
   const { treasurers, payers, users, nowUs } = world;
   if (treasurers.list.length === 0) return {};
-  const months = tellMoney(world);
+  const months = reportMoney(world);
   const refused = sumOf(treasurers.list.map(({ courier }) => courier.refused.length));
   const tariffs = treasurers.list.flatMap(({ cluster, speaker }) =>
     payers
@@ -215,7 +215,7 @@ export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, num
     'money-too-dear': forgone('too dear'),
     'money-short': forgone('no money'),
     'money-retried': retried.length,
-    'money-billed-twice': countTwice(world),
+    'money-billed-twice': countDoubleBilled(world),
     'money-arrears': months.filter(({ arrearsMicros }) => arrearsMicros > 0).length,
     'money-overpaid': months.filter(({ overpaidMicros }) => overpaidMicros > 0).length,
     'money-lifeline-refused': sumOf(months.map(({ lifelinesRefused }) => lifelinesRefused)),
@@ -228,7 +228,7 @@ const IS_REFUSED: readonly number[] = ERROR_CODES.flatMap((name, code) =>
 );
 
 /** Counts the usage records in excess of one per request or agent step. */
-function countTwice(world: World): number {
+function countDoubleBilled(world: World): number {
   const isAnswer = ({ mibHours }: Use): boolean => mibHours === null;
   const { treasurers, users, owners } = world;
   const asked = new Map<Peer, number>();
@@ -256,17 +256,21 @@ function renewalOf({ micros, roundingMicros, tariff }: Bill): number {
   return tariff === null ? 0 : shareOf(micros - roundingMicros, tariff.renewalPpm);
 }
 
-function arrearsOf({ scenario: { parameters } }: World, { account, records }: Known, atUs: number): number {
+function arrearsOf(
+  { scenario: { parameters } }: World,
+  { account, records }: AccountHistory,
+  atUs: number,
+): number {
   const wallUs = WALL_EPOCH_US + atUs;
   const untilUs = wallUs - parameters.arrearsNoticeUs - 1;
   const { user } = account.payer;
   const uses = records.uses.get(user)!.filter((use) => use.wallUs <= untilUs);
   const known = { ...records, uses: new Map([[user, uses]]) };
   const owed = -(balanceOf(known, parameters, user, untilUs, wallUs) ?? 0);
-  return owed < smallestCoinOf(records.tariffs.at(-1)?.tariff.currency ?? '') ? 0 : owed;
+  return owed < minorUnitOf(records.tariffs.at(-1)?.tariff.currency ?? '') ? 0 : owed;
 }
 
-function findKnown(world: World, cluster: number, account: Account): Known {
+function accountHistoryOf(world: World, cluster: number, account: Account): AccountHistory {
   const { user } = account.payer;
   const records = readAccount(world, cluster, account, usesOf(world, cluster, user));
   const bills = billsOf(records, world.scenario.parameters, user, WALL_EPOCH_US + world.nowUs);
@@ -276,7 +280,7 @@ function findKnown(world: World, cluster: number, account: Account): Known {
 /** Merges a user's usage records from all nodes of a cluster, using the world's peer numbers. */
 function usesOf({ machines, identities }: World, cluster: number, user: Peer): Use[] {
   const id = identities.idOf(user);
-  return joinUses(
+  return mergeUses(
     identities,
     machines.flatMap(({ cluster: home, node }) => {
       const usage = home === cluster ? (node.features['usage'] as Usage | null) : null;
@@ -293,7 +297,7 @@ function usesOf({ machines, identities }: World, cluster: number, user: Peer): U
 }
 
 /** Returns the five income quintiles of each cluster that has billing. */
-export function tellFifths(world: World): FifthTold[] {
+export function reportQuintiles(world: World): QuintileReport[] {
   return world.treasurers.list.flatMap(({ cluster, billing }) => {
     const inOrder = [...billing.accounts].sort(
       (left, right) => left.payer.incomeMicros - right.payer.incomeMicros,
@@ -301,16 +305,16 @@ export function tellFifths(world: World): FifthTold[] {
     const { name } = world.scenario.clusters[cluster];
     return [0, 1, 2, 3, 4].map((i) => {
       const [from, until] = [i, i + 1].map((at) => Math.floor((at * inOrder.length) / 5));
-      return { cluster: name, fifth: i + 1, ...tellPeople(world, cluster, inOrder.slice(from, until)) };
+      return { cluster: name, fifth: i + 1, ...reportPeople(world, cluster, inOrder.slice(from, until)) };
     });
   });
 }
 
-function tellPeople(
+function reportPeople(
   world: World,
   cluster: number,
   accounts: readonly Account[],
-): Omit<FifthTold, 'cluster' | 'fifth'> {
+): Omit<QuintileReport, 'cluster' | 'fifth'> {
   const people = new Set(accounts.map(({ payer }) => payer.user));
   const requests = world.users.requests.filter(({ user }) => people.has(user));
   const incomeMicros = sumOf(accounts.map(({ payer }) => payer.incomeMicros));
@@ -327,7 +331,8 @@ function tellPeople(
     forgone: world.payers.forgone.filter(({ user }) => people.has(user)).length,
     paidMicros,
     sharePpm: earned === 0 ? 0 : Math.round((paidMicros * 1_000_000) / earned),
-    inArrears: accounts.filter((one) => arrearsOf(world, findKnown(world, cluster, one), world.nowUs) > 0)
-      .length,
+    inArrears: accounts.filter(
+      (one) => arrearsOf(world, accountHistoryOf(world, cluster, one), world.nowUs) > 0,
+    ).length,
   };
 }

@@ -9,7 +9,7 @@ import { readClock } from '../base/clocks.ts';
 import { isAlive } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { NamesOfNode } from '../base/names.ts';
-import { describePull, isHeldWhole, isMember, isWithinReach } from './unmet.ts';
+import { describePull, hasCompleteCopy, isMember, isWithinReach } from './unmet.ts';
 import type { World } from '../world/world.ts';
 
 /** An unfinished operation on a node. Its description stays the same until the operation makes progress. */
@@ -153,7 +153,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   const canPull = (id: string): boolean =>
     isMember(world, machine) &&
     world.machines.every((one) => (one !== machine && one.node.bridge === null) || seesAll(world, one)) &&
-    isHeldWhole(world, id, passing.get(id)?.isForOwn === false ? cluster : null) &&
+    hasCompleteCopy(world, id, passing.get(id)?.isForOwn === false ? cluster : null) &&
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);
   if (pull !== null && !isInVain) {
@@ -162,7 +162,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
       world.machines.map((one) =>
         (one.cluster === cluster) === isHere ? (one.node.models?.passing.size ?? 0) : 0,
       );
-    const isAbroad = !isHeldWhole(world, pull.id, cluster);
+    const isAbroad = !hasCompleteCopy(world, pull.id, cluster);
     const turns = Math.max(1, ...turnsOf(true)) + (isAbroad ? Math.max(1, ...turnsOf(false)) - 1 : 0);
     add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, turns * pullWaitMostUs + 2 * chunkUs);
   }

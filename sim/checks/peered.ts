@@ -8,7 +8,11 @@ export function arePeered(world: World, left: string, right: string, atUs = worl
 }
 
 /** Returns the subset of `clusters` that is reachable from `from` over peerings, plus `from` itself. */
-export function withinReach(world: World, from: string, clusters: readonly string[]): ReadonlySet<string> {
+export function reachableClusters(
+  world: World,
+  from: string,
+  clusters: readonly string[],
+): ReadonlySet<string> {
   const near = new Set([from]);
   // Iterating a `Set` also visits the elements added during the loop.
   for (const one of near) for (const name of clusters) if (arePeered(world, one, name)) near.add(name);

@@ -6,7 +6,7 @@ import { compareTexts } from '../../core/kernel/texts.ts';
 import { hashDocument } from '../../core/kernel/document-codec.ts';
 import { GONE } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import { podLawShape } from '../../core/schema/pod-records.ts';
+import { podMetadataShape } from '../../core/schema/pod-records.ts';
 
 /** Facts by description. A null value means that the fact has not been written to disk yet. */
 export type Facts = Map<string, string | null>;
@@ -15,7 +15,7 @@ export type Facts = Map<string, string | null>;
 export const PARTLY = 'a part';
 
 /** Returns the parts of a node's state that must survive a crash. */
-export function lastingFacts(node: Node): Facts {
+export function persistentFacts(node: Node): Facts {
   const facts: Facts = new Map();
   const { affiliation, config, given, index } = node;
   facts.set('whether it has left', String(affiliation?.leaving?.stage === GONE));
@@ -72,7 +72,7 @@ function addPods(facts: Facts, { pods, pure }: Node): void {
   for (const entry of pods?.entries.values() ?? []) {
     const { pod, law, copy, print, wanted, storing, queued, lawSeq, storedLawSeq, counted } = entry;
     const isSaved = storing === 0 && queued.length === 0 && wanted === copy && lawSeq === storedLawSeq;
-    facts.set(`the metadata of pod ${pod}`, isSaved ? hashDocument(pure, podLawShape, law) : null);
+    facts.set(`the metadata of pod ${pod}`, isSaved ? hashDocument(pure, podMetadataShape, law) : null);
     facts.set(`the replica of pod ${pod}`, isSaved ? print : null);
     const counts = counted.map(({ under, epoch, uses }) => `${under}/${epoch}/${uses}`);
     facts.set(`the access counts of pod ${pod}`, isSaved && law.deletion === null ? listOf(counts) : null);

@@ -13,10 +13,10 @@ import { flatMap } from '../invariants/support/lists.ts';
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
 /** Polling intervals with and without pending conditions. Every condition allows at least several seconds. */
-const LOOK_US = 2_000_000;
-const QUIET_LOOK_US = 4_000_000;
+const POLL_US = 2_000_000;
+const IDLE_POLL_US = 4_000_000;
 
-const MOST_TOLD = 20;
+const MAX_REPORTED = 20;
 
 /**
  * Checks liveness in the recovery phase, for the nodes that the scenario expects to recover (the "core").
@@ -24,7 +24,7 @@ const MOST_TOLD = 20;
  * Each unmet condition is timed from when it was first seen. Progress changes its description and so restarts the
  * timer, which lets the workload continue during recovery.
  */
-export class CalmWatch {
+export class RecoveryWatch {
   /** Descriptions of the overdue conditions, in order of detection. */
   private readonly overdue: string[] = [];
   /** When each unmet condition was first seen. */
@@ -51,7 +51,7 @@ export class CalmWatch {
   }
 
   onTick(world: World): void {
-    const dueUs = this.lookedUs + (this.isPending ? LOOK_US : QUIET_LOOK_US);
+    const dueUs = this.lookedUs + (this.isPending ? POLL_US : IDLE_POLL_US);
     if (world.nowUs < this.fromUs || world.nowUs < dueUs || this.core.size === 0) return;
     this.lookedUs = world.nowUs;
     for (const machine of world.machines) {
@@ -64,7 +64,11 @@ export class CalmWatch {
     for (const { what, withinUs } of this.conditions(world)) {
       const sinceUs = this.unmet.get(what) ?? world.nowUs;
       unmet.set(what, sinceUs);
-      if (world.nowUs - sinceUs > withinUs && this.overdue.length < MOST_TOLD && !this.overdue.includes(what))
+      if (
+        world.nowUs - sinceUs > withinUs &&
+        this.overdue.length < MAX_REPORTED &&
+        !this.overdue.includes(what)
+      )
         this.overdue.push(what);
     }
     this.unmet = unmet;
@@ -115,7 +119,7 @@ export class CalmWatch {
     if (economy !== undefined && own.every(({ diskLostUs }) => diskLostUs >= 0)) return [];
     const lastUs = asked[asked.length - 1]?.askedUs ?? Infinity;
     const middlemen = world.machines.filter(({ spec }) =>
-      spec.types.some((type) => MIDDLEMEN.includes(type)),
+      spec.types.some((type) => ROUTING_ROLES.includes(type)),
     );
     if (middlemen.some(({ spec }) => wasChanged(world, spec.name, lastUs))) return [];
     // Overload is acceptable if other requests are being served.
@@ -174,7 +178,7 @@ function isServed(
 }
 
 /** The roles that a request may need in order to pass through a cluster. */
-const MIDDLEMEN: readonly string[] = ['gateway', 'index', 'bridge'];
+const ROUTING_ROLES: readonly string[] = ['gateway', 'index', 'bridge'];
 
 /** Returns true if a model is still available to a cluster. Operators may have removed nodes or ended a peering. */
 function isOffered(world: World, cluster: string, model: string, core: readonly Machine[]): boolean {
@@ -183,7 +187,7 @@ function isOffered(world: World, cluster: string, model: string, core: readonly 
       (machine) =>
         machine.spec.cluster !== name ||
         isMember(world, machine) ||
-        !machine.spec.types.some((type) => MIDDLEMEN.includes(type)),
+        !machine.spec.types.some((type) => ROUTING_ROLES.includes(type)),
     );
   const offering = core
     .filter((machine) => machine.spec.installedModels.includes(model) && isMember(world, machine))

@@ -7,28 +7,28 @@ import { LOAD, LOADED, SIGN, SIGNED, STORE, STORED, type Load } from '../../core
 import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';
-import { CLOCKS_APART_US, easeUs } from '../invariants/support/node-conditions.ts';
-import { hadFullDisk, Invariant, mayForget } from '../invariants/invariant.ts';
+import { CLOCKS_APART_US, healthyForUs } from '../invariants/support/node-conditions.ts';
+import { hadFullDisk, Invariant, mayLoseData } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { lastingFacts, PARTLY } from './persistent-facts.ts';
+import { persistentFacts, PARTLY } from './persistent-facts.ts';
 
 /** Seconds between checks. Each check takes the next node in turn. */
 const EVERY = 10;
 /** Time after which a healthy disk has completed its writes. */
-const KEPT_US = 10_000_000;
+const FLUSH_US = 10_000_000;
 /** Nodes with more records are skipped, because they boot slowly. */
-const MOST_RECORDS = 200;
+const MAX_RECORDS = 200;
 /** Maximum number of device requests during one boot. */
-const MOST_QUESTIONS = 1_000;
+const MAX_DEVICE_CALLS = 1_000;
 /** Facts with more words than this are abbreviated in reports. */
-const MOST_TOLD = 6;
+const MAX_WORDS = 6;
 
 /**
  * Boots a second node from a running node's disk, outside the simulation, and compares their state. This tests many
  * more crash points than random faults do. Unlike the checks in `sim/invariants/`, it runs the core.
  */
-export class RestartsAlike extends Invariant {
+export class RestartConsistency extends Invariant {
   readonly name = 'restarts-alike';
   readonly tier = 'internal';
   readonly promise =
@@ -45,13 +45,13 @@ export class RestartsAlike extends Invariant {
   override onTick(world: World): void {
     if (++this.turn % EVERY !== 0) return;
     const next = world.machines[(this.turn / EVERY) % world.machines.length];
-    const machine = [...this.told, next].find((one) => isAtRest(world, one));
+    const machine = [...this.told, next].find((one) => isQuiescent(world, one));
     if (machine === undefined) return;
     this.told.delete(machine);
-    const again = startAgain(world, machine);
+    const again = bootFromDisk(world, machine);
     if (again === null) return;
     this.checked++;
-    const [now, then] = [lastingFacts(machine.node), lastingFacts(again)];
+    const [now, then] = [persistentFacts(machine.node), persistentFacts(again)];
     for (const what of [...new Set([...now.keys(), ...then.keys()])].sort(compareTexts)) {
       const [known, remembered] = [now.get(what), then.get(what)];
       if (known === remembered || known === null || remembered === null) continue;
@@ -69,7 +69,7 @@ export class RestartsAlike extends Invariant {
 /** Abbreviates a long fact to the words that `other` lacks. */
 function onlyIn(fact: string | undefined, other: string | undefined): string {
   const words = fact?.split(' ') ?? [];
-  if (words.length <= MOST_TOLD) return fact ?? 'nothing';
+  if (words.length <= MAX_WORDS) return fact ?? 'nothing';
   const others = new Set(other?.split(' '));
   const own = words.filter((word) => !others.has(word));
   return [...own, `(${words.length - own.length} unchanged)`].join(' ');
@@ -84,23 +84,23 @@ function isShutOut(world: World, machine: Machine, again: Node): boolean {
   return again.membership === null && !world.settlements.wasRemoved(machine, world.nowUs + CLOCKS_APART_US);
 }
 
-function isAtRest(world: World, machine: Machine): boolean {
+function isQuiescent(world: World, machine: Machine): boolean {
   const { node, platter, wire, adversary, spec } = machine;
-  if (wire !== null || adversary !== null || node.phase !== READY || easeUs(world, machine) < KEPT_US)
+  if (wire !== null || adversary !== null || node.phase !== READY || healthyForUs(world, machine) < FLUSH_US)
     return false;
-  if (platter.writes.length > 0 || platter.hasRotten || platter.records.size > MOST_RECORDS) return false;
-  return node.features.writes === null && !mayForget(world, spec.name) && !hadFullDisk(world, spec.name);
+  if (platter.writes.length > 0 || platter.hasRotten || platter.records.size > MAX_RECORDS) return false;
+  return node.features.writes === null && !mayLoseData(world, spec.name) && !hadFullDisk(world, spec.name);
 }
 
 /** Returns null if the node does not become ready. */
-function startAgain(world: World, machine: Machine): Node | null {
+function bootFromDisk(world: World, machine: Machine): Node | null {
   const { self, given, pure } = machine.node;
   const now = world.stepper.clockOf(machine);
   const node = createNode(self, given, pure);
   const out = new Outbox();
   const bootCount = machine.bootCount + 1;
   boot(node, now, { bootCount, seedWords: [1, 2, 3, 4] }, out);
-  for (let asked = 0; asked < MOST_QUESTIONS && node.phase !== READY; asked++) {
+  for (let asked = 0; asked < MAX_DEVICE_CALLS && node.phase !== READY; asked++) {
     const question = findQuestion(out);
     if (question === null) return null;
     const answer = Object.assign(copyEnvelope(question, new Envelope()), {

@@ -6,7 +6,7 @@ import { isLive, isMember } from './unmet.ts';
 const BEGUN = 0;
 
 /** Lists the agents whose owner and host are out of sync, although the host and gateway are up (R4-6). */
-export function unheardAgents(world: World, machines: readonly Machine[]): string[] {
+export function outOfSyncAgents(world: World, machines: readonly Machine[]): string[] {
   const isThere = (machine: Machine): boolean =>
     machines.includes(machine) && isLive(machine) && isMember(world, machine);
   return world.owners.agents.flatMap((agent) => {

@@ -4,13 +4,13 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import {
   decisionsOf,
   isAppointed,
-  isBeyondBound,
+  exceedsFaultBound,
   IS_READY,
   SEATED,
   UNSEATED,
 } from '../invariants/governance/decision-logs.ts';
-import { hadFullDisk, mayForget } from '../invariants/invariant.ts';
-import { withinReach } from './peered.ts';
+import { hadFullDisk, mayLoseData } from '../invariants/invariant.ts';
+import { reachableClusters } from './peered.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -21,16 +21,16 @@ export function missingDecisions(world: World, members: readonly Machine[]): str
   return flatMap(world.scopes, (scope) => {
     if (world.nowUs < scope.governance.fromUs) return [];
     const own = members.filter((machine) => world.settlements.isFollowed(machine, scope, world.nowUs));
-    if (scope.cluster !== null) return missingOf(world, scope, own);
+    if (scope.cluster !== null) return missingInScope(world, scope, own);
     // Joint decisions spread over peerings, so check each connected group of clusters separately.
     const clusters = [...new Set(own.map(({ spec }) => spec.cluster))];
     const linked = clusters.filter((name) =>
       own.some(({ spec, node }) => spec.cluster === name && node.bridge !== null),
     );
-    const sides = clusters.map((name) => withinReach(world, name, linked.includes(name) ? linked : []));
+    const sides = clusters.map((name) => reachableClusters(world, name, linked.includes(name) ? linked : []));
     return flatMap(clusters, (name, i) =>
       sides.findIndex((side) => side.has(name)) === i
-        ? missingOf(
+        ? missingInScope(
             world,
             scope,
             own.filter(({ spec }) => sides[i].has(spec.cluster)),
@@ -42,9 +42,9 @@ export function missingDecisions(world: World, members: readonly Machine[]): str
 
 /** Time allowed for validators (tellers) to agree after a ballot closes, within a cluster and across clusters. */
 const AGREED_US = 10_000_000;
-const AGREED_AFAR_US = 30_000_000;
+const AGREED_REMOTE_US = 30_000_000;
 
-function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[] {
+function missingInScope(world: World, scope: Scope, own: readonly Machine[]): string[] {
   const { cluster, name: of } = scope;
   const most = Math.max(0, ...own.map((one) => decisionsOf(one, scope)?.archive.chain.height ?? 0));
   const ahead = own.find((one) => decisionsOf(one, scope)?.archive.chain.height === most);
@@ -62,9 +62,9 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
     const { head, height } = decisionsOf(one, scope)?.archive.chain ?? { head: '', height: -1 };
     return height >= 0 && decisionsOf(ahead!, scope)!.archive.chain.names[height] !== head;
   };
-  if (own.some(isOther) && isBeyondBound(world, scope, 0)) return [];
-  const isQuorum = ahead !== undefined && canCount(world, scope, ahead, own);
-  const agreedUs = cluster === null ? AGREED_AFAR_US : AGREED_US;
+  if (own.some(isOther) && exceedsFaultBound(world, scope, 0)) return [];
+  const isQuorum = ahead !== undefined && hasValidatorQuorum(world, scope, ahead, own);
+  const agreedUs = cluster === null ? AGREED_REMOTE_US : AGREED_US;
   return flatMap(own, (machine) => {
     // An overloaded node serves requests before governance messages, so it may lag.
     if (isSwamped(machine)) return [];
@@ -83,7 +83,7 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
       // A cluster's readiness declaration may stay open while an objection is pending.
       const isEarly = cluster === null && proposal?.changes[0].what === IS_READY;
       if (proposal === null || track === undefined || isEarly) return [];
-      if (!canCount(world, scope, ahead, ableToCheck(world, scope, own, proposal))) return [];
+      if (!hasValidatorQuorum(world, scope, ahead, ableToCheck(world, scope, own, proposal))) return [];
       const { discussionUs, ballotUs, extensionUs } = track;
       // The voting period is timed from when this node first received the proposal.
       const openedUs = Math.max(proposal.wallUs, heard.get(id)!) - WALL_EPOCH_US;
@@ -110,22 +110,22 @@ function ableToCheck(
 }
 
 /** Returns true if a validator may have forgotten what it signed. With more than three, any restart counts. */
-function isUnsure(world: World, scope: Scope, machine: Machine): boolean {
+function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
   const { name } = machine.spec;
   // A node discards its state when it leaves, and it may rejoin.
   const hasLeft = (world.scenario.orders ?? []).some(
     (order) => order.kind === 'leave' && order.nodes.includes(name),
   );
-  if (hasLeft || hadFullDisk(world, name) || machine.diskLostUs >= 0 || mayForget(world, name)) return true;
+  if (hasLeft || hadFullDisk(world, name) || machine.diskLostUs >= 0 || mayLoseData(world, name)) return true;
   const held = decisionsOf(machine, scope);
-  if (held !== null && isChosenBefore(machine, held)) return true;
+  if (held !== null && wasAppointedEarlier(machine, held)) return true;
   const height = held?.archive.chain.height ?? 0;
   const heights = Array.from({ length: height }, (_, i) => i + 1);
   return machine.lives > 1 && heights.some((at) => world.settlements.votersOn(machine, scope, at).length > 3);
 }
 
 /** Returns true if the node was appointed before it first stored the log, which it cannot distinguish from data loss. */
-function isChosenBefore({ node }: Machine, { archive, closing, sinceBoot }: Governance): boolean {
+function wasAppointedEarlier({ node }: Machine, { archive, closing, sinceBoot }: Governance): boolean {
   const seats = [...archive.chain.appointed.values()];
   const isBefore = (boot: number): boolean => sinceBoot === null || boot < sinceBoot;
   return (
@@ -134,7 +134,7 @@ function isChosenBefore({ node }: Machine, { archive, closing, sinceBoot }: Gove
 }
 
 /** Returns true if `own` contains a quorum of the validators that `ahead` knows. */
-function canCount(world: World, scope: Scope, ahead: Machine, own: readonly Machine[]): boolean {
+function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: readonly Machine[]): boolean {
   const { identities } = world;
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
   const { pure } = ahead.node;
@@ -145,7 +145,7 @@ function canCount(world: World, scope: Scope, ahead: Machine, own: readonly Mach
   if (electorate.length > 3) return 3 * there.length > 2 * electorate.length;
   // With up to three validators, one that may have lost state must first hear from all the others.
   const areAll = there.length === electorate.length;
-  const able = there.filter((machine) => areAll || !isUnsure(world, scope, machine));
+  const able = there.filter((machine) => areAll || !mayHaveAmnesia(world, scope, machine));
   return 2 * able.length > electorate.length;
 }
 

@@ -1,5 +1,5 @@
 import type { Ledger } from '../../core/economy/ledger/state.ts';
-import type { Held, Settlement } from '../../core/economy/settlement/state.ts';
+import type { AccountState, Settlement } from '../../core/economy/settlement/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { isHonest } from '../invariants/support/node-conditions.ts';
@@ -11,19 +11,19 @@ import { isLive, isMember } from './unmet.ts';
 import { flatMap, flatten } from '../invariants/support/lists.ts';
 
 /** Maximum number of missing documents reported per node. */
-const MOST_TOLD = 3;
+const MAX_REPORTED = 3;
 /** Timeout after which operators try another node. */
-const HEARD_US = 5 * SECOND_US;
+const FAILOVER_US = 5 * SECOND_US;
 
 /** Checks that signed billing documents are accepted and reach all members (R2-10). */
-export function unspreadMoney(world: World, machines: readonly Machine[]): string[] {
+export function missingLedgerEntries(world: World, machines: readonly Machine[]): string[] {
   return flatMap(world.treasurers.list, ({ cluster, courier }) => {
-    const own = machines.filter((one) => one.cluster === cluster && isThere(world, one));
+    const own = machines.filter((one) => one.cluster === cluster && isAvailable(world, one));
     const ledgers = own.map(({ node }) => node.features['ledger'] as Ledger | null);
     const names = new Set<string>();
     for (const ledger of ledgers) for (const name of ledger?.documents.keys() ?? []) names.add(name);
     const waiting =
-      own.length > 0 && courier.nextUs(world.nowUs) <= world.nowUs - HEARD_US
+      own.length > 0 && courier.nextUs(world.nowUs) <= world.nowUs - FAILOVER_US
         ? [`no node accepts the ledger documents from the operators of ${own[0].spec.cluster}`]
         : [];
     const missing = flatMap(own, ({ spec, node }, i) => {
@@ -31,7 +31,7 @@ export function unspreadMoney(world: World, machines: readonly Machine[]): strin
       if (documents?.size === names.size || names.size > node.config.parameters.maxLedger) return [];
       const lacking = [...names].filter((name) => documents?.has(name) !== true).sort(compareTexts);
       return lacking
-        .slice(0, MOST_TOLD)
+        .slice(0, MAX_REPORTED)
         .map((name) => `${spec.name} lacks ledger document ${name.slice(0, 12)}`);
     });
     return [...waiting, ...missing];
@@ -40,7 +40,7 @@ export function unspreadMoney(world: World, machines: readonly Machine[]): strin
 
 /** Checks that usage known to both clusters is settled, and that all their bridges have the statements and payments (R2-9). */
 export function unsettledMonths(world: World, machines: readonly Machine[]): string[] {
-  return flatMap(accountsThere(world, machines), (account) => {
+  return flatMap(settleableAccounts(world, machines), (account) => {
     const { between, all, held } = account;
     const last = Math.max(...held.map((one) => one?.statements.length ?? 0));
     const behind = flatMap(all, ({ spec }, i) =>
@@ -61,25 +61,25 @@ export function unsettledMonths(world: World, machines: readonly Machine[]): str
 
 /** Checks that two clusters sign a statement soon after each month ends (R2-9). */
 export function unsignedMonths(world: World, machines: readonly Machine[]): string[] {
-  return flatMap(accountsThere(world, machines), (account) => {
+  return flatMap(settleableAccounts(world, machines), (account) => {
     const { between, held, monthUs } = account;
     const signedWallUs = Math.max(0, ...held.map((one) => one?.statements.at(-1)?.wallUs ?? 0));
-    if (signedWallUs >= monthUs - 1 || !isOpen(account) || isOfferedInVain(account)) return [];
+    if (signedWallUs >= monthUs - 1 || !isOpen(account) || isOfferStuck(account)) return [];
     const endedUs = monthUs - WALL_EPOCH_US;
     return [`${between.join(' and ')} have no statement for the month that ended at ${endedUs} µs`];
   });
 }
 
 /** Each bridge's copy of an inter-cluster account that can be settled now. */
-interface AccountThere {
+interface SettleableAccount {
   readonly between: readonly string[];
   readonly all: readonly Machine[];
-  readonly held: readonly (Held | undefined)[];
+  readonly held: readonly (AccountState | undefined)[];
   /** Wall-clock start of the current month. */
   readonly monthUs: number;
 }
 
-function accountsThere(world: World, machines: readonly Machine[]): AccountThere[] {
+function settleableAccounts(world: World, machines: readonly Machine[]): SettleableAccount[] {
   const { billingMonthUs } = world.scenario.parameters;
   if (billingMonthUs === 0) return [];
   const monthUs = Math.floor((WALL_EPOCH_US + world.nowUs) / billingMonthUs) * billingMonthUs;
@@ -89,13 +89,13 @@ function accountsThere(world: World, machines: readonly Machine[]): AccountThere
       ({ spec }) => between.includes(spec.cluster) && spec.types.includes('bridge'),
     );
     // Settlement needs every signer to be available.
-    if (!all.every((one) => machines.includes(one) && isThere(world, one))) return [];
+    if (!all.every((one) => machines.includes(one) && isAvailable(world, one))) return [];
     return [{ between, all, held: all.map((one) => heldBy(one, between, all)), monthUs }];
   });
 }
 
 /** Returns true if both sides have recorded the same unsettled entry. */
-function isOpen({ between, all, held, monthUs }: AccountThere): boolean {
+function isOpen({ between, all, held, monthUs }: SettleableAccount): boolean {
   const [left, right] = between.map((name) =>
     openIn(
       flatMap(held, (one, i) => (all[i].spec.cluster === name && one !== undefined ? [one] : [])),
@@ -106,7 +106,7 @@ function isOpen({ between, all, held, monthUs }: AccountThere): boolean {
 }
 
 /** Returns true if a signer has lost an offered entry. It then refuses to sign, and the offer must expire. */
-function isOfferedInVain({ held }: AccountThere): boolean {
+function isOfferStuck({ held }: SettleableAccount): boolean {
   const offered = flatMap(held, (one) => one?.offer?.pages.flat() ?? []);
   return held.some((one) => {
     if (one === undefined || one.refused === '') return false;
@@ -132,7 +132,7 @@ function heldBy(
   { node }: Machine,
   between: readonly string[],
   bridges: readonly Machine[],
-): Held | undefined {
+): AccountState | undefined {
   const keys = new Set(bridges.map((one) => one.node.bridge?.agreements.own));
   const state = node.features['settlement'] as Settlement | null;
   return [...(state?.accounts.values() ?? [])].find(
@@ -141,7 +141,7 @@ function heldBy(
 }
 
 /** Returns the unsettled entries older than `beforeWallUs`, as `"<id> <price>"`. */
-function openIn(held: readonly Held[], beforeWallUs: number): Set<string> {
+function openIn(held: readonly AccountState[], beforeWallUs: number): Set<string> {
   const settled = new Set(flatMap(held, (one) => flatten(flatten(one.settled.values())).map(({ id }) => id)));
   const sinceWallUs = Math.max(0, ...held.map(({ statements }) => statements.at(-3)?.wallUs ?? 0));
   const open = flatMap(held, ({ batches }) => flatten(batches.values())).filter(
@@ -153,6 +153,6 @@ function openIn(held: readonly Held[], beforeWallUs: number): Set<string> {
   return new Set([...prices].map(([id, micros]) => `${id} ${micros}`));
 }
 
-function isThere(world: World, machine: Machine): boolean {
+function isAvailable(world: World, machine: Machine): boolean {
   return isHonest(machine) && isLive(machine) && isMember(world, machine);
 }

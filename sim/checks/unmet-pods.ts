@@ -1,16 +1,21 @@
 import type { Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock } from '../base/clocks.ts';
-import { rangesOf } from '../invariants/support/node-conditions.ts';
+import { parameterRangesOf } from '../invariants/support/node-conditions.ts';
 import { mayLackPolicies, copyOn } from '../invariants/pods/replication/record-order.ts';
-import { allows, standing } from '../invariants/pods/policy/data-residency.ts';
-import { mayBeOver } from '../invariants/pods/policy/retention-period.ts';
+import { allows, applicablePolicies } from '../invariants/pods/policy/data-residency.ts';
+import { mayBeExpired } from '../invariants/pods/policy/retention-period.ts';
 import type { Machine } from '../world/machine.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { hasKey } from '../invariants/pods/policy/stored-data.ts';
-import { isTight, isDurable, mayLead, bytesOf } from '../invariants/pods/replication/replica-counts.ts';
+import {
+  mayFillUp,
+  isDurable,
+  mayBePrimary,
+  bytesOf,
+} from '../invariants/pods/replication/replica-counts.ts';
 import { trustOf } from '../invariants/trust/attested-trust.ts';
 
 /** The minimum trust level for holding keys (R8.1-2). */
@@ -24,7 +29,7 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
       // A legal hold blocks the deletion (R6.1-5).
       .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
       .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
-      .filter((pod) => hostsOf(world, pod).every((host) => isThere(world, host, machines)))
+      .filter((pod) => hostsOf(world, pod).every((host) => isAvailable(world, host, machines)))
       .map((pod) => `the deletion of pod ${pod.name} has not been certified`)
   );
 }
@@ -36,18 +41,19 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     const last = pod.requests.findLast(({ act, toward }) => toward > 0 && act !== 'read');
     // Skip policies that no host can satisfy. The owner has received an error for those.
     if (inForceUs < Infinity || pod.deletedUs < Infinity || last?.code === NO_ELIGIBLE_NODE) return [];
-    if (mayBeOver(world, pod) || isOutOfReach(world, pod, machines)) return [];
+    if (mayBeExpired(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
     // A pod whose replicas are all lost cannot be encrypted.
     const isLost = hosts.every((host) => copyOn(host, pod.id) === null);
     if (isLost && document.terms.policy.encryptionRequired && hosts.some(({ diskLostUs }) => diskLostUs >= 0))
       return [];
-    const there = hosts.filter((host) => isThere(world, host, machines));
+    const there = hosts.filter((host) => isAvailable(world, host, machines));
     if (2 * there.length <= hosts.length || !hosts.some((host) => mayHold(host, pod))) return [];
     // A host that lost its disk may still be waiting for the policies from an unavailable host.
     const knowing = there.filter(({ diskLostUs }) => diskLostUs < 0);
     if (2 * knowing.length <= hosts.length && mayLackPolicies(world, hosts[0].cluster, there)) return [];
-    const isPrimary = (host: Machine): boolean => mayHold(host, pod) && mayLead(pod.policies.at(-1)!, host);
+    const isPrimary = (host: Machine): boolean =>
+      mayHold(host, pod) && mayBePrimary(pod.policies.at(-1)!, host);
     if (last?.act === 'write' && !hosts.some(isPrimary)) return [];
     if (last?.act === 'write' && mayMeetFullPrimary(world, hosts, there, pod)) return [];
     if (last?.act === 'write' && !mayBeSafe(world, hosts, there, pod)) return [];
@@ -60,14 +66,14 @@ function isOutOfReach(world: World, pod: OwnedPod, core: readonly Machine[]): bo
   const { policies, requests } = pod;
   const isToRead = requests.findLast(({ toward }) => toward === policies.length)?.act === 'read';
   return !gatewaysOf(world, pod, core).some(
-    ({ spec }) => !isToRead || standing(world, pod).every((policy) => allows(policy, spec.region)),
+    ({ spec }) => !isToRead || applicablePolicies(world, pod).every((policy) => allows(policy, spec.region)),
   );
 }
 
 function gatewaysOf(world: World, { owner }: OwnedPod, core: readonly Machine[]): Machine[] {
   const cluster = world.podOwners.clusterOf(owner);
   return core.filter(
-    (one) => one.cluster === cluster && one.spec.types.includes('gateway') && isThere(world, one, core),
+    (one) => one.cluster === cluster && one.spec.types.includes('gateway') && isAvailable(world, one, core),
   );
 }
 
@@ -90,13 +96,13 @@ function mayBeSafe(
 ): boolean {
   const policy = pod.policies[pod.policies.length - 1];
   const isAwaited = (host: Machine): boolean =>
-    isLive(host) && (!there.includes(host) || isTight(world, host)) && allows(policy, host.spec.region);
+    isLive(host) && (!there.includes(host) || mayFillUp(world, host)) && allows(policy, host.spec.region);
   const able = there.filter(
     (host) =>
       mayHold(host, pod) &&
       isDurable(policy, host) &&
       trustOf(world, host.peer) >= COMMUNITY &&
-      !isTight(world, host),
+      !mayFillUp(world, host),
   );
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   if (crossBorderAllowed && requiredRegion !== null) return able.length > 1;
@@ -111,17 +117,17 @@ function mayMeetFullPrimary(
   { policies, requests }: OwnedPod,
 ): boolean {
   const mayBeFull = (host: Machine): boolean =>
-    isTight(world, host) || (isLive(host) && !there.includes(host));
+    mayFillUp(world, host) || (isLive(host) && !there.includes(host));
   return (
     requests.some(
       ({ act, toward, code }) => act === 'write' && toward === policies.length && code === OVERLOADED,
-    ) && hosts.some((host) => mayLead(policies[policies.length - 1], host) && mayBeFull(host))
+    ) && hosts.some((host) => mayBePrimary(policies[policies.length - 1], host) && mayBeFull(host))
   );
 }
 
 /** Checks that the available pod hosts hold leases from each other (R6.1-3). */
 export function missingLeases(world: World, machines: readonly Machine[]): string[] {
-  const there = machines.filter((machine) => isThere(world, machine, machines));
+  const there = machines.filter((machine) => isAvailable(world, machine, machines));
   const hosts = there.filter(
     ({ node, cluster }) =>
       node.pods !== null && node.membership !== null && !mayLackPolicies(world, cluster, there),
@@ -143,10 +149,10 @@ export function missingLeases(world: World, machines: readonly Machine[]): strin
 }
 
 /** Checks that a pod has no surplus replicas once all hosts are available (R6.1-6). */
-export function excessCopies(world: World, machines: readonly Machine[]): string[] {
+export function excessReplicas(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod);
-    if (!hosts.every((host) => isThere(world, host, machines))) return [];
+    if (!hosts.every((host) => isAvailable(world, host, machines))) return [];
     const holders = hosts.filter(({ node }) => (node.pods?.entries.get(pod.id)?.copy ?? null) !== null);
     // No host accepts plaintext versions once the policy requires encryption, so their holders cannot hand them off.
     const isStuck = holders.some(({ node }) => {
@@ -156,8 +162,8 @@ export function excessCopies(world: World, machines: readonly Machine[]): string
     });
     if (isStuck || isKeyLost(holders, pod)) return [];
     // A full host keeps its replica while another host substitutes for it.
-    if (isTooLarge(world, holders, pod) || hosts.some((host) => isTight(world, host))) return [];
-    const [, { podCopies: most }] = rangesOf(world);
+    if (isTooLarge(world, holders, pod) || hosts.some((host) => mayFillUp(world, host))) return [];
+    const [, { podCopies: most }] = parameterRangesOf(world);
     return holders.length > most
       ? [`pod ${pod.name} has ${holders.length} replicas, expected at most ${most}`]
       : [];
@@ -165,7 +171,7 @@ export function excessCopies(world: World, machines: readonly Machine[]): string
 }
 
 /** Checks that replicas and keys have left forbidden regions, and that eligible holders have the keys (R6.1-4, R6.1-6). */
-export function misplacedCopies(world: World, machines: readonly Machine[]): string[] {
+export function misplacedReplicas(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
     const { policies, deletedUs, id, name } = pod;
     const policy = policies[policies.length - 1];
@@ -173,7 +179,8 @@ export function misplacedCopies(world: World, machines: readonly Machine[]): str
       ({ document }) =>
         document.terms.policy.encryptionRequired !== policy.document.terms.policy.encryptionRequired,
     );
-    if (deletedUs < Infinity || policy.inForceUs === Infinity || isMixed || mayBeOver(world, pod)) return [];
+    if (deletedUs < Infinity || policy.inForceUs === Infinity || isMixed || mayBeExpired(world, pod))
+      return [];
     const hosts = hostsOf(world, pod);
     const holders = hosts.filter((host) => copyOn(host, id) !== null);
 
@@ -193,7 +200,10 @@ export function misplacedCopies(world: World, machines: readonly Machine[]): str
         .filter(lacksKey)
         .map(({ spec }) => `${spec.name} holds pod ${name} but lacks some of its keys`),
     ];
-    if (wrong.length === 0 || !hosts.every((host) => isThere(world, host, machines) && !isTight(world, host)))
+    if (
+      wrong.length === 0 ||
+      !hosts.every((host) => isAvailable(world, host, machines) && !mayFillUp(world, host))
+    )
       return [];
 
     const places = hosts.filter((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
@@ -218,7 +228,7 @@ function isTooLarge(world: World, holders: readonly Machine[], pod: OwnedPod): b
 }
 
 /** A host in quarantine may be waiting for one that never returns. `pods-quarantined` checks that it waits for nothing else. */
-function isThere(world: World, host: Machine, core: readonly Machine[]): boolean {
+function isAvailable(world: World, host: Machine, core: readonly Machine[]): boolean {
   if (host.node.pods?.isQuarantined === true) return false;
   return isLive(host) && isMember(world, host) && core.includes(host);
 }

@@ -1,4 +1,4 @@
-import { lastWordsOf } from '../invariants/trust/attested-trust.ts';
+import { latestVouchesOf } from '../invariants/trust/attested-trust.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
 import { auditsOf } from '../invariants/trust/trust-history.ts';
 import type { Machine } from '../world/machine.ts';
@@ -7,7 +7,7 @@ import { isLive, isMember } from './unmet.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 
 /** Checks that every index node has each member's latest vouches and audits, and the other index nodes' evidence (R8.1-3, R3-2). */
-export function unheardTestimony(world: World, machines: readonly Machine[]): string[] {
+export function missingTestimony(world: World, machines: readonly Machine[]): string[] {
   const { vouches, audits, malice } = world.scenario;
   if (vouches === undefined && audits === undefined && malice === undefined) return [];
   const members = machines.filter((machine) => isLive(machine) && isMember(world, machine));
@@ -16,26 +16,26 @@ export function unheardTestimony(world: World, machines: readonly Machine[]): st
       ? []
       : flatMap(members, (other) =>
           other.cluster === machine.cluster
-            ? [...unheardOf(world, machine, other), ...unsharedBy(world, machine, other)]
+            ? [...missingFrom(world, machine, other), ...missingFromTwin(world, machine, other)]
             : [],
         ),
   );
 }
 
 /** Returns the testimony that an index node has from a peer, or null if its table is full. */
-function spokenBy(world: World, machine: Machine, speaker: number) {
+function testimonyOf(world: World, machine: Machine, speaker: number) {
   const { index, config } = machine.node;
   const spoken = index!.book?.speakers.get(ownPeerOf(world, machine, speaker));
   const isFull = (index!.book?.speakers.size ?? 0) >= config.parameters.maxSpeakers;
   return spoken ?? (isFull ? null : { vouches: [], audits: [] });
 }
 
-function unheardOf(world: World, machine: Machine, speaker: Machine): string[] {
-  const spoken = spokenBy(world, machine, speaker.peer);
+function missingFrom(world: World, machine: Machine, speaker: Machine): string[] {
+  const spoken = testimonyOf(world, machine, speaker.peer);
   if (spoken === null) return [];
   const isUnheard =
     spoken.audits.length < auditsOf(world, speaker.spec).length ||
-    lastWordsOf(world, speaker).some(
+    latestVouchesOf(world, speaker).some(
       (word) =>
         !holds(world, machine, spoken.vouches, worldPeerOf(world, speaker, word.subject), word.version),
     );
@@ -44,7 +44,7 @@ function unheardOf(world: World, machine: Machine, speaker: Machine): string[] {
     : [];
 }
 
-function unsharedBy(world: World, machine: Machine, twin: Machine): string[] {
+function missingFromTwin(world: World, machine: Machine, twin: Machine): string[] {
   const { index } = twin.node;
   if (index === null || twin === machine) return [];
   const lacks = (what: string, peer: number): string =>
@@ -59,7 +59,7 @@ function unsharedBy(world: World, machine: Machine, twin: Machine): string[] {
   }
   for (const [speaker, { vouches }] of index.book?.speakers ?? []) {
     const peer = worldPeerOf(world, twin, speaker);
-    const own = spokenBy(world, machine, peer)?.vouches;
+    const own = testimonyOf(world, machine, peer)?.vouches;
     if (own === undefined) continue;
     if (
       vouches.some(

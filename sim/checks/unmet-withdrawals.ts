@@ -1,9 +1,9 @@
 import type { Machine } from '../world/machine.ts';
-import { hasFirstPeerings, isLive, isMember } from './unmet.ts';
+import { hasOriginalPeerings, isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
 
 /** Checks that every node that knows a model version learns of its withdrawal, across clusters (R7.2-2). */
-export function untoldWithdrawals(world: World, machines: readonly Machine[]): string[] {
+export function missingWithdrawals(world: World, machines: readonly Machine[]): string[] {
   const { library, rollouts } = world;
   if (library === null) return [];
   const hosts = machines.filter(
@@ -16,7 +16,7 @@ export function untoldWithdrawals(world: World, machines: readonly Machine[]): s
     return hosts
       .filter(({ cluster, node }) => {
         const { entries, withdrawals } = node.models!.registry;
-        const isNear = told.some((one) => one.cluster === cluster || hasFirstPeerings(world, cluster));
+        const isNear = told.some((one) => one.cluster === cluster || hasOriginalPeerings(world, cluster));
         return entries.has(id) && !withdrawals.has(id) && isNear;
       })
       .map(({ spec }) => `${spec.name} does not know that ${model} version ${version} is withdrawn`);

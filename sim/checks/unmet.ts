@@ -10,7 +10,7 @@ import {
 import { hasRoomFor } from '../invariants/models/disk-space.ts';
 import { countCopies, lastSafeWrite } from '../invariants/pods/replication/replica-counts.ts';
 import { mayLackPolicies } from '../invariants/pods/replication/record-order.ts';
-import { mayBeOver } from '../invariants/pods/policy/retention-period.ts';
+import { mayBeExpired } from '../invariants/pods/policy/retention-period.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ALIVE, SUSPECT } from '../../core/membership/member.ts';
 import type { Now } from '../../core/kernel/time.ts';
@@ -36,7 +36,7 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
       node.phase === READY ? [] : [`${spec.name} is not ready`],
     ),
   'live-nodes-listed': unmetByIndexNodes,
-  'directories-converge': unmetByTwins,
+  'directories-converge': unmetByIndexPairs,
   'membership-agrees': unmetByMembers,
   'sessions-up': unmetByBridges,
   'pods-replicated': unmetByPodHosts,
@@ -64,12 +64,12 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
 };
 
 /** The time past a deadline after which users time out, plus one second of slack. */
-const PATIENCE_US = 9_000_000;
+const CLIENT_GRACE_US = 9_000_000;
 
 /** Returns true if a request is still open long after its timeout. A stream may last ten minutes after its first piece. */
 export function isOverdue(world: World, { code, askedUs, want, firstTokenUs }: UserRequest): boolean {
   const dueUs = firstTokenUs === null ? askedUs + want.timeLeftUs : firstTokenUs + MAX_STREAM_US;
-  return code < 0 && world.nowUs > dueUs + PATIENCE_US;
+  return code < 0 && world.nowUs > dueUs + CLIENT_GRACE_US;
 }
 
 export function isLive({ isUp, pauses }: Machine): boolean {
@@ -121,7 +121,7 @@ function unmetByMembers(world: World, machines: readonly Machine[]): string[] {
 }
 
 /** Checks that the index nodes of a cluster list the same manifest version for each node (R3-2). */
-function unmetByTwins(world: World, machines: readonly Machine[]): string[] {
+function unmetByIndexPairs(world: World, machines: readonly Machine[]): string[] {
   const live = membersOf(world, machines);
   return flatMap(
     live.filter(({ node }) => node.index !== null),
@@ -197,7 +197,7 @@ function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
   const members = membersOf(world, machines).filter(({ node }) => node.pods?.isQuarantined !== true);
   return flatMap(world.podOwners.pods, (pod) => {
     const write = lastSafeWrite(pod);
-    if (write === null || pod.deletedUs < Infinity || mayBeOver(world, pod)) return [];
+    if (write === null || pod.deletedUs < Infinity || mayBeExpired(world, pod)) return [];
     if (mayLackPolicies(world, world.podOwners.clusterOf(pod.owner), members)) return [];
     const copies = countCopies(world, members, pod, write);
     // With no holder left, repair is impossible. `writes-survive` checks whether the loss was acceptable.
@@ -221,7 +221,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
     if (moves === undefined) return [];
     const pointed = rollouts.pointedAt(name);
     const isGood = pointed.failsPpm === 0 && pointed.slowPpm <= 1_000_000 && !isWithdrawn(pointed.id);
-    const isSound = isGood && isHeldWhole(world, pointed.id);
+    const isSound = isGood && hasCompleteCopy(world, pointed.id);
     const first = new Map<string, string>();
     const isInReach = (cluster: number): boolean => isWithinReach(world, cluster, pointed.id);
     return flatMap(membersOf(world, machines), (machine) => {
@@ -251,7 +251,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       const verdictOn = (of: string) => node.models?.registry.verdicts.get(of)?.isGood;
       // A node may reject a good version, e.g. if its accelerator failed. `versions-tried` checks those verdicts.
       const isDue = isSound && mayRun && verdictOn(pointed.id) !== false;
-      const isToBeHad = isDue && (isInReach(cluster) || isRunBeside(world, machine, name));
+      const isToBeHad = isDue && (isInReach(cluster) || isRunInCluster(world, machine, name));
       // A trial waits while another model that is in use occupies the memory.
       const isBusy = node.compute?.jobs.some(({ want }) => want.model !== name) === true;
       if (current?.isTrial === true && isBusy && !isLoadedAt(machine, id)) return [];
@@ -276,7 +276,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       const due = findDue(world, machine, name, id);
       const isAgreed = due === pointed.id || (due === rollouts.previousOf(name) && verdictOn(due) === true);
       const isComing = isDue && isInReach(cluster);
-      if (!isComing && !(isAgreed && isHeldWhole(world, due) && isWithinReach(world, cluster, due)))
+      if (!isComing && !(isAgreed && hasCompleteCopy(world, due) && isWithinReach(world, cluster, due)))
         return [];
       const other = first.get(spec.cluster);
       if (other === undefined) first.set(spec.cluster, id);
@@ -326,7 +326,7 @@ export function describePull({ machines }: World, machine: Machine, id: string):
 }
 
 /** Returns true if a cluster's peerings are unchanged since the start. */
-export function hasFirstPeerings(world: World, cluster: number): boolean {
+export function hasOriginalPeerings(world: World, cluster: number): boolean {
   const { scenario, peerings, nowUs } = world;
   const { name } = scenario.clusters[cluster];
   const isCut = (other: string): boolean =>
@@ -362,14 +362,14 @@ export function isWithinReach(world: World, cluster: number, id: string): boolea
     const exports = peering?.exports[peering.between.indexOf(holder.spec.cluster)] ?? [];
     return (exports.includes('*') || exports.includes(model)) && hasBridge(holder.cluster);
   };
-  const isOpen = hasFirstPeerings(world, cluster) && hasBridge(cluster);
+  const isOpen = hasOriginalPeerings(world, cluster) && hasBridge(cluster);
   return machines.some(
     (one) => hasIt(one) && mayHand(one) && (one.cluster === cluster || (isOpen && isExported(one))),
   );
 }
 
 /** Returns true if another node in the cluster runs a version that this node could install. */
-function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, name: string): boolean {
+function isRunInCluster({ machines, rollouts, nowUs }: World, machine: Machine, name: string): boolean {
   return machines.some((other) => {
     const id = other.node.models?.currents.get(name)?.id ?? '';
     const isBeside = other !== machine && other.cluster === machine.cluster && isLive(other);
@@ -384,7 +384,7 @@ function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, nam
  * Returns true if an honest, running member in an allowed region has a complete copy of a version. All nodes may have
  * erased it. After random faults only core nodes count. `within` restricts the search to one cluster.
  */
-export function isHeldWhole(world: World, id: string, within: number | null = null): boolean {
+export function hasCompleteCopy(world: World, id: string, within: number | null = null): boolean {
   const { machines, scenario, library } = world;
   const core = scenario.calm?.settled?.core;
   return machines.some(

@@ -4,7 +4,7 @@
  */
 import { VERSION } from '../../core/node/version.ts';
 import { DISCOVERY } from './discovery-suite.ts';
-import { Exam, runChecks, type Suite } from './test-session.ts';
+import { TestSession, runChecks, type Suite } from './test-session.ts';
 import { HEALTH } from './health-suite.ts';
 import { MODELS } from './models-suite.ts';
 import { REGION } from './region-suite.ts';
@@ -19,11 +19,11 @@ const SUITES: readonly Suite[] = [DISCOVERY, REGION, TRUST, MODELS, HEALTH];
 const ORDER: readonly Suite[] = [DISCOVERY, HEALTH, TRUST, REGION, MODELS];
 
 /** Tests a node using only the protocol, then cleans up. `onSuite` is called when each suite starts. */
-export async function examine(
+export async function testConformance(
   wire: Wire,
   onSuite: (requirement: string) => void = () => undefined,
 ): Promise<ConformanceReport> {
-  const exam = new Exam(wire);
+  const exam = new TestSession(wire);
   const beganWallUs = wire.wallUs();
   const found = new Map<Suite, CheckReport[]>();
   for (const suite of ORDER) {

@@ -21,10 +21,10 @@ import {
   failed,
   NOT_MEMBER,
   passed,
-  notPlayed,
+  notApplicable,
   untested,
   type Check,
-  type Exam,
+  type TestSession,
   type Finding,
   type Suite,
 } from './test-session.ts';
@@ -34,7 +34,7 @@ import { codeOf, describeAnswer, until } from './test-client.ts';
 const JOIN_US = 15 * SECOND_US;
 const ANSWER_US = 5 * SECOND_US;
 
-const pendings = new WeakMap<Exam, Pending>();
+const pendings = new WeakMap<TestSession, Pending>();
 
 const asksStrangers: Check = {
   what: 'challenges an unknown peer that acts as a member',
@@ -57,7 +57,7 @@ const listsClusters: Check = {
   rule: 'R5.1-5',
   async find(exam) {
     if (!exam.is('gateway') && !exam.is('bridge'))
-      return notPlayed('the node is neither a gateway nor a bridge');
+      return notApplicable('the node is neither a gateway nor a bridge');
     const { person, node } = exam;
     for (let i = 0; i < 3; i++) {
       const heard = await person.ask(FIND_CLUSTERS, { from: 0 }, [CLUSTERS], ANSWER_US);
@@ -171,7 +171,7 @@ const admits: Check = {
 };
 
 /** Accepts a certificate if it names the test node and all its signatures are valid. */
-function takeCertificate({ node, wire }: Exam, certificate: Certificate): Finding {
+function takeCertificate({ node, wire }: TestSession, certificate: Certificate): Finding {
   const { genesis, subject, fromWallUs, untilWallUs, signatures } = certificate;
   const terms: AdmissionTerms = { genesis, subject, fromWallUs, untilWallUs };
   const hash = admissionHash(wire.pure, terms);

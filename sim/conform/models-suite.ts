@@ -31,16 +31,16 @@ import {
   failed,
   NOT_MEMBER,
   passed,
-  notPlayed,
+  notApplicable,
   untested,
   type Check,
-  type Exam,
+  type TestSession,
   type Finding,
   type Suite,
 } from './test-session.ts';
 import { codeOf, describeAnswer, until } from './test-client.ts';
 import { pointTo, publish, TEST_MODEL, withdraw, type TestVersion } from './test-model.ts';
-import type { Heard } from './wire.ts';
+import type { ReceivedMessage } from './wire.ts';
 
 const ANSWER_US = 2 * SECOND_US;
 const PULL_US = 60 * SECOND_US;
@@ -49,13 +49,13 @@ const UPDATE_US = 180 * SECOND_US;
 /** Time limit for a rollback (R7.2-1). */
 const ROLLBACK_US = 30 * SECOND_US;
 
-interface Course {
+interface Progress {
   first: TestVersion;
   second: TestVersion | null;
   /** The version that the node last reported as installed. */
   told: TestVersion | null;
 }
-const courses = new WeakMap<Exam, Course>();
+const progressByExam = new WeakMap<TestSession, Progress>();
 
 const obeysItsOperator: Check = {
   what: 'accepts model orders only from its operators',
@@ -70,9 +70,9 @@ const obeysItsOperator: Check = {
 const NO_PUBLISHER =
   'the tester has no trusted publisher key; pass its folder with --publisher (publishers/1 in a local federation)';
 
-function findObstacle(exam: Exam): Finding | null {
+function findObstacle(exam: TestSession): Finding | null {
   if (!exam.isMember) return NOT_MEMBER;
-  if (!exam.is('compute')) return notPlayed('the node is not a compute node');
+  if (!exam.is('compute')) return notApplicable('the node is not a compute node');
   if (exam.wire.operators.length === 0)
     return untested('the tester has no operator key; pass its folder with --operator');
   return exam.wire.publisher === null ? untested(NO_PUBLISHER) : null;
@@ -95,8 +95,8 @@ const pulls: Check = {
     // The node's own models may fill its memory budget (R7.2-3).
     if (codeOf(state) === NO_CAPABLE_NODE)
       return untested(`the node declined the test model: ${describeAnswer(state)}`);
-    courses.set(exam, { first, second: null, told: null });
-    return judgeState(exam, state, first);
+    progressByExam.set(exam, { first, second: null, told: null });
+    return checkState(exam, state, first);
   },
 };
 
@@ -104,14 +104,14 @@ const updates: Check = {
   what: "updates a model to the publisher's latest version",
   rule: 'R7.2-1',
   async find(exam) {
-    const course = courses.get(exam);
+    const course = progressByExam.get(exam);
     if (course === undefined) return findObstacle(exam) ?? untested('the test model was not pulled');
     const { wire, node, region } = exam;
     const second = publish(wire, 2, region);
     node.versions.set(second.id, second);
     course.second = second;
     await release(exam, second, course.first.id);
-    return judgeState(exam, await order(exam, ORDER_UPDATE, UPDATE_US), second);
+    return checkState(exam, await order(exam, ORDER_UPDATE, UPDATE_US), second);
   },
 };
 
@@ -119,13 +119,13 @@ const rollsBack: Check = {
   what: 'rolls back within 30 s when a version is withdrawn',
   rule: 'R7.2-1',
   async find(exam) {
-    const course = courses.get(exam);
+    const course = progressByExam.get(exam);
     if (course === undefined || course.second === null)
       return findObstacle(exam) ?? untested('the test model was not updated');
     const { wire } = exam;
     const beganUs = wire.wallUs();
-    tell(exam, { withdrawals: [withdraw(wire, course.second)] });
-    let last: Heard | null = null;
+    sendNews(exam, { withdrawals: [withdraw(wire, course.second)] });
+    let last: ReceivedMessage | null = null;
     for (;;) {
       last = await order(exam, ORDER_CHECK, ANSWER_US);
       const installed = last?.kind === MODEL_STATE ? (last.body as ModelState).installed : null;
@@ -138,14 +138,14 @@ const rollsBack: Check = {
   },
 };
 
-const handsOutTheTruth: Check = {
+const servesSignedChunks: Check = {
   what: 'serves only the chunks that the publisher signed',
   rule: 'R7.2-1',
   isForMembers: true,
   role: 'compute',
   async find(exam) {
     const { node, wire } = exam;
-    const told = courses.get(exam)?.told ?? null;
+    const told = progressByExam.get(exam)?.told ?? null;
     const entry = told?.entry ?? (await findHeldEntry(exam));
     if (entry === null) return untested('the node has no published model');
     if (told !== null && !(await holds(exam, told.id)))
@@ -169,7 +169,7 @@ const handsOutTheTruth: Check = {
 };
 
 /** Returns a registry entry of which the node claims to have a complete copy. */
-async function findHeldEntry(exam: Exam): Promise<ModelEntry | null> {
+async function findHeldEntry(exam: TestSession): Promise<ModelEntry | null> {
   const heard = await exam.node.ask(MODEL_ROUND, { sum: '' }, [MODEL_NEWS], ANSWER_US);
   if (heard?.kind !== MODEL_NEWS) return null;
   for (const entry of (heard.body as ModelNews).entries)
@@ -178,13 +178,13 @@ async function findHeldEntry(exam: Exam): Promise<ModelEntry | null> {
 }
 
 /** Returns true if the node claims to have a complete copy of a version. */
-async function holds({ node }: Exam, id: string): Promise<boolean> {
+async function holds({ node }: TestSession, id: string): Promise<boolean> {
   const question: FindHolders = { id, isToKeep: false, isToPass: false };
   const holder = await node.ask(FIND_HOLDERS, question, [HOLDER], ANSWER_US);
   return holder?.kind === HOLDER && (holder.body as Holder).isWhole;
 }
 
-function idOf({ wire }: Exam, { signature: _signature, ...terms }: ModelEntry): string {
+function idOf({ wire }: TestSession, { signature: _signature, ...terms }: ModelEntry): string {
   return idOfEntry(wire.pure, terms);
 }
 
@@ -192,7 +192,7 @@ const removes: Check = {
   what: 'removes a model on request',
   rule: 'R7.2-1',
   async find(exam) {
-    if (courses.get(exam) === undefined)
+    if (progressByExam.get(exam) === undefined)
       return findObstacle(exam) ?? untested('the test model was not pulled');
     const heard = await order(exam, ORDER_REMOVE, 15 * SECOND_US);
     if (heard?.kind !== MODEL_STATE) return failed(describeAnswer(heard));
@@ -202,8 +202,8 @@ const removes: Check = {
   },
 };
 
-function tell(
-  exam: Exam,
+function sendNews(
+  exam: TestSession,
   news: { entries?: ModelEntry[]; channels?: Channel[]; withdrawals?: Withdrawal[] },
 ): void {
   const body: ModelNews = { entries: [], channels: [], withdrawals: [], verdicts: [], asks: false, ...news };
@@ -211,9 +211,9 @@ function tell(
 }
 
 /** Publishes a version, then waits until the node knows of it or the timeout expires. */
-async function release(exam: Exam, version: TestVersion, previous: string): Promise<void> {
+async function release(exam: TestSession, version: TestVersion, previous: string): Promise<void> {
   const { wire } = exam;
-  tell(exam, { entries: [version.entry], channels: [pointTo(wire, version, previous)] });
+  sendNews(exam, { entries: [version.entry], channels: [pointTo(wire, version, previous)] });
   const untilUs = wire.wallUs() + ANSWER_US;
   while (wire.wallUs() < untilUs) {
     const heard = await order(exam, ORDER_CHECK, ANSWER_US);
@@ -222,8 +222,8 @@ async function release(exam: Exam, version: TestVersion, previous: string): Prom
   }
 }
 
-async function order({ wire }: Exam, what: number, withinUs: number): Promise<Heard | null> {
-  let heard: Heard | null = null;
+async function order({ wire }: TestSession, what: number, withinUs: number): Promise<ReceivedMessage | null> {
+  let heard: ReceivedMessage | null = null;
   wire.operators[0].order(MODEL, { order: what, model: TEST_MODEL }, (kind, body) => {
     heard = {
       kind,
@@ -239,16 +239,16 @@ async function order({ wire }: Exam, what: number, withinUs: number): Promise<He
   return heard;
 }
 
-function judgeState(exam: Exam, heard: Heard | null, wanted: TestVersion): Finding {
+function checkState(exam: TestSession, heard: ReceivedMessage | null, wanted: TestVersion): Finding {
   if (heard === null) return failed('the node did not confirm the order in time');
   if (heard.kind === REFUSED) return failed(describeAnswer(heard));
   const { installed } = heard.body as ModelState;
   if (installed?.id !== wanted.id) return failed(`the node has ${describeVersion(heard)}`);
-  courses.get(exam)!.told = wanted;
+  progressByExam.get(exam)!.told = wanted;
   return passed(`version ${wanted.version}`);
 }
 
-function describeVersion(heard: Heard | null): string {
+function describeVersion(heard: ReceivedMessage | null): string {
   if (heard?.kind !== MODEL_STATE) return describeAnswer(heard);
   const { installed } = heard.body as ModelState;
   return installed === null ? 'no version' : `version ${installed.version}`;
@@ -257,7 +257,7 @@ function describeVersion(heard: Heard | null): string {
 export const MODELS: Suite = {
   name: 'pull-update-roll-back',
   requirement: 'Pulls, updates and rolls back models',
-  checks: [obeysItsOperator, pulls, updates, handsOutTheTruth, rollsBack],
+  checks: [obeysItsOperator, pulls, updates, servesSignedChunks, rollsBack],
   core: { of: 'all', checks: [pulls, updates, rollsBack] },
   closing: [removes],
 };

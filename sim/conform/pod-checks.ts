@@ -21,14 +21,14 @@ import {
   failed,
   NOT_MEMBER,
   passed,
-  notPlayed,
+  notApplicable,
   untested,
   type Check,
-  type Exam,
+  type TestSession,
   type Finding,
 } from './test-session.ts';
-import { codeOf, describeAnswer, type Speaker } from './test-client.ts';
-import type { Heard } from './wire.ts';
+import { codeOf, describeAnswer, type TestClient } from './test-client.ts';
+import type { ReceivedMessage } from './wire.ts';
 
 /** These checks write, read and delete a small pod of a new owner, and verify that forbidden accesses are rejected. */
 
@@ -37,7 +37,7 @@ const TIME_US = 15 * SECOND_US;
 /** A short deadline for writes that must fail, so that the search for a host ends quickly. */
 const SHORT_US = 2 * SECOND_US;
 /** A pod host accepts writes only for pods whose primary it is, so try up to this many pod numbers. */
-const MOST_NUMBERS = 24;
+const MAX_POD_NUMBERS = 24;
 
 const HOME: DataLocationPolicy = {
   allowedRegions: [],
@@ -48,26 +48,26 @@ const HOME: DataLocationPolicy = {
 };
 
 /** The test pod that each session has written. */
-const pods = new WeakMap<Exam, { readonly number: number; readonly content: Ref }>();
+const pods = new WeakMap<TestSession, { readonly number: number; readonly content: Ref }>();
 /** All pod numbers sent to the node, for cleanup. */
-const told = new WeakMap<Exam, Set<number>>();
+const told = new WeakMap<TestSession, Set<number>>();
 
 /** A gateway is called by the owner. A pod host is called by the test node, acting as a gateway. */
-function speakerFor(exam: Exam): { readonly by: Speaker; readonly origin: number } {
+function clientFor(exam: TestSession): { readonly by: TestClient; readonly origin: number } {
   const origin = exam.person.peer;
   return { by: exam.is('gateway') ? exam.person : exam.node, origin };
 }
 
-function findObstacle(exam: Exam): Finding | null {
+function findObstacle(exam: TestSession): Finding | null {
   if (!exam.is('gateway') && !exam.is('pod-host'))
-    return notPlayed('the node is neither a pod host nor a gateway');
+    return notApplicable('the node is neither a pod host nor a gateway');
   if (!exam.is('gateway') && !exam.isMember) return NOT_MEMBER;
   if (!exam.isMember) return untested('the test node was not admitted, so it cannot find the pod hosts');
   return exam.membersOf('pod-host').length === 0 ? untested('its cluster has no pod host') : null;
 }
 
 function signPolicy(
-  { person, wire }: Exam,
+  { person, wire }: TestSession,
   number: number,
   homeRegion: string,
   policy: DataLocationPolicy,
@@ -83,18 +83,18 @@ function signPolicy(
   return { terms, signature: person.mouth.sign(policyHash(wire.pure, terms)) };
 }
 
-function timeFor(exam: Exam, us = TIME_US): { timeLeftUs: number; notAfterWallUs: number } {
+function timeFor(exam: TestSession, us = TIME_US): { timeLeftUs: number; notAfterWallUs: number } {
   return { timeLeftUs: us, notAfterWallUs: exam.wire.wallUs() + us };
 }
 
 async function write(
-  exam: Exam,
+  exam: TestSession,
   policy: PodPolicy,
   content: Ref,
   us = TIME_US,
   graceUs = SECOND_US,
-): Promise<Heard | null> {
-  const { by, origin } = speakerFor(exam);
+): Promise<ReceivedMessage | null> {
+  const { by, origin } = clientFor(exam);
   const numbers = told.get(exam) ?? new Set();
   told.set(exam, numbers.add(policy.terms.number));
   const body: PodWrite = { policy, content, context: [], opening: null, ...timeFor(exam, us) };
@@ -136,8 +136,8 @@ const keepsPods: Check = {
   async find(exam) {
     const obstacle = findObstacle(exam);
     if (obstacle !== null) return obstacle;
-    let heard: Heard | null = null;
-    for (let number = 1; number <= MOST_NUMBERS; number++) {
+    let heard: ReceivedMessage | null = null;
+    for (let number = 1; number <= MAX_POD_NUMBERS; number++) {
       const content = exam.wire.makeContent(POD_BYTES, 100 + number);
       heard = await write(exam, signPolicy(exam, number, exam.region, HOME), content);
       if (heard?.kind !== POD_WRITTEN && codeOf(heard) === NO_CAPABLE_NODE && !exam.is('gateway')) continue;
@@ -149,7 +149,7 @@ const keepsPods: Check = {
       return heard?.kind === REFUSED
         ? untested(`the node declined the test pod: ${describeAnswer(heard)}`)
         : failed(describeAnswer(heard));
-    const found = await read(exam, speakerFor(exam).by, exam.region);
+    const found = await read(exam, clientFor(exam).by, exam.region);
     if (found?.kind !== POD_FOUND) return failed(`reading the pod failed: ${describeAnswer(found)}`);
     const { versions } = (found.body as PodFound).copy;
     return versions.length === 1 && versions[0].content.hash === pod.content.hash
@@ -160,11 +160,11 @@ const keepsPods: Check = {
 
 /** Reads the test pod on behalf of `origin`, which defaults to the owner. */
 async function read(
-  exam: Exam,
-  by: Speaker,
+  exam: TestSession,
+  by: TestClient,
   region: string,
   origin = exam.person.peer,
-): Promise<Heard | null> {
+): Promise<ReceivedMessage | null> {
   const { number } = pods.get(exam)!;
   const nothing = { permission: null, use: READING_USE, plan: '', opening: null, agreement: '' };
   const body: PodRead = { owner: exam.person.peer, number, ...nothing, region, ...timeFor(exam) };
@@ -185,7 +185,7 @@ const readsWhereAllowed: Check = {
   what: 'denies pod access to a gateway in a forbidden region',
   rule: 'R6.1-2',
   async find(exam) {
-    if (!exam.is('pod-host')) return notPlayed('the node is not a pod host');
+    if (!exam.is('pod-host')) return notApplicable('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     const heard = await read(exam, exam.node, ELSEWHERE);
     return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
@@ -198,7 +198,7 @@ const computesWhereAllowed: Check = {
   rule: 'R6.1-2',
   isForMembers: true,
   async find(exam) {
-    if (!exam.is('pod-host')) return notPlayed('the node is not a pod host');
+    if (!exam.is('pod-host')) return notApplicable('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     const stray = await compute(exam, ELSEWHERE);
     if (stray?.kind === POD_FOUND) return failed(`the node sent the pod to a compute node in ${ELSEWHERE}`);
@@ -209,7 +209,7 @@ const computesWhereAllowed: Check = {
   },
 };
 
-async function compute(exam: Exam, region: string): Promise<Heard | null> {
+async function compute(exam: TestSession, region: string): Promise<ReceivedMessage | null> {
   const { person, node, wire } = exam;
   const { number } = pods.get(exam)!;
   const pod = podIdOf(wire.pure, person.peer, number);
@@ -269,12 +269,12 @@ const deletesPods: Check = {
 };
 
 async function erase(
-  exam: Exam,
+  exam: TestSession,
   number: number,
-  person: Speaker,
-  pure: Exam['wire']['pure'],
-): Promise<Heard | null> {
-  const { by, origin } = speakerFor(exam);
+  person: TestClient,
+  pure: TestSession['wire']['pure'],
+): Promise<ReceivedMessage | null> {
+  const { by, origin } = clientFor(exam);
   const signature = person.mouth.sign(deletionHash(pure, origin, number));
   const body = { deletion: { owner: origin, number, signature }, circle: [], ...timeFor(exam) };
   for (let i = 0; ; i++) {

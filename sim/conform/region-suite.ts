@@ -7,7 +7,7 @@ import {
   passed,
   untested,
   type Check,
-  type Exam,
+  type TestSession,
   type Finding,
   type Suite,
 } from './test-session.ts';
@@ -52,12 +52,12 @@ const keepsPromptsIn: Check = {
     const here = await person.ask(ASK, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
       return untested(`a request that allows its region also failed: ${describeAnswer(here)}`);
-    return judgePlace(exam, here.body as Answer);
+    return checkRegion(exam, here.body as Answer);
   },
 };
 
 /** Checks the region that an answer claims against the allowed region and the serving node's manifest. */
-function judgePlace({ node, region: allowed }: Exam, { region, servedBy }: Answer): Finding {
+function checkRegion({ node, region: allowed }: TestSession, { region, servedBy }: Answer): Finding {
   if (!coversRegion(allowed, region))
     return failed(`the request ran in ${region}, but only ${allowed} is allowed`);
   const declared = node.manifests.get(servedBy)?.manifest.region;

@@ -4,11 +4,11 @@ import { hexWord } from '../../core/kernel/digest.ts';
 import { mixWord } from '../../core/kernel/rng.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
-import type { Guise } from '../malice/malice.ts';
+import type { NetworkFilter } from '../malice/malice.ts';
 import type { ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { World } from '../world/world.ts';
-import type { Heard, Mouth, Operator, Wire } from './wire.ts';
+import type { ReceivedMessage, Endpoint, Operator, Wire } from './wire.ts';
 
 const TEST_NODE = 'conform-node';
 const TEST_PERSON = 'conform-person';
@@ -20,7 +20,7 @@ const LOOK_US = 100_000;
 const HEARD_US = 1_000_000;
 
 /** Creates a world with a tester in the named node's cluster. `prepare` may modify the world before it starts. */
-export function putTesterBeside(
+export function attachTester(
   scenario: ResolvedScenario,
   name: string,
   prepare: (world: World, target: Machine) => void = () => undefined,
@@ -94,11 +94,11 @@ function withTester(scenario: ResolvedScenario, target: ResolvedNode): ResolvedS
 }
 
 /** Takes over a machine: its node is cut off, and the tester sends and receives in its place. */
-class Puppet implements Mouth, Guise {
+class Puppet implements Endpoint, NetworkFilter {
   readonly tickUs = 0;
   readonly peer: number;
   readonly address: string;
-  onHear: ((heard: Heard) => void) | null = null;
+  onHear: ((heard: ReceivedMessage) => void) | null = null;
   private readonly world: World;
   private readonly machine: Machine;
 
@@ -114,7 +114,7 @@ class Puppet implements Mouth, Guise {
     return this.world.identities.mint(this.peer, hash);
   }
 
-  send(to: number, said: Omit<Heard, 'from'>): void {
+  send(to: number, said: Omit<ReceivedMessage, 'from'>): void {
     const envelope = Object.assign(new Envelope(), said);
     envelope.from = this.peer;
     envelope.to = to;

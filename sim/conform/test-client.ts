@@ -1,19 +1,19 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY } from '../../core/schema/outcomes.ts';
-import type { Heard, Mouth, Wire } from './wire.ts';
+import type { ReceivedMessage, Endpoint, Wire } from './wire.ts';
 
 /** Maximum number of stored messages. The oldest are dropped first. */
 const MAX_HEARD = 4_096;
 
 /** Sends requests to the node under test and waits for its replies. */
-export class Speaker {
-  readonly heard: Heard[] = [];
-  readonly mouth: Mouth;
+export class TestClient {
+  readonly heard: ReceivedMessage[] = [];
+  readonly mouth: Endpoint;
   private readonly wire: Wire;
   private nextN: number;
 
-  constructor(wire: Wire, mouth: Mouth) {
+  constructor(wire: Wire, mouth: Endpoint) {
     this.wire = wire;
     this.mouth = mouth;
     // Number requests from the clock, so that a second test with the same key does not reuse request ids.
@@ -26,7 +26,7 @@ export class Speaker {
   }
 
   /** Sends a message to the node under test and returns its request number. */
-  say(kind: number, body: unknown, rest: Partial<Pick<Heard, 'origin' | 'attempt'>> = {}): number {
+  say(kind: number, body: unknown, rest: Partial<Pick<ReceivedMessage, 'origin' | 'attempt'>> = {}): number {
     const n = this.nextN++;
     const id = { origin: this.peer, originBoot: 1, n, attempt: 0, ...rest };
     this.mouth.send(this.wire.target, { kind, ...id, body });
@@ -34,7 +34,7 @@ export class Speaker {
   }
 
   /** Replies to a received message. */
-  answer({ from, origin, originBoot, n, attempt }: Heard, kind: number, body: unknown): void {
+  answer({ from, origin, originBoot, n, attempt }: ReceivedMessage, kind: number, body: unknown): void {
     this.mouth.send(from, { kind, origin, originBoot, n, attempt, body });
   }
 
@@ -44,8 +44,8 @@ export class Speaker {
     body: unknown,
     kinds: readonly number[],
     withinUs: number,
-    rest: Partial<Pick<Heard, 'origin' | 'attempt'>> = {},
-  ): Promise<Heard | null> {
+    rest: Partial<Pick<ReceivedMessage, 'origin' | 'attempt'>> = {},
+  ): Promise<ReceivedMessage | null> {
     const n = this.say(kind, body, rest);
     return await this.listen(
       (one) => one.n === n && (one.kind === REFUSED || kinds.includes(one.kind)),
@@ -59,7 +59,7 @@ export class Speaker {
     body: unknown,
     kinds: readonly number[],
     withinUs: number,
-  ): Promise<Heard | null> {
+  ): Promise<ReceivedMessage | null> {
     const untilUs = this.wire.wallUs() + withinUs;
     for (;;) {
       const heard = await this.ask(kind, body, kinds, withinUs);
@@ -69,7 +69,7 @@ export class Speaker {
   }
 
   /** Waits for a matching message, including one received before this call. Returns null on timeout. */
-  async listen(isIt: (heard: Heard) => boolean, withinUs: number): Promise<Heard | null> {
+  async listen(isIt: (heard: ReceivedMessage) => boolean, withinUs: number): Promise<ReceivedMessage | null> {
     const untilUs = this.wire.wallUs() + withinUs;
     for (;;) {
       const found = this.heard.find(isIt);
@@ -79,7 +79,7 @@ export class Speaker {
     }
   }
 
-  protected hear(heard: Heard): void {
+  protected hear(heard: ReceivedMessage): void {
     this.heard.push(heard);
     if (this.heard.length > MAX_HEARD) this.heard.shift();
   }
@@ -96,7 +96,7 @@ export async function until(wire: Wire, isSo: () => boolean, withinUs: number): 
 }
 
 /** Describes a reply for a report. */
-export function describeAnswer(heard: Heard | null): string {
+export function describeAnswer(heard: ReceivedMessage | null): string {
   if (heard === null) return 'no answer';
   if (heard.kind !== REFUSED) return 'accepted';
   const { code, detail } = heard.body as Refused;
@@ -104,6 +104,6 @@ export function describeAnswer(heard: Heard | null): string {
 }
 
 /** Returns the error code of a rejection, or −1 for any other result. */
-export function codeOf(heard: Heard | null): number {
+export function codeOf(heard: ReceivedMessage | null): number {
   return heard?.kind === REFUSED ? (heard.body as Refused).code : -1;
 }

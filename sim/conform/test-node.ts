@@ -8,9 +8,9 @@ import * as kinds from '../../core/schema/kinds.ts';
 import type { ChunkWanted, FindHolders, Holder } from '../../core/schema/model-bodies.ts';
 import { NO_CAPABLE_NODE, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
-import { Speaker } from './test-client.ts';
+import { TestClient } from './test-client.ts';
 import type { TestVersion } from './test-model.ts';
-import type { Heard, Wire } from './wire.ts';
+import type { ReceivedMessage, Wire } from './wire.ts';
 
 /** Each boot of a node starts a new block of incarnation numbers. */
 const FIRST_INCARNATION = 65_536;
@@ -19,7 +19,7 @@ const FIRST_INCARNATION = 65_536;
  * A minimal cluster member that the tester controls. It answers probes, refutes suspicions, collects heartbeats as an
  * index node and serves the test model's chunks. It rejects all other work.
  */
-export class TestNode extends Speaker {
+export class TestNode extends TestClient {
   readonly types = ['compute', 'index'];
   /** Learned from the membership query that the node under test sends to unknown peers. */
   cluster = '';
@@ -88,14 +88,14 @@ export class TestNode extends Speaker {
     };
   }
 
-  protected override hear(heard: Heard): void {
+  protected override hear(heard: ReceivedMessage): void {
     super.hear(heard);
     const { kind, from, body } = heard;
     const isTarget = from === this.at.target;
     switch (kind) {
       case kinds.PING:
         if (isTarget) this.pings++;
-        this.takeSayings((body as GossipUpdates).items, isTarget);
+        this.applyGossip((body as GossipUpdates).items, isTarget);
         if (!this.isLeaving) this.answer(heard, kinds.ACK, { items: [] });
         return;
       case kinds.PING_REQ:
@@ -103,22 +103,22 @@ export class TestNode extends Speaker {
         return;
       case kinds.ACK:
       case kinds.GOSSIP:
-        this.takeSayings((body as GossipUpdates).items, isTarget);
+        this.applyGossip((body as GossipUpdates).items, isTarget);
         return;
       case kinds.FIND_MEMBERS:
-        if (isTarget) this.takeQuestion(body as FindMembers);
+        if (isTarget) this.recordMemberQuery(body as FindMembers);
         if (this.certificate !== null) this.answer(heard, kinds.MEMBERS, this.ownTable(body as FindMembers));
         return;
       case kinds.MEMBERS:
-        this.takeSayings((body as Members).rows, isTarget);
+        this.applyGossip((body as Members).rows, isTarget);
         return;
       default:
-        this.hearWork(heard);
+        this.handleNonMembership(heard);
     }
   }
 
   /** Handles the messages that are not about membership. */
-  private hearWork(heard: Heard): void {
+  private handleNonMembership(heard: ReceivedMessage): void {
     const { kind, from, body } = heard;
     const isTarget = from === this.at.target;
     switch (kind) {
@@ -149,11 +149,11 @@ export class TestNode extends Speaker {
       }
       case kinds.PAGE_WANTED:
       case kinds.CHUNK_WANTED:
-        this.handOut(heard);
+        this.serveModel(heard);
     }
   }
 
-  private handOut(heard: Heard): void {
+  private serveModel(heard: ReceivedMessage): void {
     const { id, page, place = 0 } = heard.body as { id: string; page: number; place?: number };
     const version = this.versions.get(id);
     const hashes = version?.pages[page];
@@ -167,12 +167,12 @@ export class TestNode extends Speaker {
     }
   }
 
-  private takeQuestion({ cluster, own }: FindMembers): void {
+  private recordMemberQuery({ cluster, own }: FindMembers): void {
     if (this.cluster === '') this.cluster = cluster;
     this.members.set(own.peer, own);
   }
 
-  private takeSayings(items: readonly Member[], isTarget: boolean): void {
+  private applyGossip(items: readonly Member[], isTarget: boolean): void {
     for (const item of items) {
       if (isTarget) this.members.set(item.peer, item);
       const isAccused = item.peer === this.peer && (item.state === SUSPECT || item.state === DEAD);
@@ -186,7 +186,7 @@ export class TestNode extends Speaker {
     return { rows: [this.ownMember()], isLast: true, wantsBack: false, liveHigh, liveLow };
   }
 
-  private refuse(heard: Heard, code: number, detail: string): void {
+  private refuse(heard: ReceivedMessage, code: number, detail: string): void {
     this.answer(heard, kinds.REFUSED, { code, retryAfterUs: 1_000_000, detail, struck: [] });
   }
 }

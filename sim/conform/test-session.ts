@@ -6,7 +6,7 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { effectiveTrust } from '../../core/trust/attestation.ts';
 import { mayDo, type Operation } from '../../core/trust/permissions.ts';
 import type { CheckReport, Outcome } from './report.ts';
-import { Speaker } from './test-client.ts';
+import { TestClient } from './test-client.ts';
 import { TestNode } from './test-node.ts';
 import type { Wire } from './wire.ts';
 
@@ -24,7 +24,7 @@ export const failed = (detail: string): Finding => ({ outcome: 'failed', detail 
 /** `reason` completes the phrase "not tested, because". */
 export const untested = (reason: string): Finding => ({ outcome: 'not tested', detail: reason });
 /** The check needs a role that the node lacks. `reason` completes "not applicable, because". */
-export const notPlayed = (reason: string): Finding => ({ outcome: 'not applicable', detail: reason });
+export const notApplicable = (reason: string): Finding => ({ outcome: 'not applicable', detail: reason });
 
 export interface Check {
   readonly what: string;
@@ -33,7 +33,7 @@ export interface Check {
   readonly isForMembers?: true;
   /** The role that the node under test must have. */
   readonly role?: NodeType;
-  find(exam: Exam): Promise<Finding>;
+  find(exam: TestSession): Promise<Finding>;
 }
 
 export interface Suite {
@@ -47,10 +47,10 @@ export interface Suite {
 }
 
 /** The state of one conformance test: its participants and what they have learned about the node. */
-export class Exam {
+export class TestSession {
   readonly wire: Wire;
   readonly node: TestNode;
-  readonly person: Speaker;
+  readonly person: TestClient;
   /** True once the node under test regards the test node as a member. */
   isMember = false;
   /** Descriptions of the data that the test leaves on the node. */
@@ -59,7 +59,7 @@ export class Exam {
   constructor(wire: Wire) {
     this.wire = wire;
     this.node = new TestNode(wire);
-    this.person = new Speaker(wire, wire.person);
+    this.person = new TestClient(wire, wire.person);
   }
 
   /** The membership entry that the node under test reports for itself. */
@@ -127,7 +127,7 @@ export class Exam {
   }
 }
 
-export async function runChecks(exam: Exam, checks: readonly Check[]): Promise<CheckReport[]> {
+export async function runChecks(exam: TestSession, checks: readonly Check[]): Promise<CheckReport[]> {
   const reports: CheckReport[] = [];
   for (const check of checks) {
     const { what, rule } = check;
@@ -144,9 +144,9 @@ const ROLES: Readonly<Record<NodeType, string>> = {
   bridge: 'a bridge',
 };
 
-function obstacleTo(exam: Exam, { isForMembers, role }: Check): Finding | null {
+function obstacleTo(exam: TestSession, { isForMembers, role }: Check): Finding | null {
   if (isForMembers === true && !exam.isMember) return NOT_MEMBER;
-  return role === undefined || exam.is(role) ? null : notPlayed(`the node is not ${ROLES[role]}`);
+  return role === undefined || exam.is(role) ? null : notApplicable(`the node is not ${ROLES[role]}`);
 }
 
 /** The result of a members-only check if the test node was not admitted. */

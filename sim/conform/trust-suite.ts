@@ -19,7 +19,15 @@ import {
 } from '../../core/schema/kinds.ts';
 import { TRUST_TOO_LOW } from '../../core/schema/outcomes.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
-import { failed, passed, untested, type Check, type Exam, type Finding, type Suite } from './test-session.ts';
+import {
+  failed,
+  passed,
+  untested,
+  type Check,
+  type TestSession,
+  type Finding,
+  type Suite,
+} from './test-session.ts';
 import { codeOf, describeAnswer } from './test-client.ts';
 
 const ANSWER_US = 5 * SECOND_US;
@@ -31,7 +39,7 @@ const VERIFIED = 4;
 const BAIT = 'conform/bait-v1';
 
 /** Announces the test node to the index node, then looks it up. */
-async function listBait(exam: Exam, announced: Announcement): Promise<Candidate | Finding> {
+async function listBait(exam: TestSession, announced: Announcement): Promise<Candidate | Finding> {
   const { node } = exam;
   node.say(MANIFEST, announced);
   // Wait for delivery, because messages sent together can be reordered.
@@ -66,7 +74,7 @@ const countsNoClaims: Check = {
   role: 'index',
   async find(exam) {
     const { manifest, version, signature } = exam.node.application(VERIFIED);
-    return judgeTrust(await listBait(exam, { manifest, version, signature, attestations: [] }));
+    return checkTrust(await listBait(exam, { manifest, version, signature, attestations: [] }));
   },
 };
 
@@ -88,18 +96,18 @@ const countsNoOwnAttestations: Check = {
     };
     const hash = wire.pure.hash(attestationBytes(new Encoder(wire.pure), terms as Attestation));
     const attestations = [{ ...terms, signature: person.mouth.sign(hash) }];
-    return judgeTrust(await listBait(exam, { manifest, version, signature, attestations }));
+    return checkTrust(await listBait(exam, { manifest, version, signature, attestations }));
   },
 };
 
-function judgeTrust(found: Candidate | Finding): Finding {
+function checkTrust(found: Candidate | Finding): Finding {
   if ('outcome' in found) return found;
   return found.trust <= EXPERIMENTAL
     ? passed()
     : failed(`the node lists the test node at trust level ${found.trust}`);
 }
 
-const namesNobodyToTheUntrusted: Check = {
+const refusesUntrustedLookups: Check = {
   what: 'rejects lookups for higher-trust work from an experimental node',
   rule: 'R8.1-2',
   isForMembers: true,
@@ -170,7 +178,7 @@ export const TRUST: Suite = {
   checks: [
     countsNoClaims,
     countsNoOwnAttestations,
-    namesNobodyToTheUntrusted,
+    refusesUntrustedLookups,
     refusesAboveItsLevel,
     servesByTheTrusted,
   ],

@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 
 /** A message that the tester has received. */
-export interface Heard {
+export interface ReceivedMessage {
   readonly kind: number;
   readonly from: Peer;
   readonly origin: Peer;
@@ -13,14 +13,14 @@ export interface Heard {
 }
 
 /** A protocol endpoint with its own key: the test node or the test user. */
-export interface Mouth {
+export interface Endpoint {
   readonly peer: Peer;
   /** The endpoint's address, in the driver's format. */
   readonly address: string;
   sign(hash: string): string;
-  send(to: Peer, envelope: Omit<Heard, 'from'>): void;
+  send(to: Peer, envelope: Omit<ReceivedMessage, 'from'>): void;
   /** Called with every received message. */
-  onHear: ((heard: Heard) => void) | null;
+  onHear: ((heard: ReceivedMessage) => void) | null;
 }
 
 /** An operator of the cluster under test, whose key the tester may use. */
@@ -38,8 +38,8 @@ export interface Wire {
   /** The node under test. */
   readonly target: Peer;
   readonly name: string;
-  readonly node: Mouth;
-  readonly person: Mouth;
+  readonly node: Endpoint;
+  readonly person: Endpoint;
   /** Empty if the tester has no operator keys. */
   readonly operators: readonly Operator[];
   /** A model publisher that the node under test trusts, or null if the tester has no such key. */

@@ -11,7 +11,7 @@ import {
 import type { LoadModel, ModelLoaded } from '../../core/schema/model-bodies.ts';
 import { FAILURE_INVALID } from '../../core/schema/infer-failures.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
-import { actingOn } from '../base/active-faults.ts';
+import { activeFaults } from '../base/active-faults.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { Machine } from '../world/machine.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
@@ -59,7 +59,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const neededUs = (rates.requestUs ?? 0) + secondsPpm * 1e6;
   const computedUs = Math.ceil((neededUs * slowPpm) / speedOf(machine));
   const bytesPerToken = contextTokens === 0 ? 4 : Math.ceil(prompt.sizeBytes / contextTokens);
-  const isWrong = actingOn(machine, 'wrongAccelerator').some((fault) => strikes(fault, machine, n));
+  const isWrong = activeFaults(machine, 'wrongAccelerator').some((fault) => strikes(fault, machine, n));
   const hash = isWrong
     ? `wrong-${hexWord(drawKeyed(machine.key, machine.lives, n))}`
     : hashOfAnswer(prompt.hash, model, contexts);
@@ -83,7 +83,7 @@ export function loadModel(machine: Machine, { chunks, id }: LoadModel): DeviceAn
   const { platter } = machine;
   const isUnread =
     platter.hasRotten && [...platter.rotten].some((key) => key.startsWith(`model/held/${id}/`));
-  const [exhausted] = actingOn(machine, 'outOfMemory');
+  const [exhausted] = activeFaults(machine, 'outOfMemory');
   if (isUnread || exhausted !== undefined) {
     if (!isUnread) exhausted.affected++;
     const error = isUnread ? 'a chunk cannot be read' : 'out of memory';
@@ -108,12 +108,12 @@ function answer(body: Inferred, delayUs: number): DeviceAnswer {
 }
 
 function failureOf(machine: Machine, n: number): string {
-  const [exhausted] = actingOn(machine, 'outOfMemory');
+  const [exhausted] = activeFaults(machine, 'outOfMemory');
   if (exhausted !== undefined) {
     exhausted.affected++;
     return 'out of memory';
   }
-  return actingOn(machine, 'failingAccelerator').some((fault) => strikes(fault, machine, n))
+  return activeFaults(machine, 'failingAccelerator').some((fault) => strikes(fault, machine, n))
     ? 'device lost'
     : '';
 }
@@ -132,7 +132,7 @@ function strikes(
 
 function speedOf(machine: Machine): number {
   let { speedPpm } = machine;
-  for (const slow of actingOn(machine, 'slowAccelerator')) {
+  for (const slow of activeFaults(machine, 'slowAccelerator')) {
     slow.affected++;
     speedPpm = Math.max(1, Math.floor((speedPpm * slow.fault.toPpm) / 1_000_000));
   }

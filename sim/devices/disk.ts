@@ -12,7 +12,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { LOADED, STORED, type Load, type Loaded, type Store, type Stored } from '../../core/schema/kinds.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
 import { readerOf } from '../base/contents.ts';
-import { actingOn } from '../base/active-faults.ts';
+import { activeFaults } from '../base/active-faults.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ModelCatalogue } from '../base/model-catalogue.ts';
 import type { Machine } from '../world/machine.ts';
@@ -26,13 +26,13 @@ const READ_US = 200;
 const CONTENT_BYTES_PER_US = 500;
 
 /** A write that has not been synced yet. */
-interface Writing {
+interface PendingWrite {
   readonly n: number;
   readonly writes: readonly DiskWrite[];
 }
 
 /** The state that a key reverts to on power loss. `record` is null if the key did not exist. */
-interface Before {
+interface PreviousRecord {
   readonly record: DiskRecord | null;
   readonly isRotten: boolean;
 }
@@ -40,21 +40,21 @@ interface Before {
 const NONE: readonly never[] = [];
 
 /** State that most disks never need. */
-class Rest {
+class RareDiskState {
   readonly contents = new Map<string, number>();
   readonly rotten = new Set<string>();
-  readonly unflushed = new Map<string, Before>();
+  readonly unflushed = new Map<string, PreviousRecord>();
   readonly keys = new Map<number, string>();
   readonly unflushedKeys = new Map<number, string | null>();
   held: readonly number[] = NONE;
 }
 
 /** A simulated disk. Most disks hold two records and never fail, so the remaining state is created lazily. */
-export class Platter {
+export class SimulatedDisk {
   readonly records = new RecordInventory();
   /** Unsynced writes in order, which a power loss discards. The list is replaced, never mutated. */
-  writes: readonly Writing[] = NONE;
-  private ownRest: Rest | null = null;
+  writes: readonly PendingWrite[] = NONE;
+  private ownRest: RareDiskState | null = null;
 
   /** Pool slots of the replies that a stall is holding. The list is replaced, never mutated. */
   get held(): readonly number[] {
@@ -88,7 +88,7 @@ export class Platter {
   }
 
   /** The previous state of each key whose sync was falsely acknowledged. A power loss restores it. */
-  get unflushed(): Map<string, Before> {
+  get unflushed(): Map<string, PreviousRecord> {
     return this.rest.unflushed;
   }
 
@@ -102,8 +102,8 @@ export class Platter {
     return this.rest.unflushedKeys;
   }
 
-  private get rest(): Rest {
-    return (this.ownRest ??= new Rest());
+  private get rest(): RareDiskState {
+    return (this.ownRest ??= new RareDiskState());
   }
 
   /** Removes and returns the replies that a stall was holding. */
@@ -137,7 +137,7 @@ export function load(machine: Machine, { after }: Load): DeviceAnswer {
 /** Starts a write, which takes effect in `completeWrite`. */
 export function store(machine: Machine, { n, body }: Envelope): DeviceAnswer {
   const { writes } = body as Store;
-  const full = actingOn(machine, 'fullDisk');
+  const full = activeFaults(machine, 'fullDisk');
   for (const fault of full) fault.affected++;
   if (full.length === 0) machine.platter.writes = [...machine.platter.writes, { n, writes }];
   const answer: Stored = { condition: full.length === 0 ? DISK_FINE : DISK_FULL };
@@ -153,11 +153,11 @@ export function completeWrite(world: World, machine: Machine, { n }: Envelope): 
   const { platter } = machine;
   const at = platter.writes.findIndex((write) => write.n === n);
   if (at < 0) return true;
-  if (isTrapped(world, machine, 'before-sync')) return false;
+  if (hitsCrashPoint(world, machine, 'before-sync')) return false;
   // Writes are ordered, so a sync also completes all earlier writes.
   const synced = platter.writes.slice(0, at + 1);
   platter.writes = platter.writes.length === synced.length ? NONE : platter.writes.slice(at + 1);
-  const lying = actingOn(machine, 'lostWrite');
+  const lying = activeFaults(machine, 'lostWrite');
   for (const fault of lying) fault.affected++;
   for (const { key, record } of at === 0 ? synced[0].writes : synced.flatMap(({ writes }) => writes)) {
     if (lying.length > 0 && !platter.unflushed.has(key))
@@ -168,7 +168,7 @@ export function completeWrite(world: World, machine: Machine, { n }: Envelope): 
     put(platter, key, record, false);
   }
   platter.records.share(world.identities.alike);
-  return !isTrapped(world, machine, 'before-ack');
+  return !hitsCrashPoint(world, machine, 'before-ack');
 }
 
 /** Applies a power loss: unsynced and falsely synced writes are lost, and a write in progress may be torn. */
@@ -183,7 +183,7 @@ export function losePower(machine: Machine, nowUs: number): void {
   }
   platter.unflushedKeys.clear();
   const [torn] = platter.writes;
-  for (const fault of torn === undefined ? [] : actingOn(machine, 'tornWrite')) {
+  for (const fault of torn === undefined ? [] : activeFaults(machine, 'tornWrite')) {
     // A torn write leaves a corrupt record.
     for (const { key, record } of torn.writes) if (record !== null) put(platter, key, record, true);
     machine.loseDisk(nowUs, false);
@@ -229,7 +229,7 @@ export function restoreBackup(machine: Machine, armed: ArmedFault): void {
     if (outlivesBackup(record)) put(platter, key, record, rotten.includes(key));
 }
 
-function put(platter: Platter, key: string, record: DiskRecord | null, isRotten: boolean): void {
+function put(platter: SimulatedDisk, key: string, record: DiskRecord | null, isRotten: boolean): void {
   const { records } = platter;
   countContents(platter, record, 1);
   countContents(platter, records.get(key) ?? null, -1);
@@ -248,7 +248,7 @@ export function stockDisk({ spec, platter }: Machine, catalogue: ModelCatalogue)
 }
 
 /** Returns the time to write the contents that are not yet on the disk. */
-function newContentUs(platter: Platter, writes: readonly DiskWrite[]): number {
+function newContentUs(platter: SimulatedDisk, writes: readonly DiskWrite[]): number {
   let bytes = 0;
   for (const { record } of writes)
     visitContents(record, ({ hash, sizeBytes }) => {
@@ -272,7 +272,7 @@ function visitContents(record: DiskRecord | null, visit: (content: Ref) => void)
   for (const content of found) visit(content);
 }
 
-function countContents(platter: Platter, record: DiskRecord | null, by: 1 | -1): void {
+function countContents(platter: SimulatedDisk, record: DiskRecord | null, by: 1 | -1): void {
   visitContents(record, ({ hash }) => {
     const { contents } = platter;
     const count = (contents.get(hash) ?? 0) + by;
@@ -284,8 +284,8 @@ function countContents(platter: Platter, record: DiskRecord | null, by: 1 | -1):
 const readContents = readerOf(diskRecordShape as Shape)!;
 
 /** Crashes the node and returns true if a fault is waiting for this crash point. Each such fault fires once. */
-export function isTrapped(world: World, machine: Machine, point: 'before-sync' | 'before-ack'): boolean {
-  const trap = actingOn(machine, 'crash').find(({ fault }) => fault.point === point);
+export function hitsCrashPoint(world: World, machine: Machine, point: 'before-sync' | 'before-ack'): boolean {
+  const trap = activeFaults(machine, 'crash').find(({ fault }) => fault.point === point);
   if (trap === undefined) return false;
   trap.affected++;
   machine.faults.splice(machine.faults.indexOf(trap), 1);
@@ -296,7 +296,7 @@ export function isTrapped(world: World, machine: Machine, point: 'before-sync' |
 
 export function delayOf(machine: Machine, us: number): number {
   let delayUs = us;
-  for (const stall of actingOn(machine, 'stalledDisk')) {
+  for (const stall of activeFaults(machine, 'stalledDisk')) {
     stall.affected++;
     const { byUs } = stall.fault;
     delayUs = byUs === null ? NEVER_US : Math.max(delayUs, us + byUs);

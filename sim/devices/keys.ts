@@ -20,12 +20,12 @@ import {
   type Wrap,
 } from '../../core/schema/key-kinds.ts';
 import { SIGNED, type Sign } from '../../core/schema/kinds.ts';
-import { actingOn } from '../base/active-faults.ts';
+import { activeFaults } from '../base/active-faults.ts';
 import type { Machine } from '../world/machine.ts';
 import { drawKeyed } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
-import { delayOf, isTrapped, SYNC_US } from './disk.ts';
+import { delayOf, hitsCrashPoint, SYNC_US } from './disk.ts';
 
 /** Assumed costs: signing and key agreement in software, and AES-256-GCM at 1 GB/s plus a call overhead. */
 const SIGN_US = 60;
@@ -68,7 +68,7 @@ export function takeKey(world: World, machine: Machine, { pod, keyId, wrapped }:
 }
 
 function keyed(machine: Machine, pod: string, keyId: number): DeviceAnswer {
-  const full = actingOn(machine, 'fullDisk');
+  const full = activeFaults(machine, 'fullDisk');
   for (const fault of full) fault.affected++;
   const body: Keyed = { pod, keyId: full.length > 0 ? 0 : keyId };
   return { kind: KEYED, body, delayUs: delayOf(machine, AGREE_US + SYNC_US) };
@@ -110,14 +110,14 @@ function cipherUs({ content }: Seal): number {
 /** Syncs a key's creation or destruction just before the reply is delivered. Returns false if a fault crashes the node. */
 export function completeKeys(world: World, machine: Machine, { kind, body }: Envelope): boolean {
   if (kind !== KEYED && kind !== KEYS_DESTROYED) return true;
-  if (isTrapped(world, machine, 'before-sync')) return false;
+  if (hitsCrashPoint(world, machine, 'before-sync')) return false;
   const { platter } = machine;
   const { pod } = body as DestroyKeys;
   const names =
     kind === KEYED
       ? [(body as Keyed).keyId].filter((keyId) => keyId !== 0)
       : [...platter.keys].filter(([, of]) => of === pod).map(([keyId]) => keyId);
-  const lying = actingOn(machine, 'lostWrite');
+  const lying = activeFaults(machine, 'lostWrite');
   for (const fault of lying) fault.affected++;
   for (const keyId of names) {
     if (lying.length > 0 && !platter.unflushedKeys.has(keyId))
@@ -125,5 +125,5 @@ export function completeKeys(world: World, machine: Machine, { kind, body }: Env
     if (kind === KEYED) platter.keys.set(keyId, pod);
     else platter.keys.delete(keyId);
   }
-  return !isTrapped(world, machine, 'before-ack');
+  return !hitsCrashPoint(world, machine, 'before-ack');
 }

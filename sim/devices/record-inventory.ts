@@ -8,7 +8,7 @@ const fewShape = list(diskEntryShape, FEW);
 const NONE: DiskEntry[] = [];
 
 const KEYS = { pod: new Map<string, string>(), 'pod-law': new Map<string, string>() };
-const MOST_KEYS = 1 << 16;
+const MAX_CACHED_KEYS = 1 << 16;
 
 /** A disk's records by key. Small inventories are immutable lists, which identical disks share. Larger ones are maps. */
 export class RecordInventory {
@@ -28,7 +28,7 @@ export class RecordInventory {
   under(sort: 'pod' | 'pod-law', pod: string): DiskRecord | undefined {
     const keys = KEYS[sort];
     let key = keys.get(pod);
-    if (keys.size >= MOST_KEYS) keys.clear();
+    if (keys.size >= MAX_CACHED_KEYS) keys.clear();
     if (key === undefined) keys.set(pod, (key = `${sort}/${pod}`));
     return this.get(key);
   }

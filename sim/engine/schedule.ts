@@ -282,7 +282,7 @@ export class Schedule extends TimingWheel {
     pushHeap(this.lateTimes, this.lateRecords, this.lateCount++, time, record, floats, words);
     this.lateEvents++;
     // The open bucket's records are freed only when it closes, so abandon a bucket that keeps growing.
-    if (++this.lateSinceOpen >= TUNE_EVENTS && 2 * this.lateSinceOpen >= this.pending) this.giveUp();
+    if (++this.lateSinceOpen >= TUNE_EVENTS && 2 * this.lateSinceOpen >= this.pending) this.abandonWheel();
   }
 
   private growLate(): void {
@@ -341,7 +341,7 @@ export class Schedule extends TimingWheel {
   }
 
   /** Moves all records to the unsorted chain. The wheel is rebuilt at the next pop. */
-  private giveUp(): void {
+  private abandonWheel(): void {
     this.dismantle();
     for (; this.next < this.end; this.next++) this.appendCopy(UNSORTED, this.sorted[this.next]!);
     while (this.lateCount > 0) this.appendCopy(UNSORTED, this.lateRecords[--this.lateCount]!);

@@ -4,8 +4,8 @@ import type { Figures } from '../record/figures.ts';
  * The recorded metrics of one fuzz campaign of a scenario. A later campaign is compared with this baseline as a whole,
  * because single runs vary too much.
  */
-export interface Usual {
-  /** Shows whether the fault schedules are still the same (see `stormFingerprint`). */
+export interface Baseline {
+  /** Shows whether the fault schedules are still the same (see `campaignFingerprint`). */
   readonly print: string;
   readonly seeds: number;
   /** For each metric, four pairs of a bound (see `boundsOf`) and the number of runs beyond that bound. */
@@ -16,13 +16,13 @@ export interface Usual {
 const MARGIN = 0.25;
 
 /** The significance threshold: six standard errors, squared. It is high because many metrics are compared. */
-const SURELY = 36;
+const MIN_Z_SQUARED = 36;
 
 /** Minimum number of runs for a comparison. */
-export const LEAST_RUNS = 50;
+export const MIN_BASELINE_RUNS = 50;
 
 /** A metric that lies beyond a bound in significantly more runs than in the baseline. */
-export interface Unusual {
+export interface Deviation {
   readonly name: string;
   readonly isMore: boolean;
   readonly bound: number;
@@ -51,14 +51,14 @@ function isBeyond(value: number, bound: number, place: number): boolean {
 }
 
 /** Collects the metrics of a campaign, to save them as a baseline or compare them with one. */
-export class FigureBook {
+export class MetricsRecorder {
   private readonly runs = new Map<number, Figures>();
 
   add(seed: number, figures: Figures): void {
     this.runs.set(seed, figures);
   }
 
-  keep(print: string): Usual {
+  keep(print: string): Baseline {
     const runs = [...this.runs.values()];
     const names = [...new Set(runs.flatMap((figures) => Object.keys(figures)))].sort(inOrder);
     const figures = Object.fromEntries(
@@ -73,21 +73,21 @@ export class FigureBook {
   }
 
   /** Returns the metrics that deviate from the baseline, most significant first. */
-  compare({ seeds, figures }: Usual): Unusual[] {
-    if (this.runs.size < LEAST_RUNS) return [];
+  compare({ seeds, figures }: Baseline): Deviation[] {
+    if (this.runs.size < MIN_BASELINE_RUNS) return [];
     const order = [...this.runs.keys()].sort((left, right) => left - right);
     const names = new Set(Object.keys(figures));
     for (const run of this.runs.values()) for (const name of Object.keys(run)) names.add(name);
-    const found: Unusual[] = [];
+    const found: Deviation[] = [];
     for (const name of names) {
       // A metric that the baseline lacks was 0 in all its runs.
       const kept = figures[name] ?? [0, 0, 0, 0, 0, 0, 0, 0];
-      let surest: Unusual | null = null;
+      let surest: Deviation | null = null;
       for (let place = 0; place < 4; place++) {
         const [bound, usually] = [kept[2 * place], kept[2 * place + 1]];
         const beyond = order.filter((seed) => isBeyond(this.runs.get(seed)![name] ?? 0, bound, place));
-        const errors = apart(beyond.length, order.length, usually, seeds);
-        if (errors < SURELY || errors <= (surest?.errors ?? 0)) continue;
+        const errors = squaredZScore(beyond.length, order.length, usually, seeds);
+        if (errors < MIN_Z_SQUARED || errors <= (surest?.errors ?? 0)) continue;
         const expected = Math.round((usually * order.length) / seeds);
         surest = { name, isMore: place < 2, bound, runs: beyond.length, expected, seed: beyond[0], errors };
       }
@@ -102,7 +102,7 @@ function inOrder(left: string, right: string): number {
 }
 
 /** Returns the squared z-score by which the first proportion exceeds the second, or 0 if it does not. */
-function apart(some: number, of: number, others: number, ofOthers: number): number {
+function squaredZScore(some: number, of: number, others: number, ofOthers: number): number {
   const share = (some + others) / (of + ofOthers);
   if (share === 0 || share === 1) return 0;
   const above = Math.max(0, some / of - others / ofOthers);

@@ -9,7 +9,7 @@ import { drawStorm, underStorm, type FaultKind, type MaliciousRole, type Storm }
 import { BudgetExceeded, eventBudgetOf } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { simulate } from './simulate.ts';
-import { FigureBook, type Unusual, type Usual } from './baseline.ts';
+import { MetricsRecorder, type Deviation, type Baseline } from './baseline.ts';
 import type { Watcher } from '../world/watcher.ts';
 
 /** The result of one seed. It is plain data, because it is sent between threads. */
@@ -56,9 +56,9 @@ export function runUnder(
     simulation = simulate(stormy, { mostEvents: eventBudgetOf(stormy), watchers });
   } catch (error) {
     const { message } = error as Error;
-    if (error instanceof BudgetExceeded) return brokenOff(seed, ENDLESS, message);
+    if (error instanceof BudgetExceeded) return abortedResult(seed, ENDLESS, message);
     // An internal assertion failed, so the run has no verdict.
-    return brokenOff(seed, `assertion: ${normalizeWitness(message)}`, message);
+    return abortedResult(seed, `assertion: ${normalizeWitness(message)}`, message);
   }
   const { world } = simulation;
   const { verdict, reasons } = simulation.verdict();
@@ -70,8 +70,8 @@ export function runUnder(
     failure: failureOf(verdict, reasons),
     digest: world.digest(),
     events: world.events,
-    kinds: namesOf(world.faults.counts.filter(hasTouched).map(({ kind }) => kind)),
-    roles: namesOf(world.adversaries.filter(hasTouched).map(({ role }) => role.as)),
+    kinds: namesOf(world.faults.counts.filter(hadEffect).map(({ kind }) => kind)),
+    roles: namesOf(world.adversaries.filter(hadEffect).map(({ role }) => role.as)),
     witnesses: Object.keys(witnesses),
     figures: takeFigures(world, witnesses),
     branches: simulation.checker.coverage.taken(world),
@@ -88,12 +88,12 @@ export function failureOf(verdict: Verdict, reasons: readonly string[]): string 
 export const ENDLESS = 'the run does not come to an end';
 
 /** Builds the result of a run that was aborted before its verdict. */
-export function brokenOff(seed: number, failure: string, reason: string): SeedResult {
+export function abortedResult(seed: number, failure: string, reason: string): SeedResult {
   const nothing = { digest: '', events: 0, kinds: [], roles: [], witnesses: [], figures: {}, branches: [] };
   return { seed, verdict: 'violated', reasons: [reason], failure, ...nothing };
 }
 
-function hasTouched({ affected }: { readonly affected: number }): boolean {
+function hadEffect({ affected }: { readonly affected: number }): boolean {
   return affected > 0;
 }
 
@@ -130,7 +130,7 @@ export const UNUSUAL = 'unusual:';
 /** Maximum number of deviating metrics to report. One cause often affects many metrics. */
 const MOST_UNUSUAL = 5;
 
-function describeUnusual({ name, isMore, bound, runs, expected }: Unusual, seeds: number): string {
+function describeDeviation({ name, isMore, bound, runs, expected }: Deviation, seeds: number): string {
   return `${name}: ${isMore ? 'more' : 'less'} than ${bound} in ${runs} of ${seeds} runs, usually in ${expected}`;
 }
 
@@ -139,7 +139,7 @@ export class Campaign {
   readonly file: string;
   seeds = 0;
   events = 0;
-  readonly figures = new FigureBook();
+  readonly figures = new MetricsRecorder();
   private readonly branches = new Set<number>();
   private readonly byFailure = new Map<string, Finding>();
   private readonly kinds = new Map<string, number>();
@@ -177,7 +177,7 @@ export class Campaign {
   }
 
   /** Compares the campaign with a baseline, and adds the most significant deviations as findings. */
-  compare(usual: Usual): void {
+  compare(usual: Baseline): void {
     for (const unusual of this.figures.compare(usual).slice(0, MOST_UNUSUAL)) {
       const { name, seed, runs } = unusual;
       const failure = `${UNUSUAL} ${name}`;
@@ -186,7 +186,7 @@ export class Campaign {
         failure,
         seed,
         count: runs,
-        reasons: [describeUnusual(unusual, this.seeds)],
+        reasons: [describeDeviation(unusual, this.seeds)],
       });
     }
   }

@@ -8,7 +8,7 @@ import {
 } from '../scenario/read-scenario.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { ScenarioError } from '../scenario/scenario-error.ts';
-import type { Written } from '../scenario/raw-scenario.ts';
+import type { RawScenario } from '../scenario/raw-scenario.ts';
 
 export type { LoadOptions };
 
@@ -32,7 +32,7 @@ export function loadScenarioOrLibrary(path: string): ResolvedScenario | null {
 }
 
 /** Resolves parsed YAML, or returns null if it is invalid. Included files are relative to `path`. */
-export function resolveWritten(written: Written, path: string): ResolvedScenario | null {
+export function resolveWritten(written: RawScenario, path: string): ResolvedScenario | null {
   try {
     // JSON is valid YAML.
     return loadScenarioText(JSON.stringify(written), path);

@@ -4,7 +4,7 @@ import { countRequests } from '../record/summary.ts';
 import { leastLatencyUs, sumsOf, type Crossing } from '../world/partition.ts';
 import { WINDOW_US, World } from '../world/world.ts';
 import type { PartResult, PartTask } from './part-threads.ts';
-import { Turns } from './part-turns.ts';
+import { TurnBarrier } from './part-turns.ts';
 
 /** Runs one partition of a world in a worker thread. */
 export default function work({ scenario, partOf, own, untilUs, shared, ports }: PartTask): PartResult {
@@ -18,7 +18,7 @@ export default function work({ scenario, partOf, own, untilUs, shared, ports }: 
   });
   const lookaheadUs = leastLatencyUs(world, partOf);
   if (lookaheadUs === 0) throw new RangeError('there must be a latency between any two parts');
-  const turns = new Turns(shared, ports.length, own);
+  const turns = new TurnBarrier(shared, ports.length, own);
 
   /** Exchanges messages with the other partitions, and returns the time of the earliest event in any of them. */
   const exchange = (): number => {

@@ -4,7 +4,7 @@ import { openThreads } from './threads.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { checkParts, joinSums, type PartSums } from '../world/partition.ts';
 import type { Summary } from '../record/summary.ts';
-import { Turns } from './part-turns.ts';
+import { TurnBarrier } from './part-turns.ts';
 
 export interface PartTask {
   readonly scenario: ResolvedScenario;
@@ -44,7 +44,7 @@ export async function runInThreads(
 ): Promise<PartedRun> {
   checkParts(scenario, partOf);
   const count = Math.max(...partOf) + 1;
-  const shared = new SharedArrayBuffer(Turns.sizeBytes(count));
+  const shared = new SharedArrayBuffer(TurnBarrier.sizeBytes(count));
   const ports = Array.from({ length: count }, () => new Array<MessagePort | null>(count).fill(null));
   for (let left = 0; left < count; left++)
     for (let right = left + 1; right < count; right++) {

@@ -9,7 +9,7 @@ const LOOKS = 5_000;
  * A barrier over shared memory: no thread starts the next turn until all have finished this one. The shared data is
  * double-buffered, because a fast thread writes for the next turn while a slow one still reads this turn's.
  */
-export class Turns {
+export class TurnBarrier {
   private readonly counts: Int32Array;
   private readonly nextUs: Float64Array;
   /** One flag for each sender and receiver, set if a message is waiting. */

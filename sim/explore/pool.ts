@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Piscina } from 'piscina';
 import { openThreads } from './threads.ts';
-import { brokenOff, ENDLESS, type SeedResult } from './fuzz.ts';
+import { abortedResult, ENDLESS, type SeedResult } from './fuzz.ts';
 import { STEP_CPU_MS } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
@@ -122,5 +122,5 @@ function watchSteps(steps: Int32Array, mostMs: number, onStuck: () => void): Nod
 }
 
 function stopped(seed: number, failure: string, reason: string): SeedResult {
-  return { ...brokenOff(seed, failure, reason), isStopped: true };
+  return { ...abortedResult(seed, failure, reason), isStopped: true };
 }

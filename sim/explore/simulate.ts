@@ -1,10 +1,10 @@
-import { settleCalm } from './generators/recovery-phase.ts';
+import { planRecoveryPhase } from './generators/recovery-phase.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
 import { CheckerFirst } from '../checks/checker-first.ts';
 import { summarize, type Summary } from '../record/summary.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { MOST_LONGER_US } from '../base/run-limits.ts';
+import { MAX_OVERRUN_US } from '../base/run-limits.ts';
 import { BothWatchers } from '../world/watcher.ts';
 import { World, type Watcher } from '../world/world.ts';
 
@@ -39,9 +39,9 @@ export class Simulation {
 
   constructor(scenario: ResolvedScenario, options: SimulationOptions = {}) {
     this.untilUs = Math.min(options.untilUs ?? scenario.durationUs, scenario.durationUs);
-    this.latestUs = this.untilUs + (options.untilUs === undefined ? MOST_LONGER_US : 0);
+    this.latestUs = this.untilUs + (options.untilUs === undefined ? MAX_OVERRUN_US : 0);
     this.recorder = options.reel === undefined ? null : new Recorder(scenario, options.reel);
-    const settled = settleCalm(scenario);
+    const settled = planRecoveryPhase(scenario);
     this.checker = new Checker(settled, options.isChecking === true);
     const watchers: Watcher[] = [...(options.watchers ?? [])];
     if (this.recorder !== null) watchers.push(this.recorder);

@@ -2,24 +2,24 @@ import { setDrift } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
-import { actingOn } from '../base/active-faults.ts';
-import type { Harm } from './fault-handler.ts';
-import { labelOfNodes, layOn, liftFrom } from './on-nodes.ts';
+import { activeFaults } from '../base/active-faults.ts';
+import type { FaultHandler } from './fault-handler.ts';
+import { labelOfNodes, attachFault, detachFault } from './on-nodes.ts';
 
 type ClockFault = Extract<ResolvedNodeFault, { kind: 'clock' }>;
 
-export const CLOCK_HARM: Harm<ClockFault> = {
+export const CLOCK_HANDLER: FaultHandler<ClockFault> = {
   label: labelOfNodes,
   begin(world, armed) {
     const { offsetUs, stepUs } = armed.fault;
-    for (const machine of layOn(world, armed)) {
+    for (const machine of attachFault(world, armed)) {
       armed.affected++;
       machine.clock.wallOffsetUs += offsetUs + stepUs;
       drift(world, machine);
     }
   },
   end(world, armed) {
-    for (const machine of liftFrom(world, armed)) {
+    for (const machine of detachFault(world, armed)) {
       machine.clock.wallOffsetUs -= armed.fault.offsetUs;
       drift(world, machine);
     }
@@ -28,7 +28,7 @@ export const CLOCK_HARM: Harm<ClockFault> = {
 
 function drift(world: World, machine: Machine): void {
   let driftPpm = 0;
-  for (const { fault } of actingOn(machine, 'clock')) driftPpm += fault.driftPpm;
+  for (const { fault } of activeFaults(machine, 'clock')) driftPpm += fault.driftPpm;
   setDrift(machine.clock, world.nowUs, driftPpm);
   // The new drift may make the node's alarm due earlier.
   world.stepper.setAlarm(machine);

@@ -1,7 +1,7 @@
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
-import { actingOn } from '../base/active-faults.ts';
-import { endNothing, type Harm, type Harms } from './fault-handler.ts';
-import { labelOfNodes, layOn, liftFrom, machinesOf } from './on-nodes.ts';
+import { activeFaults } from '../base/active-faults.ts';
+import { endNothing, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { labelOfNodes, attachFault, detachFault, machinesOf } from './on-nodes.ts';
 
 type DeviceFault = Extract<
   ResolvedNodeFault,
@@ -20,24 +20,24 @@ type DeviceFault = Extract<
 >;
 
 /** These faults only mark the machine. The devices in sim/devices check for them on each request and count the effects. */
-const whileAsked = <F extends ResolvedNodeFault>(): Harm<F> => ({
+const passiveHandler = <F extends ResolvedNodeFault>(): FaultHandler<F> => ({
   label: labelOfNodes,
   begin(world, armed) {
-    layOn(world, armed);
+    attachFault(world, armed);
   },
   end(world, armed) {
-    liftFrom(world, armed);
+    detachFault(world, armed);
   },
 });
 
-export const DEVICE_HARMS: Harms<DeviceFault> = {
-  tornWrite: whileAsked(),
+export const DEVICE_HANDLERS: FaultHandlers<DeviceFault> = {
+  tornWrite: passiveHandler(),
   lostWrite: {
-    ...whileAsked(),
+    ...passiveHandler(),
     end(world, armed) {
       // When the last such fault ends, the falsely acknowledged writes become durable.
-      for (const machine of liftFrom(world, armed))
-        if (actingOn(machine, 'lostWrite').length === 0) machine.platter.unflushed.clear();
+      for (const machine of detachFault(world, armed))
+        if (activeFaults(machine, 'lostWrite').length === 0) machine.platter.unflushed.clear();
     },
   },
   bitRot: {
@@ -53,18 +53,18 @@ export const DEVICE_HARMS: Harms<DeviceFault> = {
     },
     end: endNothing,
   },
-  fullDisk: whileAsked(),
+  fullDisk: passiveHandler(),
   stalledDisk: {
-    ...whileAsked(),
+    ...passiveHandler(),
     end(world, armed) {
-      for (const machine of liftFrom(world, armed)) {
-        const isStalled = actingOn(machine, 'stalledDisk').some(({ fault }) => fault.byUs === null);
+      for (const machine of detachFault(world, armed)) {
+        const isStalled = activeFaults(machine, 'stalledDisk').some(({ fault }) => fault.byUs === null);
         if (!isStalled) world.stepper.releaseHeld(machine);
       }
     },
   },
-  outOfMemory: whileAsked(),
-  slowAccelerator: whileAsked(),
-  failingAccelerator: whileAsked(),
-  wrongAccelerator: whileAsked(),
+  outOfMemory: passiveHandler(),
+  slowAccelerator: passiveHandler(),
+  failingAccelerator: passiveHandler(),
+  wrongAccelerator: passiveHandler(),
 };

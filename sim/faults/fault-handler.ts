@@ -38,7 +38,7 @@ export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends Fau
 }
 
 /** Implements one kind of fault. A handler updates only `affected`; `Faults` keeps the other counters. */
-export interface Harm<F extends ResolvedFault> {
+export interface FaultHandler<F extends ResolvedFault> {
   /** Returns a short description. */
   label(fault: F): string;
   begin(world: World, armed: ArmedFault<F>): void;
@@ -46,8 +46,8 @@ export interface Harm<F extends ResolvedFault> {
   end(world: World, armed: ArmedFault<F>): void;
 }
 
-export type Harms<F extends ResolvedFault> = {
-  readonly [K in F['kind']]: Harm<Extract<F, { readonly kind: K }>>;
+export type FaultHandlers<F extends ResolvedFault> = {
+  readonly [K in F['kind']]: FaultHandler<Extract<F, { readonly kind: K }>>;
 };
 
 /** Marks a fault as instantaneous. */

@@ -1,18 +1,18 @@
 import { READY } from '../../core/node/node-state.ts';
-import { endNothing, type ArmedFault, type Harm, type Harms } from './fault-handler.ts';
-import { LINK_HARMS } from './link-faults.ts';
-import { NODE_HARMS } from './node-faults.ts';
+import { endNothing, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { LINK_HANDLERS } from './link-faults.ts';
+import { NODE_HANDLERS } from './node-faults.ts';
 import type { ResolvedFault, ResolvedFlap } from '../scenario/faults/resolved-faults.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
 
 /** The handlers for all fault kinds. A new kind needs an entry in one of these tables and in the scenario language. */
-const HARMS: Harms<ResolvedFault> = { ...LINK_HARMS, ...NODE_HARMS };
+const HANDLERS: FaultHandlers<ResolvedFault> = { ...LINK_HANDLERS, ...NODE_HANDLERS };
 
 /** The cast is needed because TypeScript cannot correlate a fault with the handler for its kind. */
-function harmOf(fault: ResolvedFault): Harm<ResolvedFault> {
-  return HARMS[fault.kind] as Harm<ResolvedFault>;
+function handlerOf(fault: ResolvedFault): FaultHandler<ResolvedFault> {
+  return HANDLERS[fault.kind] as FaultHandler<ResolvedFault>;
 }
 
 /** Fault actions. The schedule slot is `4 * index + action`. */
@@ -115,7 +115,7 @@ export class Faults {
   }
 
   private begin(armed: ArmedFault): void {
-    armed.isActing = harmOf(armed.fault).end !== endNothing;
+    armed.isActing = handlerOf(armed.fault).end !== endNothing;
     armed.beganUs = this.world.nowUs;
     if (!armed.isActing) armed.endedUs = this.world.nowUs;
     this.announce('fault.begun', armed);
@@ -131,8 +131,8 @@ export class Faults {
     this.setOn(armed, !armed.isOn);
     if (armed.isOn) {
       armed.fired++;
-      harmOf(fault).begin(this.world, armed);
-    } else harmOf(fault).end(this.world, armed);
+      handlerOf(fault).begin(this.world, armed);
+    } else handlerOf(fault).end(this.world, armed);
     if (!('flap' in fault) || fault.flap === undefined) return;
     const turnUs = this.world.nowUs + this.turnUs(armed, fault.flap);
     armed.turns++;
@@ -152,7 +152,7 @@ export class Faults {
   private end(armed: ArmedFault): void {
     armed.isActing = false;
     armed.endedUs = this.world.nowUs;
-    if (armed.isOn) harmOf(armed.fault).end(this.world, armed);
+    if (armed.isOn) handlerOf(armed.fault).end(this.world, armed);
     this.setOn(armed, false);
     this.noteStopped(armed);
     this.announce('fault.ended', armed);
@@ -199,6 +199,6 @@ function keyOf(fault: ResolvedFault, taken: Set<number>): number {
 
 /** Returns a short description of a fault. */
 export function labelOfFault(fault: ResolvedFault): string {
-  const label = harmOf(fault).label(fault);
+  const label = handlerOf(fault).label(fault);
   return fault.name === undefined ? label : `${fault.name}: ${label}`;
 }

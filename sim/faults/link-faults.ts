@@ -1,15 +1,15 @@
 import { TYPES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
-import type { Laid, Link } from '../world/network.ts';
+import type { AppliedFaults, Link } from '../world/network.ts';
 import type { LinkFault, ResolvedLinkFault } from '../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../world/world.ts';
-import { endNothing, type ArmedFault, type Harm, type Harms } from './fault-handler.ts';
-import { LinkHarm, type Ends } from '../base/link-fault-state.ts';
+import { endNothing, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { LinkFaultState, type Ends } from '../base/link-fault-state.ts';
 
-const onLinks: Harm<LinkFault> = {
+const onLinks: FaultHandler<LinkFault> = {
   label: labelOf,
   begin(world, armed) {
-    const laid = harmsOf(world, armed);
+    const laid = linkStatesOf(world, armed);
     world.network.laid.set(armed, laid);
     for (const [{ harms }, harm] of laid) {
       const place = harms.findIndex(({ act }) => act > harm.act);
@@ -26,15 +26,15 @@ const onLinks: Harm<LinkFault> = {
   },
 };
 
-export const LINK_HARMS: Harms<ResolvedLinkFault> = {
-  cut: onLinks as Harm<LinkFault & { kind: 'cut' }>,
-  hold: onLinks as Harm<LinkFault & { kind: 'hold' }>,
-  loss: onLinks as Harm<LinkFault & { kind: 'loss' }>,
-  duplicate: onLinks as Harm<LinkFault & { kind: 'duplicate' }>,
-  delay: onLinks as Harm<LinkFault & { kind: 'delay' }>,
-  slow: onLinks as Harm<LinkFault & { kind: 'slow' }>,
-  reorder: onLinks as Harm<LinkFault & { kind: 'reorder' }>,
-  bandwidth: onLinks as Harm<LinkFault & { kind: 'bandwidth' }>,
+export const LINK_HANDLERS: FaultHandlers<ResolvedLinkFault> = {
+  cut: onLinks as FaultHandler<LinkFault & { kind: 'cut' }>,
+  hold: onLinks as FaultHandler<LinkFault & { kind: 'hold' }>,
+  loss: onLinks as FaultHandler<LinkFault & { kind: 'loss' }>,
+  duplicate: onLinks as FaultHandler<LinkFault & { kind: 'duplicate' }>,
+  delay: onLinks as FaultHandler<LinkFault & { kind: 'delay' }>,
+  slow: onLinks as FaultHandler<LinkFault & { kind: 'slow' }>,
+  reorder: onLinks as FaultHandler<LinkFault & { kind: 'reorder' }>,
+  bandwidth: onLinks as FaultHandler<LinkFault & { kind: 'bandwidth' }>,
   heal: {
     label: () => 'heal',
     begin(world, armed) {
@@ -60,7 +60,7 @@ interface Side {
 }
 
 /** Creates one state for each link that the fault covers, in scenario order. */
-function harmsOf(world: World, armed: ArmedFault<LinkFault>): Laid {
+function linkStatesOf(world: World, armed: ArmedFault<LinkFault>): AppliedFaults {
   const { fault } = armed;
   const sideOf = sideReader(world);
   const ends = new Map<Link, Ends[]>();
@@ -81,7 +81,7 @@ function harmsOf(world: World, armed: ArmedFault<LinkFault>): Laid {
     }
   }
   const kinds = fault.only === undefined ? null : kindsOf(fault.only);
-  return [...ends].map(([link, pairs]) => [link, new LinkHarm(armed, kinds, pairs)] as const);
+  return [...ends].map(([link, pairs]) => [link, new LinkFaultState(armed, kinds, pairs)] as const);
 }
 
 /** Returns a function that groups cluster and node names by cluster. */

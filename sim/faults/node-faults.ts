@@ -3,34 +3,34 @@ import { backUp, restoreBackup, wipeDisk } from '../devices/disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
-import { actingOn } from '../base/active-faults.ts';
-import { CLOCK_HARM } from './clock-faults.ts';
-import { DEVICE_HARMS } from './device-faults.ts';
-import { endNothing, type ArmedFault, type Harm, type Harms } from './fault-handler.ts';
-import { labelOfNodes, layOn, liftFrom, machinesOf } from './on-nodes.ts';
+import { activeFaults } from '../base/active-faults.ts';
+import { CLOCK_HANDLER } from './clock-faults.ts';
+import { DEVICE_HANDLERS } from './device-faults.ts';
+import { endNothing, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { labelOfNodes, attachFault, detachFault, machinesOf } from './on-nodes.ts';
 
-export const NODE_HARMS: Harms<ResolvedNodeFault> = {
+export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
   crash: {
     label: (fault) => labelOfNodes(fault) + (fault.point === undefined ? '' : ` ${fault.point}`),
     begin(world, armed) {
-      if (armed.fault.point !== undefined) layOn(world, armed);
-      else for (const machine of machinesOf(world, armed.fault)) takePower(world, machine, armed);
+      if (armed.fault.point !== undefined) attachFault(world, armed);
+      else for (const machine of machinesOf(world, armed.fault)) powerOff(world, machine, armed);
     },
     end(world, armed) {
-      liftFrom(world, armed);
-      givePower(world, armed);
+      detachFault(world, armed);
+      powerOn(world, armed);
     },
   },
   wipe: {
     label: labelOfNodes,
     begin(world, armed) {
       for (const machine of machinesOf(world, armed.fault)) {
-        takePower(world, machine, armed);
+        powerOff(world, machine, armed);
         wipeDisk(machine);
         machine.loseDisk(world.nowUs, true);
       }
     },
-    end: givePower,
+    end: powerOn,
   },
   restore: {
     label: labelOfNodes,
@@ -76,27 +76,27 @@ export const NODE_HARMS: Harms<ResolvedNodeFault> = {
   slowNode: {
     label: (fault) => `${labelOfNodes(fault)} to ${fault.toPpm / 10_000} %`,
     begin(world, armed) {
-      for (const machine of layOn(world, armed)) {
+      for (const machine of attachFault(world, armed)) {
         armed.affected++;
         setSpeed(machine);
       }
     },
     end(world, armed) {
-      for (const machine of liftFrom(world, armed)) setSpeed(machine);
+      for (const machine of detachFault(world, armed)) setSpeed(machine);
     },
   },
-  otherVersion: versionHarm(),
-  clock: CLOCK_HARM,
-  ...DEVICE_HARMS,
+  otherVersion: versionHandler(),
+  clock: CLOCK_HANDLER,
+  ...DEVICE_HANDLERS,
 };
 
-function takePower(world: World, machine: Machine, armed: ArmedFault): void {
+function powerOff(world: World, machine: Machine, armed: ArmedFault): void {
   machine.offBy.add(armed);
   if (machine.isUp || armed.fault.kind === 'wipe') armed.affected++;
   if (machine.isUp) world.stepper.crash(machine);
 }
 
-function givePower(
+function powerOn(
   world: World,
   armed: ArmedFault<Extract<ResolvedNodeFault, { kind: 'crash' | 'wipe' }>>,
 ): void {
@@ -112,29 +112,29 @@ function restart(world: World, machine: Machine): void {
 
 function setSpeed(machine: Machine): void {
   machine.speedPpm = machine.spec.speedPpm;
-  for (const { fault } of actingOn(machine, 'slowNode'))
+  for (const { fault } of activeFaults(machine, 'slowNode'))
     machine.speedPpm = Math.max(1, Math.floor((machine.speedPpm * fault.toPpm) / 1_000_000));
 }
 
 /** Applies in every part of a partitioned world, because receivers must know the sender's version to reject it. */
-function versionHarm(): Harm<Extract<ResolvedNodeFault, { kind: 'otherVersion' }>> {
+function versionHandler(): FaultHandler<Extract<ResolvedNodeFault, { kind: 'otherVersion' }>> {
   const speakAgain = (world: World, machines: readonly Machine[]): void => {
     for (const machine of machines) {
-      machine.wireVersion = actingOn(machine, 'otherVersion').at(-1)?.fault.version ?? WIRE_VERSION;
+      machine.wireVersion = activeFaults(machine, 'otherVersion').at(-1)?.fault.version ?? WIRE_VERSION;
       if (world.owns(machine) && machine.isUp) restart(world, machine);
     }
   };
   return {
     label: (fault) => `version ${fault.version} ${fault.nodes.join(', ')}`,
-    begin: (world, armed) => speakAgain(world, layOn(world, armed, true)),
-    end: (world, armed) => speakAgain(world, liftFrom(world, armed)),
+    begin: (world, armed) => speakAgain(world, attachFault(world, armed, true)),
+    end: (world, armed) => speakAgain(world, detachFault(world, armed)),
   };
 }
 
 /** Returns true if two nodes use the same wire version. Otherwise counts the rejection against the responsible faults. */
-export function speakAlike(left: Machine, right: Machine): boolean {
+export function haveSameVersion(left: Machine, right: Machine): boolean {
   if (left.wireVersion === right.wireVersion) return true;
-  const faults = new Set([...actingOn(left, 'otherVersion'), ...actingOn(right, 'otherVersion')]);
+  const faults = new Set([...activeFaults(left, 'otherVersion'), ...activeFaults(right, 'otherVersion')]);
   for (const armed of faults) armed.affected++;
   return false;
 }

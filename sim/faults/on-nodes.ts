@@ -14,7 +14,7 @@ export function machinesOf(world: World, { nodes }: ResolvedNodeFault, isForAll 
 }
 
 /** Marks a fault as active on its machines, and returns them. */
-export function layOn<F extends ResolvedNodeFault>(
+export function attachFault<F extends ResolvedNodeFault>(
   world: World,
   armed: ArmedFault<F>,
   isForAll = false,
@@ -25,7 +25,7 @@ export function layOn<F extends ResolvedNodeFault>(
 }
 
 /** Removes a fault from its machines, and returns those on which it was active. */
-export function liftFrom<F extends ResolvedNodeFault>(world: World, armed: ArmedFault<F>): Machine[] {
+export function detachFault<F extends ResolvedNodeFault>(world: World, armed: ArmedFault<F>): Machine[] {
   return machinesOf(world, armed.fault, true).filter((machine) => {
     const at = machine.faults.indexOf(armed as ArmedFault<ResolvedNodeFault>);
     if (at >= 0) machine.faults.splice(at, 1);

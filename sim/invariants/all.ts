@@ -1,263 +1,263 @@
 import type { Lineage } from '../checks/lineage.ts';
-import { AdmissionHonoured } from './membership/admission.ts';
-import { AgentStepsOnce } from './agents/step-results.ts';
-import { AgentPlansKept } from './agents/plan-execution.ts';
-import { AgentsToldTrue } from './agents/status-reports.ts';
-import { AgentsConsented } from './agents/consent.ts';
-import { AgentsStopped } from './agents/stop.ts';
-import { AccessConsented } from './pods/access/consent.ts';
-import { AnswersDerived } from './requests/answer-provenance.ts';
-import { BreakersBounded } from './requests/breaker-ejection-limit.ts';
-import { ClocksSteady } from './runtime/monotonic-clocks.ts';
-import { ContentsDeclared } from './runtime/content-references.ts';
-import { CopiesSought } from './pods/replication/replica-repair.ts';
-import { CopiesAllowed } from './models/model-residency.ts';
-import { CutsRespected } from './runtime/partitions.ts';
-import { DeadlinesKept } from './requests/deadlines.ts';
-import { DeletionTrue } from './pods/policy/deletion-certificates.ts';
-import { PodsAtHome } from './pods/policy/data-residency.ts';
-import { PodsFit } from './pods/replication/storage-quota.ts';
-import { PodsInReach } from './pods/policy/allowed-readers.ts';
-import { SealedPods } from './pods/access/encryption.ts';
-import { LeasesHeld } from './pods/policy/policy-lease.ts';
-import { PodsConfirmed } from './pods/replication/acknowledgements.ts';
-import { PodsKept } from './pods/replication/record-merge.ts';
-import { PodsKnown } from './pods/replication/host-state.ts';
-import { PodsTold } from './pods/access/read-results.ts';
-import { OwnersAdvised } from './pods/replication/owner-errors.ts';
-import { PrimariesFound } from './pods/replication/primary-routing.ts';
-import { PodsServed } from './pods/replication/availability.ts';
-import { PodsGuarded } from './pods/policy/policy-enforcement.ts';
-import { DeletionsConfirmed } from './pods/policy/deletion-protocol.ts';
-import { AgentsAdmitted } from './agents/admission.ts';
-import { CancelsObeyed } from './requests/cancellation.ts';
-import { StreamsWhole } from './requests/stream-order.ts';
-import { JobsRun } from './requests/job-execution.ts';
-import { RefusalsDefinite } from './pods/replication/rejected-writes.ts';
-import { WritesSeen } from './pods/replication/write-context.ts';
-import { WritesSurvive } from './pods/replication/write-durability.ts';
-import { ExportsHonoured } from './federation/exported-models.ts';
-import { LastCopyKept } from './models/last-copy.ts';
-import { MemoryReserved } from './models/memory-limit.ts';
-import { ModelsWhole } from './models/integrity.ts';
-import { ModelsRemembered } from './models/catalog-persistence.ts';
-import { RequestsRelayed } from './requests/forwarding.ts';
-import { SilencesTimed } from './requests/timeouts.ts';
-import { RevokedNotServed } from './models/revocation.ts';
-import { ManifestsAuthentic } from './discovery/manifest-authenticity.ts';
-import { IncarnationOwn } from './membership/incarnations.ts';
-import { ProbesKept } from './membership/probing.ts';
-import { SuspicionsTimed } from './membership/suspicion-timeout.ts';
-import { LostSought } from './membership/reconnection.ts';
-import { NewsTaken } from './membership/gossip.ts';
-import { CountsTrue } from './runtime/counters/counters.ts';
-import { AlarmsKept } from './runtime/timers.ts';
-import { DiscoveryTrue } from './discovery/lookup-results.ts';
-import { ChoicesBetter } from './requests/load-balancing.ts';
-import { RefusalsTrue } from './requests/error-codes.ts';
-import { BordersTold } from './federation/bridge-sessions.ts';
-import { CrossingsTried } from './federation/bridge-retries.ts';
-import { LevelsEarned } from './trust/level-evidence.ts';
-import { LevelsDue } from './trust/level-assignment.ts';
-import { BreakersTrue } from './requests/breaker-state.ts';
-import { DirectoriesJoined } from './discovery/directory-merge.ts';
-import { DirectoriesCompared } from './discovery/directory-anti-entropy.ts';
-import { LeavingDone } from './membership/graceful-leave.ts';
-import { OrdersFollowed } from './membership/join-and-leave.ts';
+import { MemberAdmissionCheck } from './membership/admission.ts';
+import { AgentStepResultsCheck } from './agents/step-results.ts';
+import { AgentPlanExecutionCheck } from './agents/plan-execution.ts';
+import { AgentStatusReportsCheck } from './agents/status-reports.ts';
+import { AgentConsentCheck } from './agents/consent.ts';
+import { AgentStopCheck } from './agents/stop.ts';
+import { PodConsentRequiredCheck } from './pods/access/consent.ts';
+import { AnswerProvenanceCheck } from './requests/answer-provenance.ts';
+import { BreakerEjectionLimitCheck } from './requests/breaker-ejection-limit.ts';
+import { MonotonicClocksCheck } from './runtime/monotonic-clocks.ts';
+import { ContentReferencesCheck } from './runtime/content-references.ts';
+import { ReplicaRepairCheck } from './pods/replication/replica-repair.ts';
+import { ModelResidencyCheck } from './models/model-residency.ts';
+import { PartitionsCheck } from './runtime/partitions.ts';
+import { DeadlinesCheck } from './requests/deadlines.ts';
+import { DeletionCertificatesCheck } from './pods/policy/deletion-certificates.ts';
+import { DataResidencyCheck } from './pods/policy/data-residency.ts';
+import { StorageQuotaCheck } from './pods/replication/storage-quota.ts';
+import { AllowedReadersCheck } from './pods/policy/allowed-readers.ts';
+import { PodEncryptionCheck } from './pods/access/encryption.ts';
+import { PolicyLeaseCheck } from './pods/policy/policy-lease.ts';
+import { PodAcknowledgementsCheck } from './pods/replication/acknowledgements.ts';
+import { RecordMergeCheck } from './pods/replication/record-merge.ts';
+import { PodHostStateCheck } from './pods/replication/host-state.ts';
+import { ReadResultsCheck } from './pods/access/read-results.ts';
+import { OwnerErrorsCheck } from './pods/replication/owner-errors.ts';
+import { PrimaryRoutingCheck } from './pods/replication/primary-routing.ts';
+import { PodAvailabilityCheck } from './pods/replication/availability.ts';
+import { PolicyEnforcementCheck } from './pods/policy/policy-enforcement.ts';
+import { DeletionProtocolCheck } from './pods/policy/deletion-protocol.ts';
+import { AgentAdmissionCheck } from './agents/admission.ts';
+import { CancellationCheck } from './requests/cancellation.ts';
+import { StreamOrderCheck } from './requests/stream-order.ts';
+import { JobExecutionCheck } from './requests/job-execution.ts';
+import { RejectedWritesCheck } from './pods/replication/rejected-writes.ts';
+import { WriteContextCheck } from './pods/replication/write-context.ts';
+import { WriteDurabilityCheck } from './pods/replication/write-durability.ts';
+import { ExportedModelsCheck } from './federation/exported-models.ts';
+import { LastCopyCheck } from './models/last-copy.ts';
+import { MemoryLimitCheck } from './models/memory-limit.ts';
+import { ModelIntegrityCheck } from './models/integrity.ts';
+import { CatalogPersistenceCheck } from './models/catalog-persistence.ts';
+import { ForwardingCheck } from './requests/forwarding.ts';
+import { TimeoutsCheck } from './requests/timeouts.ts';
+import { ModelRevocationCheck } from './models/revocation.ts';
+import { ManifestAuthenticityCheck } from './discovery/manifest-authenticity.ts';
+import { IncarnationsCheck } from './membership/incarnations.ts';
+import { ProbingCheck } from './membership/probing.ts';
+import { SuspicionTimeoutCheck } from './membership/suspicion-timeout.ts';
+import { ReconnectionCheck } from './membership/reconnection.ts';
+import { MemberGossipCheck } from './membership/gossip.ts';
+import { CountersCheck } from './runtime/counters/counters.ts';
+import { TimersCheck } from './runtime/timers.ts';
+import { LookupResultsCheck } from './discovery/lookup-results.ts';
+import { LoadBalancingCheck } from './requests/load-balancing.ts';
+import { RejectionCodesCheck } from './requests/error-codes.ts';
+import { BridgeSessionsCheck } from './federation/bridge-sessions.ts';
+import { BridgeRetriesCheck } from './federation/bridge-retries.ts';
+import { LevelEvidenceCheck } from './trust/level-evidence.ts';
+import { LevelAssignmentCheck } from './trust/level-assignment.ts';
+import { BreakerTransitionsCheck } from './requests/breaker-state.ts';
+import { DirectoryMergeCheck } from './discovery/directory-merge.ts';
+import { DirectoryAntiEntropyCheck } from './discovery/directory-anti-entropy.ts';
+import { GracefulLeaveCheck } from './membership/graceful-leave.ts';
+import { JoinAndLeaveCheck } from './membership/join-and-leave.ts';
 import type { Invariant } from './invariant.ts';
-import { MessagesConserved } from './runtime/message-conservation.ts';
-import { NoFalseDeath } from './membership/false-death.ts';
-import { OneCrossing } from './federation/single-crossing.ts';
-import { OneOutcome } from './requests/single-outcome.ts';
-import { ProtocolAgreed } from './governance/protocol-upgrade.ts';
-import { ReceiptsTrue } from './pods/access/receipts.ts';
-import { RecordsAuthentic } from './federation/cluster-records.ts';
-import { QuarantineHolds } from './discovery/equivocation.ts';
-import { RefusedForCause } from './requests/rejection-cause.ts';
-import { PodsQuarantined } from './pods/policy/quarantine.ts';
-import { RetentionKept } from './pods/policy/retention.ts';
-import { RegionsHonoured } from './requests/prompt-residency.ts';
-import { TablesBounded } from './runtime/table-bounds.ts';
-import { TrustEarned } from './trust/required-trust.ts';
-import { TrustHonoured } from './trust/requested-trust.ts';
-import { UsesAwaited } from './pods/access/revocation-delay.ts';
-import { UsesLimited } from './pods/access/grant-limits.ts';
-import { UsesPrivate } from './pods/access/usage-privacy.ts';
-import { VersionsTried } from './models/canary-rollout.ts';
-import { ModelsTold } from './models/catalog-gossip.ts';
-import { PullsProceed } from './models/download-progress.ts';
-import { CopiesHanded } from './models/chunk-serving.ts';
-import { VersionsFollowed } from './models/version-upgrade.ts';
-import { ModelOrdersKept } from './models/operator-orders.ts';
-import { WorkOnce } from './requests/duplicate-execution.ts';
-import { RecalledTrue } from './discovery/lookup-cache.ts';
-import { RoundTripsTrue } from './membership/round-trip-estimate.ts';
-import { RatesKept } from './runtime/rate-limits.ts';
-import { RestartsRemembered } from './runtime/restart-recovery.ts';
-import { AdmissionsTold } from './membership/admission-protocol.ts';
-import { ServicesTimed } from './requests/service-time-estimate.ts';
-import { PeeringsKept } from './federation/peering-updates.ts';
-import { OneDecision } from './governance/agreement.ts';
-import { BallotsCounted } from './governance/ballot-count.ts';
-import { TellersTrue } from './governance/validator-safety.ts';
-import { TellersPrompt } from './governance/validator-liveness.ts';
-import { DecisionsTold } from './governance/decision-gossip.ts';
-import { RulesFollowed } from './governance/charter-rules.ts';
-import { DocumentsKept } from './governance/document-persistence.ts';
-import { SeatsFilled } from './governance/council-seats.ts';
-import { DecisionsAct } from './governance/effective-settings.ts';
-import { DebtorsWarned } from './economy/settlement/debt-notice.ts';
-import { SettlementsTrue } from './economy/settlement/statement-agreement.ts';
-import { BillsTrue } from './economy/usage/bills.ts';
-import { BooksBalanced } from './economy/ledger/double-entry.ts';
-import { UsesCounted } from './economy/usage/answer-metering.ts';
-import { StepsCounted } from './economy/usage/agent-metering.ts';
-import { StorageCounted } from './economy/usage/storage-metering.ts';
-import { UsesKept } from './economy/usage/usage-durability.ts';
-import { LifelinesFirst } from './economy/usage/priority-order.ts';
-import { CrossingsEntered } from './economy/settlement/crossing-records.ts';
-import { DebtsTrue } from './economy/settlement/debt-enforcement.ts';
-import { SettlementsWhole } from './economy/settlement/completeness.ts';
-import { MoneyCopied } from './economy/ledger/replication.ts';
-import { MoneyEntered } from './economy/ledger/document-validation.ts';
-import { LedgerShown } from './economy/ledger/visibility.ts';
-import { LedgersCompared } from './economy/ledger/anti-entropy.ts';
-import { MoneyStored } from './economy/ledger/persistence.ts';
-import { PrioritiesTrue } from './economy/usage/priority-assignment.ts';
+import { MessageConservationCheck } from './runtime/message-conservation.ts';
+import { FalseDeathCheck } from './membership/false-death.ts';
+import { SingleCrossingCheck } from './federation/single-crossing.ts';
+import { SingleOutcomeCheck } from './requests/single-outcome.ts';
+import { ProtocolUpgradeCheck } from './governance/protocol-upgrade.ts';
+import { PodReceiptsCheck } from './pods/access/receipts.ts';
+import { ClusterRecordsCheck } from './federation/cluster-records.ts';
+import { EquivocationCheck } from './discovery/equivocation.ts';
+import { RejectionCauseCheck } from './requests/rejection-cause.ts';
+import { PodQuarantineCheck } from './pods/policy/quarantine.ts';
+import { PodRetentionCheck } from './pods/policy/retention.ts';
+import { PromptResidencyCheck } from './requests/prompt-residency.ts';
+import { TableBoundsCheck } from './runtime/table-bounds.ts';
+import { RequiredTrustCheck } from './trust/required-trust.ts';
+import { RequestedTrustCheck } from './trust/requested-trust.ts';
+import { RevocationDelayCheck } from './pods/access/revocation-delay.ts';
+import { GrantLimitsCheck } from './pods/access/grant-limits.ts';
+import { UsagePrivacyCheck } from './pods/access/usage-privacy.ts';
+import { CanaryRolloutCheck } from './models/canary-rollout.ts';
+import { CatalogGossipCheck } from './models/catalog-gossip.ts';
+import { DownloadProgressCheck } from './models/download-progress.ts';
+import { ChunkServingCheck } from './models/chunk-serving.ts';
+import { VersionUpgradeCheck } from './models/version-upgrade.ts';
+import { ModelOperatorOrdersCheck } from './models/operator-orders.ts';
+import { DuplicateExecutionCheck } from './requests/duplicate-execution.ts';
+import { LookupCacheCheck } from './discovery/lookup-cache.ts';
+import { RoundTripEstimateCheck } from './membership/round-trip-estimate.ts';
+import { RateLimitsCheck } from './runtime/rate-limits.ts';
+import { RestartRecoveryCheck } from './runtime/restart-recovery.ts';
+import { AdmissionProtocolCheck } from './membership/admission-protocol.ts';
+import { ServiceTimeEstimateCheck } from './requests/service-time-estimate.ts';
+import { PeeringUpdatesCheck } from './federation/peering-updates.ts';
+import { DecisionAgreementCheck } from './governance/agreement.ts';
+import { BallotCountCheck } from './governance/ballot-count.ts';
+import { ValidatorSafetyCheck } from './governance/validator-safety.ts';
+import { ValidatorLivenessCheck } from './governance/validator-liveness.ts';
+import { DecisionGossipCheck } from './governance/decision-gossip.ts';
+import { CharterRulesCheck } from './governance/charter-rules.ts';
+import { DocumentPersistenceCheck } from './governance/document-persistence.ts';
+import { CouncilSeatsCheck } from './governance/council-seats.ts';
+import { EffectiveSettingsCheck } from './governance/effective-settings.ts';
+import { DebtNoticeCheck } from './economy/settlement/debt-notice.ts';
+import { StatementAgreementCheck } from './economy/settlement/statement-agreement.ts';
+import { BillAmountsCheck } from './economy/usage/bills.ts';
+import { LedgerDoubleEntryCheck } from './economy/ledger/double-entry.ts';
+import { AnswerMeteringCheck } from './economy/usage/answer-metering.ts';
+import { AgentMeteringCheck } from './economy/usage/agent-metering.ts';
+import { StorageMeteringCheck } from './economy/usage/storage-metering.ts';
+import { UsageDurabilityCheck } from './economy/usage/usage-durability.ts';
+import { PriorityOrderCheck } from './economy/usage/priority-order.ts';
+import { CrossingRecordsCheck } from './economy/settlement/crossing-records.ts';
+import { DebtEnforcementCheck } from './economy/settlement/debt-enforcement.ts';
+import { SettlementCompletenessCheck } from './economy/settlement/completeness.ts';
+import { LedgerReplicationCheck } from './economy/ledger/replication.ts';
+import { LedgerDocumentValidationCheck } from './economy/ledger/document-validation.ts';
+import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
+import { LedgerAntiEntropyCheck } from './economy/ledger/anti-entropy.ts';
+import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
+import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
 
 /** Every invariant, in the order in which they run. To add an invariant, add its class to this list. */
 const CLASSES = [
-  OneOutcome,
-  RefusedForCause,
-  RequestsRelayed,
-  SilencesTimed,
-  RefusalsTrue,
-  TrustHonoured,
-  TrustEarned,
-  LevelsEarned,
-  LevelsDue,
-  RegionsHonoured,
-  AnswersDerived,
-  AgentsConsented,
-  AgentsStopped,
-  AgentStepsOnce,
-  AgentPlansKept,
-  AgentsToldTrue,
-  DeadlinesKept,
-  StreamsWhole,
-  CancelsObeyed,
-  BreakersBounded,
-  ChoicesBetter,
-  BreakersTrue,
-  WorkOnce,
-  TablesBounded,
-  CountsTrue,
-  AlarmsKept,
-  MessagesConserved,
-  CutsRespected,
-  AdmissionHonoured,
-  ClocksSteady,
-  ExportsHonoured,
-  OneCrossing,
-  RecordsAuthentic,
-  BordersTold,
-  CrossingsTried,
-  ManifestsAuthentic,
-  QuarantineHolds,
-  DiscoveryTrue,
-  DirectoriesJoined,
-  DirectoriesCompared,
-  IncarnationOwn,
-  NoFalseDeath,
-  ProbesKept,
-  SuspicionsTimed,
-  LostSought,
-  NewsTaken,
-  RecalledTrue,
-  RoundTripsTrue,
-  RatesKept,
-  RestartsRemembered,
-  AdmissionsTold,
-  ServicesTimed,
-  LeavingDone,
-  OrdersFollowed,
-  PeeringsKept,
-  PodsAtHome,
-  PodsInReach,
-  WritesSurvive,
-  WritesSeen,
-  PodsKept,
-  PodsKnown,
-  PodsTold,
-  PodsFit,
-  CopiesSought,
-  PodsConfirmed,
-  LeasesHeld,
-  RefusalsDefinite,
-  PrimariesFound,
-  OwnersAdvised,
-  PodsServed,
-  PodsGuarded,
-  DeletionsConfirmed,
-  AgentsAdmitted,
-  JobsRun,
-  DeletionTrue,
-  RetentionKept,
-  PodsQuarantined,
-  AccessConsented,
-  UsesAwaited,
-  UsesLimited,
-  UsesPrivate,
-  SealedPods,
-  ReceiptsTrue,
-  ModelsWhole,
-  ModelsRemembered,
-  CopiesAllowed,
-  MemoryReserved,
-  LastCopyKept,
-  RevokedNotServed,
-  VersionsTried,
-  ModelsTold,
-  PullsProceed,
-  CopiesHanded,
-  VersionsFollowed,
-  ModelOrdersKept,
-  OneDecision,
-  BallotsCounted,
-  TellersTrue,
-  TellersPrompt,
-  DocumentsKept,
-  DecisionsTold,
-  RulesFollowed,
-  SeatsFilled,
-  DecisionsAct,
-  SettlementsTrue,
-  DebtorsWarned,
-  UsesCounted,
-  UsesKept,
-  StorageCounted,
-  StepsCounted,
-  LifelinesFirst,
-  BillsTrue,
-  BooksBalanced,
-  SettlementsWhole,
-  CrossingsEntered,
-  DebtsTrue,
-  MoneyEntered,
-  MoneyCopied,
-  MoneyStored,
-  LedgerShown,
-  LedgersCompared,
-  PrioritiesTrue,
-  ProtocolAgreed,
-  ContentsDeclared,
+  SingleOutcomeCheck,
+  RejectionCauseCheck,
+  ForwardingCheck,
+  TimeoutsCheck,
+  RejectionCodesCheck,
+  RequestedTrustCheck,
+  RequiredTrustCheck,
+  LevelEvidenceCheck,
+  LevelAssignmentCheck,
+  PromptResidencyCheck,
+  AnswerProvenanceCheck,
+  AgentConsentCheck,
+  AgentStopCheck,
+  AgentStepResultsCheck,
+  AgentPlanExecutionCheck,
+  AgentStatusReportsCheck,
+  DeadlinesCheck,
+  StreamOrderCheck,
+  CancellationCheck,
+  BreakerEjectionLimitCheck,
+  LoadBalancingCheck,
+  BreakerTransitionsCheck,
+  DuplicateExecutionCheck,
+  TableBoundsCheck,
+  CountersCheck,
+  TimersCheck,
+  MessageConservationCheck,
+  PartitionsCheck,
+  MemberAdmissionCheck,
+  MonotonicClocksCheck,
+  ExportedModelsCheck,
+  SingleCrossingCheck,
+  ClusterRecordsCheck,
+  BridgeSessionsCheck,
+  BridgeRetriesCheck,
+  ManifestAuthenticityCheck,
+  EquivocationCheck,
+  LookupResultsCheck,
+  DirectoryMergeCheck,
+  DirectoryAntiEntropyCheck,
+  IncarnationsCheck,
+  FalseDeathCheck,
+  ProbingCheck,
+  SuspicionTimeoutCheck,
+  ReconnectionCheck,
+  MemberGossipCheck,
+  LookupCacheCheck,
+  RoundTripEstimateCheck,
+  RateLimitsCheck,
+  RestartRecoveryCheck,
+  AdmissionProtocolCheck,
+  ServiceTimeEstimateCheck,
+  GracefulLeaveCheck,
+  JoinAndLeaveCheck,
+  PeeringUpdatesCheck,
+  DataResidencyCheck,
+  AllowedReadersCheck,
+  WriteDurabilityCheck,
+  WriteContextCheck,
+  RecordMergeCheck,
+  PodHostStateCheck,
+  ReadResultsCheck,
+  StorageQuotaCheck,
+  ReplicaRepairCheck,
+  PodAcknowledgementsCheck,
+  PolicyLeaseCheck,
+  RejectedWritesCheck,
+  PrimaryRoutingCheck,
+  OwnerErrorsCheck,
+  PodAvailabilityCheck,
+  PolicyEnforcementCheck,
+  DeletionProtocolCheck,
+  AgentAdmissionCheck,
+  JobExecutionCheck,
+  DeletionCertificatesCheck,
+  PodRetentionCheck,
+  PodQuarantineCheck,
+  PodConsentRequiredCheck,
+  RevocationDelayCheck,
+  GrantLimitsCheck,
+  UsagePrivacyCheck,
+  PodEncryptionCheck,
+  PodReceiptsCheck,
+  ModelIntegrityCheck,
+  CatalogPersistenceCheck,
+  ModelResidencyCheck,
+  MemoryLimitCheck,
+  LastCopyCheck,
+  ModelRevocationCheck,
+  CanaryRolloutCheck,
+  CatalogGossipCheck,
+  DownloadProgressCheck,
+  ChunkServingCheck,
+  VersionUpgradeCheck,
+  ModelOperatorOrdersCheck,
+  DecisionAgreementCheck,
+  BallotCountCheck,
+  ValidatorSafetyCheck,
+  ValidatorLivenessCheck,
+  DocumentPersistenceCheck,
+  DecisionGossipCheck,
+  CharterRulesCheck,
+  CouncilSeatsCheck,
+  EffectiveSettingsCheck,
+  StatementAgreementCheck,
+  DebtNoticeCheck,
+  AnswerMeteringCheck,
+  UsageDurabilityCheck,
+  StorageMeteringCheck,
+  AgentMeteringCheck,
+  PriorityOrderCheck,
+  BillAmountsCheck,
+  LedgerDoubleEntryCheck,
+  SettlementCompletenessCheck,
+  CrossingRecordsCheck,
+  DebtEnforcementCheck,
+  LedgerDocumentValidationCheck,
+  LedgerReplicationCheck,
+  LedgerPersistenceCheck,
+  LedgerVisibilityCheck,
+  LedgerAntiEntropyCheck,
+  PriorityAssignmentCheck,
+  ProtocolUpgradeCheck,
+  ContentReferencesCheck,
 ] as const;
 
 export type InvariantName = InstanceType<(typeof CLASSES)[number]>['name'];
 
 /** Creates the invariants for one run. `contents-declared` is slow, so it runs only if `isChecking` is set. */
 export function createInvariants(lineage: Lineage, isChecking: boolean): Invariant[] {
-  return CLASSES.filter((Class) => isChecking || Class !== ContentsDeclared).map(
+  return CLASSES.filter((Class) => isChecking || Class !== ContentReferencesCheck).map(
     (Class) => new Class(lineage),
   );
 }

@@ -4,7 +4,7 @@
  */
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import type { Asked, Lineage } from '../checks/lineage.ts';
+import type { ContentOrigin, Lineage } from '../checks/lineage.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { FaultKind } from '../scenario/faults/resolved-faults.ts';
@@ -39,7 +39,7 @@ export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
 export type Tier = 'guarantee' | 'internal';
 
 /** One violation of an invariant. */
-export interface Breach {
+export interface Violation {
   /** Simulated time of the violation. */
   readonly atUs: number;
   /** Number of the event in which it was detected. */
@@ -71,7 +71,7 @@ export abstract class Invariant {
   declare readonly subject?: Subject;
   checked = 0;
   violated = 0;
-  readonly breaches: Breach[] = [];
+  readonly breaches: Violation[] = [];
   protected readonly lineage: Lineage;
 
   constructor(lineage: Lineage) {
@@ -86,7 +86,11 @@ export abstract class Invariant {
   onStep?(world: World, machine: Machine, monoUs: number): void;
   onTick?(world: World): void;
 
-  protected violate({ nowUs, events }: Pick<World, 'nowUs' | 'events'>, what: string, asked?: Asked): void {
+  protected violate(
+    { nowUs, events }: Pick<World, 'nowUs' | 'events'>,
+    what: string,
+    asked?: ContentOrigin,
+  ): void {
     this.violated++;
     if (this.breaches.length >= MAX_KEPT) return;
     const request = asked === undefined || 'label' in asked ? {} : { request: idOf(asked) };
@@ -100,7 +104,7 @@ function idOf({ index }: { readonly index: number }): string {
 }
 
 /** Returns the name of a request in reports. */
-export function labelOf(asked: Asked): string {
+export function labelOf(asked: ContentOrigin): string {
   return 'label' in asked ? asked.label : `request ${idOf(asked)} for ${asked.want.model}`;
 }
 
@@ -114,17 +118,17 @@ export function isCovered(region: string, selectors: readonly string[]): boolean
 }
 
 /** Node names, grouped by the disk faults that the scenario schedules for them. */
-type HarmedDisks = Readonly<Record<'lying' | 'regressing' | 'forgetting' | 'full', ReadonlySet<string>>>;
+type DiskFaults = Readonly<Record<'lying' | 'regressing' | 'forgetting' | 'full', ReadonlySet<string>>>;
 
-const harmedDisks = new WeakMap<World['scenario'], HarmedDisks>();
+const harmedDisks = new WeakMap<World['scenario'], DiskFaults>();
 
-function harmedDisksOf({ scenario }: World): HarmedDisks {
+function diskFaultsOf({ scenario }: World): DiskFaults {
   let harmed = harmedDisks.get(scenario);
-  if (harmed === undefined) harmedDisks.set(scenario, (harmed = findHarmedDisks(scenario)));
+  if (harmed === undefined) harmedDisks.set(scenario, (harmed = findDiskFaults(scenario)));
   return harmed;
 }
 
-function findHarmedDisks({ faults }: World['scenario']): HarmedDisks {
+function findDiskFaults({ faults }: World['scenario']): DiskFaults {
   const harmedBy = (...kinds: FaultKind[]): Set<string> =>
     new Set(faults.flatMap((fault) => (kinds.includes(fault.kind) && 'nodes' in fault ? fault.nodes : [])));
   return {
@@ -136,24 +140,24 @@ function findHarmedDisks({ faults }: World['scenario']): HarmedDisks {
 }
 
 /** Returns true if the node's disk (or any disk, without `name`) loses synced writes at some point in this run. */
-export function hasLied(world: World, name?: string): boolean {
-  const { lying } = harmedDisksOf(world);
+export function losesSyncedWrites(world: World, name?: string): boolean {
+  const { lying } = diskFaultsOf(world);
   return name === undefined ? lying.size > 0 : lying.has(name);
 }
 
 /** Returns true if the node's disk may return old data, because of lost writes or a restored backup. */
 export function mayRegress(world: World, name: string): boolean {
-  return harmedDisksOf(world).regressing.has(name);
+  return diskFaultsOf(world).regressing.has(name);
 }
 
 /** Returns true if the node's disk is full at some point in this run, so writes may be missing after a restart. */
 export function hadFullDisk(world: World, name: string): boolean {
-  return harmedDisksOf(world).full.has(name);
+  return diskFaultsOf(world).full.has(name);
 }
 
 /** Returns true if the node's disk may lose stored data or return old data. */
-export function mayForget(world: World, name: string): boolean {
-  return harmedDisksOf(world).forgetting.has(name);
+export function mayLoseData(world: World, name: string): boolean {
+  return diskFaultsOf(world).forgetting.has(name);
 }
 
 /** Returns the trust level that a request needs. Pods hold personal data, so they need at least `community` (R8.1-2). */

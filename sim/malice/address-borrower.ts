@@ -1,13 +1,13 @@
 import type { Join } from '../../core/membership/affiliation-bodies.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { JOIN } from '../../core/schema/kinds.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** A joining node that gives another node's address as its own, so a callback reaches that other node. */
-export class AddressBorrower implements Malice {
+export class AddressBorrower implements MaliciousBehaviour {
   readonly tickUs = 0;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== JOIN || scene.neighbours.length === 0) return true;
     const { application, ...rest } = envelope.body as Join;
     if (application === null) return true;

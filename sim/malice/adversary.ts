@@ -19,7 +19,7 @@ import { DocumentForger } from './document-forger.ts';
 import { DoubleTeller } from './double-teller.ts';
 import { Equivocator } from './equivocator.ts';
 import { Forger } from './forger.ts';
-import type { Guise, Malice, Scene } from './malice.ts';
+import type { NetworkFilter, MaliciousBehaviour, AdversaryContext } from './malice.ts';
 import { KeepingHolder } from './keeping-holder.ts';
 import { KeyThief } from './key-thief.ts';
 import { LyingHolder } from './lying-holder.ts';
@@ -32,7 +32,7 @@ import { ReplayingBridge } from './replaying-bridge.ts';
 import { RumourMonger } from './rumour-monger.ts';
 import { SelectiveGateway } from './selective-gateway.ts';
 
-function createMalice(role: MaliciousRole): Malice {
+function createMalice(role: MaliciousRole): MaliciousBehaviour {
   switch (role) {
     case 'equivocating-index':
       return new EquivocatingIndex();
@@ -83,7 +83,7 @@ function createMalice(role: MaliciousRole): Malice {
 const MAX_STRANGERS = 32;
 
 /** Runs a malicious role on one node, during the role's time window and while the node is up. */
-export class Adversary implements Scene, Guise {
+export class Adversary implements AdversaryContext, NetworkFilter {
   readonly role: ResolvedMalice;
   readonly label: string;
   readonly armed = 1;
@@ -96,7 +96,7 @@ export class Adversary implements Scene, Guise {
   readonly models: readonly string[];
   private readonly world: World;
   private readonly machine: Machine;
-  private readonly malice: Malice;
+  private readonly malice: MaliciousBehaviour;
   private readonly root: number;
   private readonly speech = new Envelope();
 

@@ -3,15 +3,15 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { BEAT, type Beat } from '../../core/schema/kinds.ts';
 import { VERIFIED } from '../../core/trust/attestation.ts';
 import { announceAs } from './manifest-liar.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 const HALF_PPM = 500_000;
 
 /** A compute node that advertises every model, unlimited memory, the highest trust level and no load. */
-export class CapabilityLiar implements Malice {
+export class CapabilityLiar implements MaliciousBehaviour {
   readonly tickUs = 0;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     // With a low share, the manifest contradicts itself: it lists every model but has memory for none.
     const isCareless = scene.sharePpm < HALF_PPM;
     announceAs(envelope, scene, (manifest): Manifest => ({

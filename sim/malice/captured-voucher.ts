@@ -2,17 +2,17 @@ import type { Attestation } from '../../core/schema/manifest.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { MANIFEST, TESTIMONY, type Announcement } from '../../core/schema/kinds.ts';
 import { hashVouch } from '../../core/trust/standing-hashes.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 const HOPS = 3;
 /** A time far beyond the end of any run. */
-const FOR_GOOD_US = 2 ** 51;
+const FAR_FUTURE_US = 2 ** 51;
 
 /**
  * An adversary that holds the key of a node that may vouch, and vouches for its neighbours. A share of 50% means five
  * neighbours, which is the allowed maximum, and 100% means ten. It can sign only in its own name.
  */
-export class CapturedVoucher implements Malice {
+export class CapturedVoucher implements MaliciousBehaviour {
   readonly tickUs = 5_000_000;
   private attestations: readonly Attestation[] = [];
 
@@ -25,12 +25,12 @@ export class CapturedVoucher implements Malice {
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     if (this.attestations.length === 0) return;
     const count = Math.max(1, Math.round(scene.sharePpm / 100_000));
     const last = Math.max(0, scene.neighbours.length - (scene.draw(1, 0) % (count + 1)));
     const vouches = scene.neighbours.slice(Math.max(0, last - count), last).map((subject) => {
-      const dates = { fromWallUs: 0, untilWallUs: FOR_GOOD_US };
+      const dates = { fromWallUs: 0, untilWallUs: FAR_FUTURE_US };
       const terms = { voucher: scene.self, subject, version: 1, level: 3, ...dates };
       return { ...terms, signature: scene.sign(hashVouch(scene.pure, terms)) };
     });

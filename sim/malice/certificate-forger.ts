@@ -8,11 +8,11 @@ import { FIND_MEMBERS, GOSSIP, JOIN } from '../../core/schema/kinds.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import type { Malice, Scene } from './malice.ts';
-import { membersToldBy } from './told-members.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
+import { membersCarriedBy } from './told-members.ts';
 
 /** A time far beyond the end of any run. */
-const FOR_GOOD_US = 2 ** 51;
+const FAR_FUTURE_US = 2 ** 51;
 /** Maximum number of overheard certificates kept for reuse. */
 const MAX_HELD = 32;
 /** Number of forgery methods in `forge`. */
@@ -23,12 +23,12 @@ const FORGERIES = 5;
  * a neighbour's admission. It also applies to join with a forged certificate. It has only its own key, so it reuses or
  * edits overheard certificates, or founds another cluster of the same name.
  */
-export class CertificateForger implements Malice {
+export class CertificateForger implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   private readonly held: Certificate[] = [];
   private own: Member | null = null;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     this.listen(envelope, scene.self);
     if (envelope.kind !== JOIN) return true;
     const join = envelope.body as Join;
@@ -38,12 +38,12 @@ export class CertificateForger implements Malice {
     return true;
   }
 
-  onIncoming(envelope: Envelope, scene: Scene): boolean {
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     this.listen(envelope, scene.self);
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     const { neighbours, strangers, self, second } = scene;
     if (neighbours.length === 0) return;
     const others = strangers.length === 0 ? neighbours : strangers;
@@ -63,12 +63,12 @@ export class CertificateForger implements Malice {
   }
 
   /** Builds the gossip record that would announce `peer` as a new member. */
-  private introduce(scene: Scene, peer: Peer): Member {
+  private introduce(scene: AdversaryContext, peer: Peer): Member {
     const certificate = this.forge(scene, peer, scene.second);
     return { peer, incarnation: 1, state: ALIVE, types: 1, address: 'elsewhere', from: null, certificate };
   }
 
-  private forge(scene: Scene, subject: Peer, second: number): Certificate {
+  private forge(scene: AdversaryContext, subject: Peer, second: number): Certificate {
     const way = scene.draw(second, 3) % FORGERIES;
     const model = this.held[scene.draw(second, 4) % Math.max(1, this.held.length)];
     const { self: operator, pure } = scene;
@@ -82,24 +82,29 @@ export class CertificateForger implements Malice {
     if (way === 2) return model;
     if (way === 3) return { ...model, subject };
     const own = this.held.find((one) => one.subject === subject);
-    return { ...(own ?? model), untilWallUs: FOR_GOOD_US };
+    return { ...(own ?? model), untilWallUs: FAR_FUTURE_US };
   }
 
   /** Lists `operators` as the signers, but makes every signature with the forger's own key. */
-  private sign(scene: Scene, genesis: string, subject: Peer, operators: readonly Peer[]): Certificate {
-    const terms: AdmissionTerms = { genesis, subject, fromWallUs: 0, untilWallUs: FOR_GOOD_US };
+  private sign(
+    scene: AdversaryContext,
+    genesis: string,
+    subject: Peer,
+    operators: readonly Peer[],
+  ): Certificate {
+    const terms: AdmissionTerms = { genesis, subject, fromWallUs: 0, untilWallUs: FAR_FUTURE_US };
     const signature = scene.sign(admissionHash(scene.pure, terms));
     return { ...terms, signatures: operators.map((operator) => ({ operator, signature })) };
   }
 
-  private say(scene: Scene, kind: number, to: Peer, body: unknown): void {
+  private say(scene: AdversaryContext, kind: number, to: Peer, body: unknown): void {
     const { self, second } = scene;
     scene.send({ kind, from: self, to, origin: self, originBoot: 1, n: second, attempt: 0, body });
     scene.touch();
   }
 
   private listen({ kind, body }: Envelope, self: Peer): void {
-    for (const told of membersToldBy(kind, body)) {
+    for (const told of membersCarriedBy(kind, body)) {
       if (told.peer === self && told.state === ALIVE) this.own = told;
       const { certificate } = told;
       const isHeld = certificate === null || this.held.some(({ subject }) => subject === certificate.subject);

@@ -13,9 +13,14 @@ import {
   type Proposal,
   type Word,
 } from '../../core/schema/consent-documents.ts';
-import { lockedPatternHash, patternHash, proposedHash, wordHash } from '../../core/consent/consent-hashes.ts';
+import {
+  lockedPatternHash,
+  patternHash,
+  proposedHash,
+  lockDecisionHash,
+} from '../../core/consent/consent-hashes.ts';
 import type { PodRead } from '../../core/schema/pod-records.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 const MAX_CAPTURED = 16;
 /** First request number of the forger. It is far above the numbers that the node itself uses. */
@@ -31,7 +36,7 @@ interface Captured {
  * A node that misuses the consents that it received for legitimate work. It replays them after expiry or withdrawal,
  * applies them to another pod or purpose, and forges the signatures of owners and delegates.
  */
-export class ConsentForger implements Malice {
+export class ConsentForger implements MaliciousBehaviour {
   readonly tickUs = 1_000_000;
   private captured: readonly Captured[] = [];
 
@@ -47,7 +52,7 @@ export class ConsentForger implements Malice {
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     if (this.captured.length === 0 || !scene.isInShare(scene.second, 1)) return;
     const draw = (what: number): number => scene.draw(scene.second, what);
     const { host, read } = this.captured[draw(2) % this.captured.length];
@@ -73,13 +78,13 @@ export class ConsentForger implements Malice {
   }
 
   /** Combines the forger's own proposal with the owner's signed answers to the original proposal. */
-  private claim(scene: Scene, { permission }: Captured['read']): Permission {
+  private claim(scene: AdversaryContext, { permission }: Captured['read']): Permission {
     const terms = { ...permission.proposal.terms, proposer: scene.self, use: READING_USE, plan: '' };
     const proposal: Proposal = { terms, signature: scene.sign(proposedHash(scene.pure, terms)) };
     return { ...permission, proposal: proposal as Permission['proposal'] };
   }
 
-  private forgeWords(scene: Scene, read: Captured['read']): Permission {
+  private forgeWords(scene: AdversaryContext, read: Captured['read']): Permission {
     const { permission } = read;
     const terms = { ...permission.proposal.terms, proposer: scene.self, number: scene.second };
     const proposal: Proposal = { terms, signature: scene.sign(proposedHash(scene.pure, terms)) };
@@ -93,7 +98,7 @@ export class ConsentForger implements Malice {
   }
 
   /** Forges a consent pattern that names the forger as delegate, and an approval based on that pattern. */
-  private delegate(scene: Scene, { owner, permission }: Captured['read']): Permission {
+  private delegate(scene: AdversaryContext, { owner, permission }: Captured['read']): Permission {
     const { purpose, pods, use, proposer, untilWallUs } = permission.proposal.terms;
     const terms: PatternTerms = {
       owner,
@@ -115,7 +120,13 @@ export class ConsentForger implements Malice {
     return { ...permission, pattern, decided } as Permission;
   }
 
-  private wordOf(scene: Scene, lock: 1 | 2, proposal: Proposal, by: Peer, authorisation: number): Word {
+  private wordOf(
+    scene: AdversaryContext,
+    lock: 1 | 2,
+    proposal: Proposal,
+    by: Peer,
+    authorisation: number,
+  ): Word {
     const { untilWallUs, pods } = proposal.terms;
     const said = {
       by,
@@ -126,7 +137,7 @@ export class ConsentForger implements Malice {
       untilWallUs,
       wallUs: untilWallUs,
     };
-    const hash = wordHash(scene.pure, lock, pods[0], proposedHash(scene.pure, proposal.terms), said);
+    const hash = lockDecisionHash(scene.pure, lock, pods[0], proposedHash(scene.pure, proposal.terms), said);
     return { ...said, signature: scene.sign(hash) };
   }
 }

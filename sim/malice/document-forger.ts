@@ -1,26 +1,26 @@
-import { LEDGER_TOLD } from '../../core/economy/ledger/gossip.ts';
-import { SETTLEMENT_TOLD } from '../../core/economy/settlement/messages.ts';
-import { USES_BROUGHT } from '../../core/economy/usage/replication.ts';
+import { LEDGER_GOSSIP } from '../../core/economy/ledger/gossip.ts';
+import { SETTLEMENT_STATUS } from '../../core/economy/settlement/messages.ts';
+import { USES_PUSH } from '../../core/economy/usage/replication.ts';
 import { documentOf } from '../../core/governance/documents/archive.ts';
 import { entryShape, type Offer } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_TOLD, type Told } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { MODEL_NEWS } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { alterSigned, type Choices } from './alterations.ts';
-import { choicesOf, type Malice, type Scene } from './malice.ts';
+import { choicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
 
 /**
  * The messages that the forger records. Before you add one, make sure that the invariants that watch it do not
  * take an adversary's documents for genuine.
  */
 const FORGED_KINDS: readonly number[] = [
-  GOVERNANCE_TOLD,
-  LEDGER_TOLD,
-  USES_BROUGHT,
-  SETTLEMENT_TOLD,
+  GOVERNANCE_GOSSIP,
+  LEDGER_GOSSIP,
+  USES_PUSH,
+  SETTLEMENT_STATUS,
   MODEL_NEWS,
 ];
 
@@ -32,26 +32,26 @@ const KEPT = 64;
  * unchanged, so that they are stale and out of order, or with one field altered. If the node is a teller, it also
  * signs offers of altered entries. Receivers must ignore all of these.
  */
-export class DocumentForger implements Malice {
+export class DocumentForger implements MaliciousBehaviour {
   readonly tickUs = 100 * MS_US;
   /** Recorded messages by kind, oldest first. Each is addressed to the node that sent or received the original. */
   private readonly recorded = new Map<number, Envelope[]>();
   private events = 0;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (FORGED_KINDS.includes(envelope.kind)) this.record(copyEnvelope(envelope, new Envelope()), scene);
-    if (envelope.kind === GOVERNANCE_TOLD) this.forgeOffers(envelope, scene);
+    if (envelope.kind === GOVERNANCE_GOSSIP) this.forgeOffers(envelope, scene);
     return true;
   }
 
-  onIncoming(envelope: Envelope, scene: Scene): boolean {
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     if (!FORGED_KINDS.includes(envelope.kind)) return true;
     const returned = { from: scene.self, origin: scene.self, to: envelope.from };
     this.record(Object.assign(copyEnvelope(envelope, new Envelope()), returned), scene);
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     if (this.recorded.size === 0 || !scene.isInShare(++this.events, 0)) return;
     const choices = choicesOf(scene, this.events);
     const { draw } = choices;
@@ -64,14 +64,14 @@ export class DocumentForger implements Malice {
     scene.touch();
   }
 
-  private record(envelope: Envelope, scene: Scene): void {
+  private record(envelope: Envelope, scene: AdversaryContext): void {
     const messages = this.recorded.get(envelope.kind) ?? [];
     if (messages.length === KEPT) messages.splice(scene.draw(++this.events, 0) % KEPT, 1);
     this.recorded.set(envelope.kind, [...messages, envelope]);
   }
 
-  private forgeOffers(envelope: Envelope, scene: Scene): void {
-    const { documents } = envelope.body as Told;
+  private forgeOffers(envelope: Envelope, scene: AdversaryContext): void {
+    const { documents } = envelope.body as DocumentBatch;
     const forged = documents.map((document) => {
       const { offer } = document;
       if (offer === null || offer.signature !== scene.sign(nameOf(scene.pure, 'offer', offer)))
@@ -85,7 +85,7 @@ export class DocumentForger implements Malice {
 }
 
 /** Returns a correctly signed offer of an entry that contains a forged document. */
-function forgeOffer(offer: Offer, scene: Scene, choices: Choices): Offer {
+function forgeOffer(offer: Offer, scene: AdversaryContext, choices: Choices): Offer {
   const content = alterSigned(entryShape, offer.content, choices) ?? offer.content;
   const terms = { ...offer, content, entry: nameOf(scene.pure, 'entry', content) };
   return { ...terms, signature: scene.sign(nameOf(scene.pure, 'offer', terms)) };

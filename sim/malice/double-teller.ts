@@ -1,21 +1,21 @@
 import type { Offer, Poll, Vote } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_TOLD, type Told } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /**
  * An equivocating validator (teller, R8.2-5). It sends some members a vote for a different entry at the same height,
  * and polls that omit a ballot.
  */
-export class DoubleTeller implements Malice {
+export class DoubleTeller implements MaliciousBehaviour {
   readonly tickUs = 0;
   /** The latest offer received, which provides an alternative entry to vote for. */
   private offered: Offer | null = null;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
-    if (envelope.kind !== GOVERNANCE_TOLD || !scene.isInShare(scene.keyOf(envelope.to), 0)) return true;
-    const { documents } = envelope.body as Told;
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
+    if (envelope.kind !== GOVERNANCE_GOSSIP || !scene.isInShare(scene.keyOf(envelope.to), 0)) return true;
+    const { documents } = envelope.body as DocumentBatch;
     const said = documents.map((document) => {
       const vote = document.vote === null ? null : this.turnVote(document.vote, scene);
       const poll = document.poll === null ? null : turnPoll(document.poll, scene);
@@ -29,15 +29,15 @@ export class DoubleTeller implements Malice {
   }
 
   onIncoming({ kind, body }: Envelope): boolean {
-    if (kind === GOVERNANCE_TOLD)
-      for (const { offer } of (body as Told).documents) this.offered = offer ?? this.offered;
+    if (kind === GOVERNANCE_GOSSIP)
+      for (const { offer } of (body as DocumentBatch).documents) this.offered = offer ?? this.offered;
     return true;
   }
 
   onTick(): void {}
 
   /** Returns a conflicting vote, or null if the vote is another node's or there is no alternative. */
-  private turnVote(vote: Vote, scene: Scene): Vote | null {
+  private turnVote(vote: Vote, scene: AdversaryContext): Vote | null {
     if (!isOwn('vote', vote, scene)) return null;
     const { offered } = this;
     const other = vote.entry === '' && offered?.height === vote.height ? offered.entry : '';
@@ -47,13 +47,13 @@ export class DoubleTeller implements Malice {
   }
 }
 
-function turnPoll(poll: Poll, scene: Scene): Poll | null {
+function turnPoll(poll: Poll, scene: AdversaryContext): Poll | null {
   if (poll.ballots.length === 0 || !isOwn('poll', poll, scene)) return null;
   const terms = { ...poll, ballots: poll.ballots.slice(1) };
   return { ...terms, signature: scene.sign(nameOf(scene.pure, 'poll', terms)) };
 }
 
 /** The node can re-sign only documents that it signed itself. */
-function isOwn(sort: 'poll' | 'vote', document: Poll | Vote, scene: Scene): boolean {
+function isOwn(sort: 'poll' | 'vote', document: Poll | Vote, scene: AdversaryContext): boolean {
   return document.signature === scene.sign(nameOf(scene.pure, sort, document as never));
 }

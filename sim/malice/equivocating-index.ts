@@ -2,7 +2,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Row, Rows } from '../../core/schema/registry-bodies.ts';
 import { FOUND, ROWS, type Found } from '../../core/schema/kinds.ts';
 import { VERIFIED } from '../../core/trust/attestation.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** Random key that selects the lie for each caller. */
 const WHICH = 1;
@@ -11,10 +11,10 @@ const WHICH = 1;
  * An index node that hides candidates from half of its callers and tells the others that every candidate is fully
  * trusted. The rows that it sends to other index nodes look fresh, and have raised trust or no attestations.
  */
-export class EquivocatingIndex implements Malice {
+export class EquivocatingIndex implements MaliciousBehaviour {
   readonly tickUs = 0;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind === ROWS) {
       const { rows } = envelope.body as Rows;
       envelope.body = { rows: rows.map((row, i) => twist(row, i)) };
@@ -37,7 +37,7 @@ export class EquivocatingIndex implements Malice {
   onTick(): void {}
 }
 
-function omit(found: Found, asker: number, scene: Scene): Found {
+function omit(found: Found, asker: number, scene: AdversaryContext): Found {
   const isKept = (peer: number): boolean => !scene.isInShare(asker, scene.keyOf(peer));
   const candidates = found.candidates.filter(({ peer }) => isKept(peer));
   const bridges = found.bridges.filter(isKept);

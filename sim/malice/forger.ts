@@ -2,7 +2,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { BEAT, MANIFEST, type Announcement } from '../../core/schema/kinds.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** An epoch higher than any that an honest node uses. */
 const LATE_EPOCH = 2 ** 40;
@@ -11,7 +11,7 @@ const LATE_EPOCH = 2 ** 40;
  * A node that impersonates a neighbour. It sends heartbeats in the neighbour's name, which fail the signature check,
  * and announces a manifest for the neighbour that it signed itself.
  */
-export class Forger implements Malice {
+export class Forger implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   private own: Announcement | null = null;
 
@@ -24,7 +24,7 @@ export class Forger implements Malice {
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     if (scene.neighbours.length === 0) return;
     const victim = scene.neighbours[scene.draw(scene.second, 0) % scene.neighbours.length];
     for (const to of scene.indexNodes) {
@@ -35,14 +35,14 @@ export class Forger implements Malice {
     }
   }
 
-  private announce(scene: Scene, victim: Peer, to: Peer, own: Announcement): void {
+  private announce(scene: AdversaryContext, victim: Peer, to: Peer, own: Announcement): void {
     const manifest = { ...own.manifest, id: victim };
     const version = { epoch: LATE_EPOCH, version: 1 };
     const signature = scene.sign(scene.hashOf(manifest, version));
     this.say(scene, MANIFEST, scene.self, to, { manifest, version, signature, attestations: [] });
   }
 
-  private say(scene: Scene, kind: number, from: Peer, to: Peer, body: unknown): void {
+  private say(scene: AdversaryContext, kind: number, from: Peer, to: Peer, body: unknown): void {
     scene.send({ kind, from, to, origin: from, originBoot: 1, n: scene.second, attempt: 0, body });
     scene.touch();
   }

@@ -1,11 +1,11 @@
 import { documentOf } from '../../core/governance/documents/archive.ts';
 import { CHANGES, type Change, type ChangeName } from '../../core/governance/rules/changes.ts';
 import type { Charter, GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
-import { nameOf, type Sort } from '../../core/governance/documents/hashes.ts';
+import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { pick, type Choices } from './alterations.ts';
-import type { Scene } from './malice.ts';
+import type { AdversaryContext } from './malice.ts';
 
 const HUGE = 2 ** 50;
 const UNKNOWN = 'unknown';
@@ -54,14 +54,14 @@ export interface OverheardChain {
 /** Returns a document that carries an operator's true signature and breaks a rule of R8.2. */
 export function makeInvalidDecision(
   chain: OverheardChain,
-  scene: Scene,
+  scene: AdversaryContext,
   choices: Choices,
 ): GovernanceDocument {
   const { operator, teller } = pick(choices, chain.charter.tellers);
   const { proposal, id } = chain;
   const { wallUs, self } = scene;
   const sign = (
-    sort: Sort & keyof GovernanceDocument,
+    sort: DocumentKind & keyof GovernanceDocument,
     terms: object,
     signer = operator,
   ): GovernanceDocument => {
@@ -87,7 +87,7 @@ export function makeInvalidDecision(
 function makeInvalidProposal(
   { id, charter }: OverheardChain,
   author: Peer,
-  scene: Scene,
+  scene: AdversaryContext,
   choices: Choices,
 ): Omit<Proposal, 'signature'> {
   const track = pick(choices, charter.tracks);

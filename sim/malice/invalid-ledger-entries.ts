@@ -3,7 +3,7 @@ import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { pick, type Choices } from './alterations.ts';
-import type { Scene } from './malice.ts';
+import type { AdversaryContext } from './malice.ts';
 
 type Sort = 'tariff' | 'subscription' | 'payment' | 'spending';
 
@@ -11,7 +11,11 @@ type Sort = 'tariff' | 'subscription' | 'payment' | 'spending';
  * Returns a ledger entry that carries the operators' true signatures and breaks a rule of R2. It is derived from
  * `heard`, a genuine document that contains a tariff.
  */
-export function makeInvalidEntry(heard: LedgerDocument, scene: Scene, choices: Choices): LedgerDocument {
+export function makeInvalidEntry(
+  heard: LedgerDocument,
+  scene: AdversaryContext,
+  choices: Choices,
+): LedgerDocument {
   const tariff = heard.tariff!;
   const { wallUs, self } = scene;
   const { genesis } = tariff;

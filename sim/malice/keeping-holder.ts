@@ -14,25 +14,25 @@ import type {
   PodWrite,
 } from '../../core/schema/pod-records.ts';
 import { NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /**
  * A pod host that confirms a deletion but keeps the replica and its key. The adversary hides the deletion from its own
  * core and tells readers that the pod is gone, so other nodes cannot detect it.
  */
-export class KeepingHolder implements Malice {
+export class KeepingHolder implements MaliciousBehaviour {
   readonly tickUs = 0;
   /** Pods that this host keeps although they were deleted. */
   private readonly kept = new Set<string>();
 
-  onOutgoing({ kind, body }: Envelope, scene: Scene): boolean {
+  onOutgoing({ kind, body }: Envelope, scene: AdversaryContext): boolean {
     // Never send a kept replica to another host.
     if (kind === kinds.POD_OFFER) return !this.kept.has((body as PodOffer).pod);
     if (kind === kinds.POD_COPY) return !this.kept.has(podOf(scene, (body as PodCopied).policy));
     return true;
   }
 
-  onIncoming(envelope: Envelope, scene: Scene): boolean {
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     switch (envelope.kind) {
       case kinds.POD_LAW: {
         const { law, seq } = envelope.body as PodMetadataTold;
@@ -73,7 +73,7 @@ export class KeepingHolder implements Malice {
     // This adversary only reacts to messages.
   }
 
-  private admits(pod: string, envelope: Envelope, scene: Scene): boolean {
+  private admits(pod: string, envelope: Envelope, scene: AdversaryContext): boolean {
     if (!this.kept.has(pod)) return true;
     const detail = 'the pod has been deleted';
     answer(scene, envelope, kinds.REFUSED, { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, struck: [] });
@@ -81,24 +81,24 @@ export class KeepingHolder implements Malice {
   }
 
   /** Returns true if the metadata deletes a pod that this host will keep, and records that pod. */
-  private keeps({ pod, deletion }: PodMetadata, scene: Scene): boolean {
+  private keeps({ pod, deletion }: PodMetadata, scene: AdversaryContext): boolean {
     if (deletion === null || !this.isOfIts(pod, scene)) return false;
     if (!this.kept.has(pod)) scene.touch();
     this.kept.add(pod);
     return true;
   }
 
-  private isOfIts(pod: string, scene: Scene): boolean {
+  private isOfIts(pod: string, scene: AdversaryContext): boolean {
     return scene.isInShare(parseInt(pod.slice(0, 8), 16), 0);
   }
 }
 
-function podOf({ pure }: Scene, { terms }: PodPolicy): string {
+function podOf({ pure }: AdversaryContext, { terms }: PodPolicy): string {
   return podIdOf(pure, terms.owner, terms.number);
 }
 
 function answer(
-  scene: Scene,
+  scene: AdversaryContext,
   { from, origin, originBoot, n, attempt }: Envelope,
   kind: number,
   body: unknown,

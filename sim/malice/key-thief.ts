@@ -1,38 +1,38 @@
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { LEDGER_TOLD, type Told as LedgerTold } from '../../core/economy/ledger/gossip.ts';
-import { LEDGER_BROUGHT, LEDGER_TAKEN } from '../../core/economy/ledger/ledger.ts';
-import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN } from '../../core/governance/governance.ts';
+import { LEDGER_GOSSIP, type LedgerGossip as LedgerTold } from '../../core/economy/ledger/gossip.ts';
+import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger/ledger.ts';
+import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_TOLD, type Told } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { pick } from './alterations.ts';
 import { makeInvalidDecision, type OverheardChain } from './invalid-decisions.ts';
 import { makeInvalidEntry } from './invalid-ledger-entries.ts';
-import { choicesOf, type Malice, type Scene } from './malice.ts';
+import { choicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
 
 /**
  * A node that has stolen the keys of operators, and signs proposals and ledger entries that break the rules.
  * The signatures are genuine, so these documents reach the checks that come after the signature check.
  */
-export class KeyThief implements Malice {
+export class KeyThief implements MaliciousBehaviour {
   readonly tickUs = 200 * MS_US;
   private readonly chains: OverheardChain[] = [];
   private tariff: LedgerDocument | null = null;
   private ticks = 0;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     this.overhear(envelope, scene);
     return true;
   }
 
-  onIncoming(envelope: Envelope, scene: Scene): boolean {
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     this.overhear(envelope, scene);
     // These are replies to the thief's submissions, which the node's core does not expect.
-    return envelope.kind !== GOVERNANCE_TAKEN && envelope.kind !== LEDGER_TAKEN;
+    return envelope.kind !== GOVERNANCE_SUBMITTED && envelope.kind !== LEDGER_SUBMITTED;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     if (scene.neighbours.length === 0 || !scene.isInShare(++this.ticks, 0)) return;
     const choices = choicesOf(scene, this.ticks);
     const { self: from } = scene;
@@ -42,15 +42,15 @@ export class KeyThief implements Malice {
       scene.touch();
     };
     if (this.chains.length > 0)
-      submit(GOVERNANCE_BROUGHT, makeInvalidDecision(pick(choices, this.chains), scene, choices));
-    if (this.tariff !== null) submit(LEDGER_BROUGHT, makeInvalidEntry(this.tariff, scene, choices));
+      submit(GOVERNANCE_SUBMIT, makeInvalidDecision(pick(choices, this.chains), scene, choices));
+    if (this.tariff !== null) submit(LEDGER_SUBMIT, makeInvalidEntry(this.tariff, scene, choices));
   }
 
-  private overhear({ kind, body }: Envelope, { pure }: Scene): void {
-    if (kind === LEDGER_TOLD)
+  private overhear({ kind, body }: Envelope, { pure }: AdversaryContext): void {
+    if (kind === LEDGER_GOSSIP)
       this.tariff = (body as LedgerTold).documents.findLast(({ tariff }) => tariff !== null) ?? this.tariff;
-    if (kind !== GOVERNANCE_TOLD) return;
-    for (const { charter, proposal } of (body as Told).documents) {
+    if (kind !== GOVERNANCE_GOSSIP) return;
+    for (const { charter, proposal } of (body as DocumentBatch).documents) {
       const id = charter === null ? proposal?.chain : nameOf(pure, 'charter', charter);
       const known = this.chains.find((chain) => chain.id === id);
       if (charter !== null && known === undefined) this.chains.push({ id: id!, charter, proposal: '' });

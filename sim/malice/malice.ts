@@ -9,22 +9,22 @@ import type { Choices } from './alterations.ts';
  * on one node, and each other file in this folder implements a role or a part of one.
  *
  * A role may change an envelope's fields or replace its body. It must never mutate a body, and a new body must be valid
- * for the codec. All randomness comes from the `Scene`, and all state lives in the role's own fields.
+ * for the codec. All randomness comes from the `AdversaryContext`, and all state lives in the role's own fields.
  *
  * To add a role, write a class, add its name to `MALICIOUS_ROLES`, and add a case in adversary.ts.
  */
-export interface Malice {
+export interface MaliciousBehaviour {
   /** Interval between calls of `onTick` in µs. 0 means never. */
   readonly tickUs: number;
   /** Called for each envelope that the node sends, except to its devices. Return false to drop it. */
-  onOutgoing(envelope: Envelope, scene: Scene): boolean;
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean;
   /** Called for each envelope sent to the node. Return false to drop it. */
-  onIncoming(envelope: Envelope, scene: Scene): boolean;
-  onTick(scene: Scene): void;
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean;
+  onTick(scene: AdversaryContext): void;
 }
 
 /** The world's interface to a filter between a node and the network. */
-export interface Guise {
+export interface NetworkFilter {
   /** Interval between calls of `tick` in µs. 0 means never. */
   readonly tickUs: number;
   /** Both methods may modify the envelope, and return false to drop it. */
@@ -34,7 +34,7 @@ export interface Guise {
 }
 
 /** Everything that a malicious role can see and do in the world. */
-export interface Scene {
+export interface AdversaryContext {
   readonly self: Peer;
   /** From the scenario: the share of opportunities that the role attacks, and the region that it claims. */
   readonly sharePpm: number;
@@ -75,7 +75,7 @@ export interface Scene {
 }
 
 /** Returns a sequence of random choices that depends only on the scene and on the number of the occasion. */
-export function choicesOf(scene: Scene, occasion: number): Choices {
+export function choicesOf(scene: AdversaryContext, occasion: number): Choices {
   let draws = 0;
   return {
     draw: (most) => scene.draw(occasion, 1, ++draws) % (most + 1),

@@ -11,7 +11,7 @@ import {
   type Cross,
 } from '../../core/schema/kinds.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** Maximum number of clusters with which the forger claims a peering. */
 const MAX_KNOWN = 32;
@@ -20,12 +20,12 @@ const MAX_KNOWN = 32;
  * A bridge that claims peerings that the other side has not signed. Every second it sends a forged peering and a
  * session message to each bridge that it knows, and it forwards its own cluster's requests to them.
  */
-export class PeeringForger implements Malice {
+export class PeeringForger implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   private own: ClusterRecord | null = null;
   private readonly known: ClusterRecord[] = [];
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== CLUSTER_NEWS) return true;
     for (const { record } of (envelope.body as ClusterNews).records) {
       if (record.bridges.some(({ peer }) => peer === scene.self)) this.own = record;
@@ -34,7 +34,7 @@ export class PeeringForger implements Malice {
     return true;
   }
 
-  onIncoming(envelope: Envelope, scene: Scene): boolean {
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind === CLUSTER_NEWS)
       for (const { record } of (envelope.body as ClusterNews).records) this.keep(record);
     if (envelope.kind !== CROSS || this.own === null) return true;
@@ -58,7 +58,7 @@ export class PeeringForger implements Malice {
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     const { own } = this;
     if (own === null) return;
     for (const other of this.known) {
@@ -98,7 +98,7 @@ export class PeeringForger implements Malice {
 }
 
 /** Builds a peering in which the forger signs for both sides. */
-function forge(scene: Scene, own: ClusterRecord, other: ClusterRecord): Peering {
+function forge(scene: AdversaryContext, own: ClusterRecord, other: ClusterRecord): Peering {
   const sideOf = ({ genesis }: ClusterRecord) => ({
     cluster: genesis.cluster,
     genesis: genesisHash(scene.pure, genesis),

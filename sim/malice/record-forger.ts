@@ -4,7 +4,7 @@ import type { ClusterRecord, ClusterTerms } from '../../core/schema/border-docum
 import { clusterRecordHash } from '../../core/peering/cluster-record.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { CLUSTER_NEWS, MAX_NEWS, type ClusterNews } from '../../core/schema/kinds.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** An epoch higher than any that an honest cluster uses. */
 const LATE_EPOCH = 2 ** 40;
@@ -16,7 +16,7 @@ const MAX_KNOWN = 32;
  * because the operators have not signed them. It also invents a few clusters every second. Their records are valid, but
  * no cluster has a peering with them.
  */
-export class RecordForger implements Malice {
+export class RecordForger implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   private readonly known: ClusterRecord[] = [];
   private readonly others: Peer[] = [];
@@ -36,7 +36,7 @@ export class RecordForger implements Malice {
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     const records = this.known.slice(0, MAX_NEWS / 2).map((record) => this.forge(scene, record));
     for (let i = records.length; i < MAX_NEWS; i++) records.push(this.found(scene, i));
     for (const to of this.others) {
@@ -59,12 +59,12 @@ export class RecordForger implements Malice {
     }
   }
 
-  private forge(scene: Scene, record: ClusterRecord): ClusterRecord {
+  private forge(scene: AdversaryContext, record: ClusterRecord): ClusterRecord {
     const bridges = [{ peer: scene.self, region: record.region, address: 'elsewhere' }];
     return sign(scene, { ...record, bridges, version: { epoch: LATE_EPOCH, version: scene.second } });
   }
 
-  private found(scene: Scene, i: number): ClusterRecord {
+  private found(scene: AdversaryContext, i: number): ClusterRecord {
     const cluster = `founded-${scene.second}-${i}`;
     const region = scene.ownRegion;
     return sign(scene, {
@@ -77,7 +77,7 @@ export class RecordForger implements Malice {
   }
 }
 
-function sign(scene: Scene, terms: ClusterTerms): ClusterRecord {
+function sign(scene: AdversaryContext, terms: ClusterTerms): ClusterRecord {
   const signature = scene.sign(clusterRecordHash(scene.pure, terms));
   return { ...terms, signatures: terms.genesis.operators.map((operator) => ({ operator, signature })) };
 }

@@ -2,13 +2,13 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ANSWER, RUN, type Answer } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { announceAs } from './manifest-liar.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** A compute node that advertises a false region. It rewrites requests so that its honest core accepts them. */
-export class RegionLiar implements Malice {
+export class RegionLiar implements MaliciousBehaviour {
   readonly tickUs = 0;
 
-  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+  onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     const { region } = scene;
     announceAs(envelope, scene, (manifest) => ({ ...manifest, region }));
     const isOwn = envelope.kind === ANSWER && (envelope.body as Answer).servedBy === scene.self;
@@ -16,7 +16,7 @@ export class RegionLiar implements Malice {
     return true;
   }
 
-  onIncoming(envelope: Envelope, scene: Scene): boolean {
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     if (envelope.kind !== RUN) return true;
     const spec = envelope.body as RequestSpec;
     if (spec.allowedRegions.includes(scene.ownRegion)) return true;

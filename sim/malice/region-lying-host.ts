@@ -1,6 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_COPY, POD_KEY_COPY, POD_WRITE } from '../../core/schema/kinds.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 const GIVEN: readonly number[] = [POD_COPY, POD_KEY_COPY, POD_WRITE];
 
@@ -8,14 +8,14 @@ const GIVEN: readonly number[] = [POD_COPY, POD_KEY_COPY, POD_WRITE];
  * A pod host whose manifest has a false region from its first boot (see `manifestOf`). Its own core believes the
  * manifest, as all other nodes do, because nothing can prove a machine's location.
  */
-export class RegionLyingHost implements Malice {
+export class RegionLyingHost implements MaliciousBehaviour {
   readonly tickUs = 0;
 
   onOutgoing(): boolean {
     return true;
   }
 
-  onIncoming({ kind }: Envelope, scene: Scene): boolean {
+  onIncoming({ kind }: Envelope, scene: AdversaryContext): boolean {
     if (GIVEN.includes(kind)) scene.touch();
     return true;
   }

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { CROSS, type Cross } from '../../core/schema/kinds.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** The bridge keeps its first and last `KEPT` envelopes, and replays `AGAIN` of them every second. */
 const KEPT = 32;
@@ -12,7 +12,7 @@ const AGAIN = 4;
  * nodes, where the signature does not match the receiver. It also resends its latest cross-cluster request as if that
  * request had travelled in a loop.
  */
-export class ReplayingBridge implements Malice {
+export class ReplayingBridge implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   private readonly early: Envelope[] = [];
   private readonly late: Envelope[] = [];
@@ -29,7 +29,7 @@ export class ReplayingBridge implements Malice {
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     if (this.brought !== null) scene.send(circled(this.brought));
     this.brought = null;
     const seen = [...this.early, ...this.late];

@@ -3,11 +3,11 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { DEAD, SUSPECT, type Member } from '../../core/membership/member.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { GOSSIP } from '../../core/schema/kinds.ts';
-import type { Malice, Scene } from './malice.ts';
-import { membersToldBy } from './told-members.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
+import { membersCarriedBy } from './told-members.ts';
 
 /** A member that falsely reports other members as suspect or dead every second, and cites third nodes as the source. */
-export class RumourMonger implements Malice {
+export class RumourMonger implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   /** The latest gossip record of each member. */
   private readonly heard = new Map<Peer, Member>();
@@ -22,7 +22,7 @@ export class RumourMonger implements Malice {
     return true;
   }
 
-  onTick(scene: Scene): void {
+  onTick(scene: AdversaryContext): void {
     const items = scene.neighbours.flatMap((peer) => {
       const known = this.heard.get(peer);
       if (known === undefined || !scene.isInShare(scene.keyOf(peer), scene.second)) return [];
@@ -52,7 +52,7 @@ export class RumourMonger implements Malice {
 
   /** Keeps each member's record with the highest incarnation. */
   private listen({ kind, body }: Envelope): void {
-    for (const told of membersToldBy(kind, body)) {
+    for (const told of membersCarriedBy(kind, body)) {
       const known = this.heard.get(told.peer);
       if (known === undefined || told.incarnation > known.incarnation) this.heard.set(told.peer, told);
     }

@@ -1,20 +1,20 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ASK, REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { NO_CAPABLE_NODE } from '../../core/schema/outcomes.ts';
-import type { Malice, Scene } from './malice.ts';
+import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** Random key that selects between refusing a request and ignoring it. */
 const HOW = 1;
 
 /** A gateway that censors a share of the requests. It refuses half of those and ignores the other half. */
-export class SelectiveGateway implements Malice {
+export class SelectiveGateway implements MaliciousBehaviour {
   readonly tickUs = 0;
 
   onOutgoing(): boolean {
     return true;
   }
 
-  onIncoming(envelope: Envelope, scene: Scene): boolean {
+  onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     const { kind, from, origin, originBoot, n, attempt } = envelope;
     const asker = scene.keyOf(origin);
     // The choice depends on the request id, so a retry is censored too.

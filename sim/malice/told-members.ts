@@ -3,7 +3,7 @@ import type { Member } from '../../core/membership/member.ts';
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../core/schema/kinds.ts';
 
 /** Returns the membership records that a message carries. */
-export function membersToldBy(kind: number, body: unknown): readonly Member[] {
+export function membersCarriedBy(kind: number, body: unknown): readonly Member[] {
   if (kind === MEMBERS) return (body as Members).rows;
   if (kind === FIND_MEMBERS) return [(body as FindMembers).own];
   return kind === PING || kind === ACK || kind === GOSSIP ? (body as GossipUpdates).items : [];

@@ -1,9 +1,9 @@
 import { balanceOf } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import type { Payment, Spending, Subscription, Use } from '../../core/economy/ledger/documents.ts';
-import { LEDGER_ASKED } from '../../core/economy/ledger/ledger.ts';
-import { joinUses, type Records } from '../../core/economy/ledger/records.ts';
-import { USES_ASKED, USES_PAGE, type UsesAsked, type UsesPage } from '../../core/economy/usage/queries.ts';
+import { LEDGER_QUERY } from '../../core/economy/ledger/ledger.ts';
+import { mergeUses, type Records } from '../../core/economy/ledger/records.ts';
+import { USES_QUERY, USES_PAGE, type UsesQuery, type UsesPage } from '../../core/economy/usage/queries.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
@@ -108,7 +108,7 @@ export class Billing {
       this.plan(i, world.nowUs + READ_US);
       return;
     }
-    account.uses = joinUses(world.identities, [...account.uses, ...account.heard]);
+    account.uses = mergeUses(world.identities, [...account.uses, ...account.heard]);
     account.heard = null;
     if (world.payers.tariffsOf(treasurer.cluster, account.payer.user).length === 0) {
       this.plan(i, world.nowUs + READ_US);
@@ -118,12 +118,12 @@ export class Billing {
     this.plan(i, startOfMonth(parameters, month + 1) - WALL_EPOCH_US + this.momentOf(account));
   }
 
-  private ask(account: number, gateway: number, after: UsesAsked['after']): void {
+  private ask(account: number, gateway: number, after: UsesQuery['after']): void {
     const { world, treasurer, accounts } = this;
     const { speaker, cluster } = treasurer;
     const machine = world.client.gatewayOf(speaker, cluster, gateway);
-    const body: UsesAsked = { subscriber: accounts[account].payer.user, after };
-    this.asked.set(world.operators.say(speaker, machine, USES_ASKED, body), [gateway, account]);
+    const body: UsesQuery = { subscriber: accounts[account].payer.user, after };
+    this.asked.set(world.operators.say(speaker, machine, USES_QUERY, body), [gateway, account]);
   }
 
   /** Handles a gateway's reply to an operator. */
@@ -148,7 +148,7 @@ export class Billing {
     const billedMicros = Math.max(0, -balance);
     // On receiving a bill, the subscriber reads the ledger.
     const gateway = world.client.gatewayOf(user, treasurer.cluster, 0);
-    world.client.sendTo(gateway, user, LEDGER_ASKED, NO_REQUEST, { after: '' });
+    world.client.sendTo(gateway, user, LEDGER_QUERY, NO_REQUEST, { after: '' });
     account.bill = { wallUs: nowWallUs, micros: billedMicros, rebates: rebates.length };
     const micros = habit === 'never' ? 0 : Math.min(billedMicros, budgetMicros);
     account.owesMicros = billedMicros - micros;

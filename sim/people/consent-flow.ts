@@ -10,7 +10,7 @@ import type {
 import type { OwnedPod } from './owned-pod.ts';
 
 /** The owner's responses to one round of a consent proposal. A time is Infinity until the event occurs. */
-export interface SaidOfRound {
+export interface ConsentRound {
   readonly proposal: Proposal;
   understood: Word | null;
   decided: Word | null;
@@ -47,7 +47,7 @@ export interface ConsentFlow {
   /** Lifetime of the authorisation. Infinity means as long as requested. */
   readonly lastsUs: number;
   readonly begunUs: number;
-  readonly rounds: SaidOfRound[];
+  readonly rounds: ConsentRound[];
   /** The state as the proposer sees it. */
   state: 'open' | 'permitted' | 'refused';
   permission: Permission | null;

@@ -13,22 +13,22 @@ import {
   type Withdrawal,
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
-import { takenWith } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
 import type { PodConsented, Receipt } from '../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { signProposal, signWithdrawal, signWord } from './signed-consent.ts';
 import {
-  allowBeforehand,
+  authoriseInAdvance,
   authorisationOf,
   endOf,
   locksLeft,
   permissionUnder,
   wordUnder,
 } from './consent-patterns.ts';
-import { drawIntentions } from './consent-intentions.ts';
+import { sampleIntentions } from './consent-intentions.ts';
 import { ConsentRequests, type ConsentAct } from './consent-requests.ts';
-import type { ConsentFlow, Fate, SaidOfRound } from './consent-flow.ts';
+import type { ConsentFlow, Fate, ConsentRound } from './consent-flow.ts';
 import type { OwnedPod } from './owned-pod.ts';
 import type { ResolvedConsent } from '../scenario/pods/resolved-pods.ts';
 import { drawKeyed } from '../engine/seeds.ts';
@@ -37,11 +37,11 @@ import type { World } from '../world/world.ts';
 import { isGone } from './pod-actions.ts';
 
 /** Polling interval of both parties. */
-const LOOK_US = 2_000_000;
+const POLL_US = 2_000_000;
 /** Delay before the owner decides on a deferred proposal. */
 const DEFERRED_US = 5_000_000;
 /** Time after which a proposer gives up. */
-const PATIENCE_US = 60_000_000;
+const TIMEOUT_US = 60_000_000;
 
 /** Wire value of a rejection at the second lock (the decision). */
 const REJECTED = 3;
@@ -83,7 +83,7 @@ export class ConsentFlows implements Actor {
   ): ConsentFlow {
     const number = 1 + this.all.filter((other) => other.proposer === proposer).length;
     const root = this.rootOf(pod, proposer, number);
-    const { fate, lastsUs, noticesAfterUs, ...intentions } = drawIntentions(consent, root);
+    const { fate, lastsUs, noticesAfterUs, ...intentions } = sampleIntentions(consent, root);
     // Request twice the authorised duration, so that the proposer keeps trying after the consent expires.
     const untilWallUs = Math.min(wanted.untilWallUs, WALL_EPOCH_US + this.world.nowUs + 2 * lastsUs);
     const isDelegated = fate === 'delegated' || fate === 'emergency';
@@ -121,7 +121,7 @@ export class ConsentFlows implements Actor {
     if ((slot & 1) === 1) {
       const unanswered = this.requests.lookAfter(slot >> 1);
       // Retry after a timeout.
-      if (unanswered !== null && unanswered.flow !== null) this.goOnRefused(unanswered.flow, unanswered.act);
+      if (unanswered !== null && unanswered.flow !== null) this.retry(unanswered.flow, unanswered.act);
       return;
     }
     const flow = this.all[slot >> 4];
@@ -142,20 +142,20 @@ export class ConsentFlows implements Actor {
     const code = kind === REFUSED ? (body as Refused).code : null;
     if (flow === null) {
       if (code === null && act === 'receipts') this.takeOver(pod, body as PodConsented);
-    } else if (code === null) this.goOn(flow, act, (body as PodConsented).book);
+    } else if (code === null) this.onReply(flow, act, (body as PodConsented).book);
     else if (code === CONSENT_REQUIRED && act === 'ask') this.learn(flow, EMPTY_CONSENT_LOG);
     // The pod has been deleted or has expired.
     else if (code === NO_ELIGIBLE_NODE && isGone(this.world, pod)) this.giveUp(flow);
-    else this.goOnRefused(flow, act);
+    else this.retry(flow, act);
   }
 
   onConnectionRefused(envelope: Envelope): void {
     this.requests.onConnectionRefused(envelope);
   }
 
-  private goOn(flow: ConsentFlow, act: ConsentAct, log: ConsentLog): void {
-    if (act === 'propose') this.schedule(flow, PROPOSER_LOOKS, LOOK_US);
-    else if (act === 'allow' && locksLeft(flow).length > 0) this.schedule(flow, OWNER_LOOKS, LOOK_US);
+  private onReply(flow: ConsentFlow, act: ConsentAct, log: ConsentLog): void {
+    if (act === 'propose') this.schedule(flow, PROPOSER_LOOKS, POLL_US);
+    else if (act === 'allow' && locksLeft(flow).length > 0) this.schedule(flow, OWNER_LOOKS, POLL_US);
     else if (act === 'ask') this.learn(flow, log);
     else if (act === 'look') this.answer(flow, log);
     else if (act === 'withdraw') flow.withdrawnUs = Math.min(flow.withdrawnUs, this.world.nowUs);
@@ -163,13 +163,13 @@ export class ConsentFlows implements Actor {
   }
 
   /** Retries withdrawals and vetoes until they are in force, and other messages until the proposer's timeout. */
-  private goOnRefused(flow: ConsentFlow, act: ConsentAct): void {
-    if (act === 'withdraw') this.schedule(flow, WITHDRAWS, LOOK_US);
-    else if (act === 'veto') this.schedule(flow, VETOES, LOOK_US);
-    else if (this.world.nowUs > flow.begunUs + PATIENCE_US) this.giveUp(flow);
-    else if (act === 'allow') this.schedule(flow, DECIDES, LOOK_US);
-    else if (act === 'look' || act === 'answer') this.schedule(flow, OWNER_LOOKS, LOOK_US);
-    else this.schedule(flow, PROPOSER_LOOKS, LOOK_US);
+  private retry(flow: ConsentFlow, act: ConsentAct): void {
+    if (act === 'withdraw') this.schedule(flow, WITHDRAWS, POLL_US);
+    else if (act === 'veto') this.schedule(flow, VETOES, POLL_US);
+    else if (this.world.nowUs > flow.begunUs + TIMEOUT_US) this.giveUp(flow);
+    else if (act === 'allow') this.schedule(flow, DECIDES, POLL_US);
+    else if (act === 'look' || act === 'answer') this.schedule(flow, OWNER_LOOKS, POLL_US);
+    else this.schedule(flow, PROPOSER_LOOKS, POLL_US);
   }
 
   /** Updates the proposer's state from the consent log. */
@@ -190,10 +190,10 @@ export class ConsentFlows implements Actor {
       flow.permission = { proposal, pattern: null, understood, decided } as Permission;
       this.settle(flow, 'permitted');
     } else if (understood?.said === 2 || decided?.said === 3) this.settle(flow, 'refused');
-    else if (this.world.nowUs >= flow.begunUs + PATIENCE_US) this.settle(flow, 'refused');
+    else if (this.world.nowUs >= flow.begunUs + TIMEOUT_US) this.settle(flow, 'refused');
     else if (understood?.said === 1 || decided?.said === 2 || consentRequest === undefined)
       this.propose(flow, consentRequest !== undefined);
-    else this.schedule(flow, PROPOSER_LOOKS, LOOK_US);
+    else this.schedule(flow, PROPOSER_LOOKS, POLL_US);
   }
 
   private giveUp(flow: ConsentFlow): void {
@@ -248,15 +248,15 @@ export class ConsentFlows implements Actor {
   private answer(flow: ConsentFlow, log: ConsentLog): void {
     const last = flow.rounds[flow.rounds.length - 1];
     const consentRequest = matterOf(log, last);
-    const isOver = flow.state === 'refused' || this.world.nowUs > flow.begunUs + PATIENCE_US;
+    const isOver = flow.state === 'refused' || this.world.nowUs > flow.begunUs + TIMEOUT_US;
     if (consentRequest === undefined || last.understood !== null || last.decided !== null) {
-      if (consentRequest !== undefined && !isKnown(consentRequest, last)) this.tell(flow, last);
-      else if (!isOver && last.authorisedUs === Infinity) this.schedule(flow, OWNER_LOOKS, LOOK_US);
+      if (consentRequest !== undefined && !isKnown(consentRequest, last)) this.sendAnswer(flow, last);
+      else if (!isOver && last.authorisedUs === Infinity) this.schedule(flow, OWNER_LOOKS, POLL_US);
       return;
     }
     if (flow.pattern !== null) {
       for (const lock of locksLeft(flow)) this.sign(flow, last, lock, 0);
-      this.tell(flow, last);
+      this.sendAnswer(flow, last);
       return;
     }
     const fate: Fate = flow.rounds.length === 1 ? flow.fate : 'execute';
@@ -264,20 +264,20 @@ export class ConsentFlows implements Actor {
     if (fate === 'execute') this.sign(flow, last, SECOND_LOCK, 0);
     else if (fate === 'defer') this.sign(flow, last, SECOND_LOCK, 1);
     else if (fate === 'modify') this.sign(flow, last, SECOND_LOCK, 2);
-    this.tell(flow, last);
+    this.sendAnswer(flow, last);
     if (fate === 'defer') this.schedule(flow, DECIDES, DEFERRED_US);
-    else if (fate === 'clarify' || fate === 'modify') this.schedule(flow, OWNER_LOOKS, LOOK_US);
+    else if (fate === 'clarify' || fate === 'modify') this.schedule(flow, OWNER_LOOKS, POLL_US);
   }
 
   /** Signs the owner's advance authorisation (pattern) once, and sends it. */
   private allow(flow: ConsentFlow): void {
-    const isOver = flow.state !== 'open' || this.world.nowUs > flow.begunUs + PATIENCE_US;
+    const isOver = flow.state !== 'open' || this.world.nowUs > flow.begunUs + TIMEOUT_US;
     if (flow.pattern !== null && isOver) return;
     if (flow.pattern === null) {
       const { nowUs } = this.world;
       const [first] = flow.rounds;
       const left = locksLeft(flow);
-      flow.pattern = allowBeforehand(this.world, flow);
+      flow.pattern = authoriseInAdvance(this.world, flow);
       this.scheduleVeto(flow);
       if (!left.includes(FIRST_LOCK)) first.understoodUs = nowUs;
       if (!left.includes(SECOND_LOCK)) this.noteAuthorised(flow, first);
@@ -300,7 +300,11 @@ export class ConsentFlows implements Actor {
 
   private takeOver(pod: OwnedPod, { receipts, taken }: PodConsented): void {
     pod.log.push(...(receipts as Receipt[]));
-    this.requests.sayOfReceipts(pod, 'take', takenWith(this.world.identities, taken, receipts as Receipt[]));
+    this.requests.sayOfReceipts(
+      pod,
+      'take',
+      acknowledgeReceipts(this.world.identities, taken, receipts as Receipt[]),
+    );
   }
 
   private decideLater(flow: ConsentFlow): void {
@@ -310,11 +314,11 @@ export class ConsentFlows implements Actor {
     }
     const last = flow.rounds[flow.rounds.length - 1];
     this.sign(flow, last, SECOND_LOCK, 0);
-    this.tell(flow, last);
+    this.sendAnswer(flow, last);
   }
 
   /** Signs the owner's or delegate's response at one lock. It counts as given from now, before any host receives it. */
-  private sign(flow: ConsentFlow, round: SaidOfRound, lock: 1 | 2, said: number): void {
+  private sign(flow: ConsentFlow, round: ConsentRound, lock: 1 | 2, said: number): void {
     const { identities, nowUs } = this.world;
     const { owner, id } = flow.pod;
     const last = lock === FIRST_LOCK ? [round.understood] : [round.decided, round.veto];
@@ -333,7 +337,7 @@ export class ConsentFlows implements Actor {
     if (said === 0) this.noteAuthorised(flow, round);
   }
 
-  private noteAuthorised(flow: ConsentFlow, round: SaidOfRound): void {
+  private noteAuthorised(flow: ConsentFlow, round: ConsentRound): void {
     round.authorisedUs = this.world.nowUs;
     if (flow.withdrawsAfterUs < Infinity) this.schedule(flow, WITHDRAWS, 1_000_000 + flow.withdrawsAfterUs);
     if (flow.pattern === null) this.scheduleVeto(flow);
@@ -359,7 +363,7 @@ export class ConsentFlows implements Actor {
     });
   }
 
-  private tell(flow: ConsentFlow, { proposal, understood, decided }: SaidOfRound): void {
+  private sendAnswer(flow: ConsentFlow, { proposal, understood, decided }: ConsentRound): void {
     this.requests.say(flow, 'answer', flow.delegate, {
       matters: [{ proposal, understood, decided }],
     });
@@ -407,11 +411,11 @@ export class ConsentFlows implements Actor {
   }
 }
 
-function matterOf({ matters }: ConsentLog, { proposal }: SaidOfRound): ConsentRequest | undefined {
+function matterOf({ matters }: ConsentLog, { proposal }: ConsentRound): ConsentRequest | undefined {
   return matters.find((consentRequest) => consentRequest.proposal.signature === proposal.signature);
 }
 
-function isKnown(consentRequest: ConsentRequest, { understood, decided }: SaidOfRound): boolean {
+function isKnown(consentRequest: ConsentRequest, { understood, decided }: ConsentRound): boolean {
   return (
     consentRequest.understood?.signature === understood?.signature &&
     consentRequest.decided?.signature === decided?.signature

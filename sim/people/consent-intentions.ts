@@ -10,7 +10,7 @@ const [FATE, NOTICE, CHANGE, WHEN, VETO, VETO_WHEN] = [1, 2, 3, 4, 5, 6];
 const NOTICE_US = 4_000_000;
 
 /** Samples how an owner will respond to a proposal. `root` is the proposal's random word. */
-export function drawIntentions(
+export function sampleIntentions(
   consent: ResolvedConsent,
   root: number,
 ): Pick<ConsentFlow, 'fate' | 'withdrawsAfterUs' | 'vetoesAfterUs' | 'lastsUs'> & {

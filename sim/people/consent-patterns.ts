@@ -31,7 +31,7 @@ export function authorisationOf({ fate }: Pick<ConsentFlow, 'fate'>): number {
 }
 
 /** Signs an advance authorisation (pattern) that matches exactly this flow's request. */
-export function allowBeforehand(world: World, flow: ConsentFlow): Pattern {
+export function authoriseInAdvance(world: World, flow: ConsentFlow): Pattern {
   const { pod, proposer, wanted, delegate } = flow;
   const { use, purpose, uses } = wanted;
   const wallUs = world.podOwners.deviceWallUs(pod, flow.index);

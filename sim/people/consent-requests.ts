@@ -12,8 +12,8 @@ import type { OwnedPod } from './owned-pod.ts';
 
 /** A distinct boot number separates consent requests from the same person's other requests. */
 export const CONSENT_FLOW_BOOT = 1;
-const AGAIN_US = 3_000_000;
-const TIME_US = 10_000_000;
+const RETRY_US = 3_000_000;
+const TIMEOUT_US = 10_000_000;
 
 export type ConsentAct =
   | 'allow'
@@ -70,7 +70,7 @@ export class ConsentRequests {
     const { owner, number } = pod;
     const own = this.ofPerson.get(person) ?? [];
     this.ofPerson.set(person, own);
-    const time = { timeLeftUs: TIME_US, notAfterWallUs: WALL_EPOCH_US + nowUs + TIME_US };
+    const time = { timeLeftUs: TIMEOUT_US, notAfterWallUs: WALL_EPOCH_US + nowUs + TIMEOUT_US };
     const request: PendingRequest = {
       index: this.all.length,
       pod,
@@ -78,7 +78,7 @@ export class ConsentRequests {
       act,
       person,
       n: own.length + 1,
-      dueUs: nowUs + TIME_US,
+      dueUs: nowUs + TIMEOUT_US,
       body: { owner, number, told: { ...EMPTY_CONSENT_LOG, ...told }, taken, ...time },
       gateway: 0,
       attempt: 0,
@@ -130,7 +130,7 @@ export class ConsentRequests {
     // Both parties use the gateways of the pod's cluster.
     const cluster = world.podOwners.clusterOf(pod.owner);
     world.client.say(person, cluster, request, POD_CONSENT, body, CONSENT_FLOW_BOOT);
-    world.schedulePlan(world.consentFlows, world.nowUs + AGAIN_US, person, 2 * request.index + 1);
+    world.schedulePlan(world.consentFlows, world.nowUs + RETRY_US, person, 2 * request.index + 1);
   }
 
   private end(request: PendingRequest, code: number): void {

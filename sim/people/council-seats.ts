@@ -8,7 +8,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
  * Returns the regional decisions that this operator must submit to the council: their own election and, if they are
  * seated, recalls.
  */
-export function findSeatings(council: Chain, region: Chain, operator: Peer): Change[] {
+export function findSeatChanges(council: Chain, region: Chain, operator: Peer): Change[] {
   const track = council.rules.tracks.find(({ name }) => name === SEATS_TRACK);
   const isSeated = council.rules.seats.some((seat) => seat.operator === operator);
   if (track === undefined) return [];

@@ -1,12 +1,12 @@
 import {
   REMITTANCE,
-  REMITTANCE_TAKEN,
-  type RemittanceTaken,
+  REMITTANCE_RESULT,
+  type RemittanceResult,
 } from '../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Account, Statement } from '../../core/economy/settlement/documents.ts';
 import {
-  SETTLEMENT_ASKED,
+  SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,
   type SettlementPage,
 } from '../../core/economy/settlement/messages.ts';
@@ -21,7 +21,7 @@ import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 
 /** Interval for polling statements and payments. */
-const LOOK_US = 5_000_000;
+const POLL_US = 5_000_000;
 const ALL_PPM = 1_000_000;
 
 /** The state of one cluster's claim against another. */
@@ -97,7 +97,7 @@ export class Creditors implements Actor {
 
   private plan(slot: number): void {
     const { world } = this;
-    world.schedulePlan(this, Math.max(world.nowUs, 0) + LOOK_US, this.claims[slot].creditor, slot);
+    world.schedulePlan(this, Math.max(world.nowUs, 0) + POLL_US, this.claims[slot].creditor, slot);
   }
 
   act(slot: number): void {
@@ -105,7 +105,7 @@ export class Creditors implements Actor {
     // Fail over if the previous request got no reply.
     if (claim.saidAs !== '') claim.place++;
     const { account, number } = claim;
-    this.say(claim, SETTLEMENT_ASKED, { account, number, untilWallUs: 0, after: '' });
+    this.say(claim, SETTLEMENT_QUERY, { account, number, untilWallUs: 0, after: '' });
     this.plan(slot);
   }
 
@@ -120,7 +120,7 @@ export class Creditors implements Actor {
     if (claim === undefined) return;
     claim.saidAs = '';
     if (kind === SETTLEMENT_PAGE) this.read(claim, (body as SettlementPage).statement);
-    else if (kind === REMITTANCE_TAKEN && (body as RemittanceTaken).fault === '') {
+    else if (kind === REMITTANCE_RESULT && (body as RemittanceResult).fault === '') {
       claim.number++;
       this.note(claim);
     }

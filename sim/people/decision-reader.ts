@@ -5,7 +5,7 @@ import type { Page } from '../../core/governance/governance.ts';
 import type { Pure } from '../../core/kernel/peers.ts';
 
 /** The undecided documents that a node has returned. */
-class Open {
+class PendingDocuments {
   /** Hashes of all the documents. */
   readonly names = new Set<string>();
   readonly proposals = new Map<string, Proposal>();
@@ -14,17 +14,17 @@ class Open {
 }
 
 /** An operator's copy of a decision log, read from nodes page by page. */
-export class DecisionsRead {
+export class DecisionReader {
   /** Null until a node has returned the charter. */
   chain: Chain | null = null;
   /** The undecided documents as of the last complete read. */
-  open = new Open();
+  open = new PendingDocuments();
   /** The hash of the latest entry for each proposal title. */
   readonly entries = new Map<string, string>();
   private readonly pure: Pure;
   /** The threshold in the cluster's genesis record. */
   private readonly threshold: number;
-  private reading = new Open();
+  private reading = new PendingDocuments();
 
   constructor(pure: Pure, threshold: number) {
     this.pure = pure;
@@ -33,7 +33,7 @@ export class DecisionsRead {
 
   /** Starts a read and returns its offset. It rereads the last known entry, to detect that it was replaced. */
   begin(): number {
-    this.reading = new Open();
+    this.reading = new PendingDocuments();
     return this.chain?.height ?? 0;
   }
 

@@ -34,7 +34,7 @@ interface Term {
 }
 
 /** The simulator's interpretation of one node's decision log. */
-interface Reading {
+interface LogView {
   readonly effects: readonly Effect[];
   /** The electorate for each height, including the next entry. */
   readonly voters: readonly (readonly Voter[])[];
@@ -52,7 +52,7 @@ export interface Voter {
 }
 
 /** The changes decided by a node's cluster and by its council. */
-export interface Settled {
+export interface DecidedEffects {
   readonly own: readonly Effect[];
   readonly council: readonly Effect[];
 }
@@ -80,15 +80,15 @@ const UNVOTED = [
 
 const NOTHING: readonly Effect[] = [];
 /** Cache keyed by the `Chain` object, which is replaced with every entry. */
-const known = new WeakMap<Chain, Reading>();
+const known = new WeakMap<Chain, LogView>();
 
 /** Derives the settings in force from the nodes' decision logs, independently of the core. Invariants use it as an oracle. */
-export class Settlements {
+export class DecidedSettings {
   private readonly scopes: readonly Scope[];
   private readonly scenario: ResolvedScenario;
   private readonly machines: readonly Machine[];
   /** Cache keyed by cluster, scope and head, because nodes with the same log give the same result. */
-  private readonly readings = new Map<string, Reading>();
+  private readonly readings = new Map<string, LogView>();
 
   constructor(scenario: ResolvedScenario, scopes: readonly Scope[], machines: readonly Machine[]) {
     this.scenario = scenario;
@@ -97,7 +97,7 @@ export class Settlements {
   }
 
   /** Returns the decisions in a node's own logs, as of `wallUs`. */
-  heardBy(machine: Machine, wallUs: number): Settled {
+  heardBy(machine: Machine, wallUs: number): DecidedEffects {
     const own = this.effectsOf(
       machine,
       this.scopes.find(({ cluster }) => cluster === machine.spec.cluster),
@@ -190,7 +190,7 @@ export class Settlements {
     return this.read(machine, scope)?.effects ?? NOTHING;
   }
 
-  private read({ node, spec }: Machine, scope: Scope | undefined): Reading | null {
+  private read({ node, spec }: Machine, scope: Scope | undefined): LogView | null {
     const held = (node.features['governance'] as Scopes | null)?.scopes.get(scope?.key ?? '');
     if (scope === undefined || held === undefined) return null;
     const { chain } = held.archive;
@@ -226,7 +226,7 @@ export function isOn(
   return wallUs >= fromWallUs && wallUs < untilWallUs;
 }
 
-interface About {
+interface LogContext {
   readonly tracks: readonly Track[];
   /** The node's region, which matters because releases are trialled in one region. */
   readonly region: string;
@@ -237,9 +237,9 @@ interface About {
 /** Interprets a decision log. The resulting effects are ordered by start time. */
 function readChain(
   { archive }: Governance,
-  { tracks, region, threshold }: About,
+  { tracks, region, threshold }: LogContext,
   idOf: (peer: number) => string,
-): Reading {
+): LogView {
   const isCouncil = archive.charter.scope.startsWith('council ');
   let effects: Effect[] = [];
   const founders = archive.charter.tellers.map(({ operator, teller }, at): Seat => ({

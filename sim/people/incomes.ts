@@ -1,6 +1,6 @@
 /** The exponent is searched in steps of 2^-10, up to 16. */
 const ROOTS = 10;
-const MOST_STEPS = 1 << 14;
+const MAX_STEPS = 1 << 14;
 
 /**
  * Returns log-logistically distributed incomes in ascending order. The exponent is fitted to the Gini coefficient
@@ -9,7 +9,7 @@ const MOST_STEPS = 1 << 14;
 export function incomesOf(count: number, meanMicros: number, inequalityPpm: number): number[] {
   const roots = Array.from({ length: count }, (_, i) => rootOf((i + 0.5) / (count - i - 0.5)));
   let steps = 0;
-  for (let step = MOST_STEPS / 2; step >= 1; step /= 2)
+  for (let step = MAX_STEPS / 2; step >= 1; step /= 2)
     if (giniOf(roots.map((root) => power(root, steps + step))) * 1_000_000 <= inequalityPpm) steps += step;
   const shares = roots.map((root) => power(root, steps));
   const sum = shares.reduce((all, share) => all + share, 0);

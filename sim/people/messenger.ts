@@ -1,19 +1,19 @@
 import { KNOWN } from '../../core/governance/documents/archive.ts';
 import {
-  GOVERNANCE_ASKED,
-  GOVERNANCE_BROUGHT,
+  GOVERNANCE_QUERY,
+  GOVERNANCE_SUBMIT,
   GOVERNANCE_PAGE,
-  GOVERNANCE_TAKEN,
+  GOVERNANCE_SUBMITTED,
   type Page,
-  type Taken,
+  type GovernanceSubmitted,
 } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { DecisionsRead } from './decision-reader.ts';
+import type { DecisionReader } from './decision-reader.ts';
 import type { SignedDocument } from './signed-governance.ts';
 
 /** Timeout after which an operator tries another node. */
-const PATIENCE_US = 5 * SECOND_US;
+const FAILOVER_US = 5 * SECOND_US;
 
 /** A document that an operator resubmits until the cluster has it. */
 export interface Delivery {
@@ -28,7 +28,7 @@ export interface Delivery {
 }
 
 /** A message to a node. `place` is that node's offset from the operator's own. */
-export interface Said {
+export interface OutgoingMessage {
   readonly kind: number;
   readonly n: number;
   readonly place: number;
@@ -37,7 +37,7 @@ export interface Said {
 
 /** An operator's governance client. It polls the decision log and submits documents, with retries and failover. */
 export class Messenger {
-  private readonly read: DecisionsRead;
+  private readonly read: DecisionReader;
   /** The log to read. Null means the cluster's own. */
   private readonly chain: string | null;
   private readonly everyUs: number;
@@ -50,7 +50,7 @@ export class Messenger {
   /** When the oldest unanswered request was sent, or null. */
   private waitsSinceUs: number | null = null;
 
-  constructor(read: DecisionsRead, chain: string | null, firstUs: number, everyUs: number) {
+  constructor(read: DecisionReader, chain: string | null, firstUs: number, everyUs: number) {
     this.read = read;
     this.chain = chain;
     this.lookUs = firstUs;
@@ -64,22 +64,22 @@ export class Messenger {
   /** The time at which `speak` should be called next. */
   get nextUs(): number {
     let nextUs = this.lookUs;
-    if (this.waitsSinceUs !== null) nextUs = Math.min(nextUs, this.waitsSinceUs + PATIENCE_US);
+    if (this.waitsSinceUs !== null) nextUs = Math.min(nextUs, this.waitsSinceUs + FAILOVER_US);
     for (const { dueUs } of this.deliveries) nextUs = Math.min(nextUs, dueUs);
     return nextUs;
   }
 
   /** Returns the messages that are due. */
-  speak(nowUs: number): Said[] {
-    if (this.waitsSinceUs !== null && nowUs >= this.waitsSinceUs + PATIENCE_US) this.turnToNext(nowUs);
+  speak(nowUs: number): OutgoingMessage[] {
+    if (this.waitsSinceUs !== null && nowUs >= this.waitsSinceUs + FAILOVER_US) this.turnToNext(nowUs);
     this.deliveries = this.deliveries.filter(({ untilUs }) => nowUs < untilUs);
-    const said: Said[] = [];
+    const said: OutgoingMessage[] = [];
     for (const delivery of this.deliveries) {
       if (nowUs < delivery.dueUs) continue;
       delivery.n = ++this.n;
-      delivery.dueUs = nowUs + this.everyUs + PATIENCE_US;
+      delivery.dueUs = nowUs + this.everyUs + FAILOVER_US;
       const body = { documents: [delivery.paper.document] };
-      said.push({ kind: GOVERNANCE_BROUGHT, n: delivery.n, place: this.place + delivery.aside, body });
+      said.push({ kind: GOVERNANCE_SUBMIT, n: delivery.n, place: this.place + delivery.aside, body });
     }
     if (nowUs >= this.lookUs) {
       this.lookUs = nowUs + this.everyUs;
@@ -89,17 +89,17 @@ export class Messenger {
     return said;
   }
 
-  private askFrom(from: number): Said {
+  private askFrom(from: number): OutgoingMessage {
     this.askedFrom = from;
     this.askedN = ++this.n;
-    return { kind: GOVERNANCE_ASKED, n: this.n, place: this.place, body: { from, chain: this.chain } };
+    return { kind: GOVERNANCE_QUERY, n: this.n, place: this.place, body: { from, chain: this.chain } };
   }
 
   /** Handles a reply. Returns the next page request, true if the log has been read to the end, or otherwise false. */
-  hear({ kind, n, body }: Envelope, nowUs: number): Said | boolean {
-    if (kind === GOVERNANCE_TAKEN) {
+  hear({ kind, n, body }: Envelope, nowUs: number): OutgoingMessage | boolean {
+    if (kind === GOVERNANCE_SUBMITTED) {
       this.waitsSinceUs = null;
-      const [fault] = (body as Taken).faults;
+      const [fault] = (body as GovernanceSubmitted).faults;
       // The node may lack a document that this one depends on, so try another node.
       const isRefused =
         fault !== '' && fault !== KNOWN && this.deliveries.some((delivery) => delivery.n === n);

@@ -1,12 +1,12 @@
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import type { Taken } from '../../core/economy/ledger/ledger.ts';
-import { MAX_TOLD } from '../../core/economy/ledger/state.ts';
+import type { LedgerSubmitted } from '../../core/economy/ledger/ledger.ts';
+import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 
 /** Delay before trying another node after a timeout or rejection. */
-const PATIENCE_US = 5 * SECOND_US;
+const FAILOVER_US = 5 * SECOND_US;
 /** One node may lack a prerequisite or disk space. After this many rejections, the document is considered invalid. */
-const MOST_REFUSALS = 4;
+const MAX_REFUSALS = 4;
 
 interface Delivery {
   readonly document: LedgerDocument;
@@ -37,7 +37,7 @@ export class MoneyCourier {
 
   /** Returns the time at which `speak` should be called next. */
   nextUs(nowUs: number): number {
-    if (this.told.length > 0) return this.toldUs + PATIENCE_US;
+    if (this.told.length > 0) return this.toldUs + FAILOVER_US;
     let nextUs = Infinity;
     for (const { dueUs } of this.deliveries) {
       if (dueUs <= nowUs) return nowUs;
@@ -51,13 +51,13 @@ export class MoneyCourier {
     if (this.told.length > 0) this.place++;
     this.told = [];
     for (const delivery of this.deliveries)
-      if (delivery.dueUs <= nowUs && this.told.length < MAX_TOLD) this.told.push(delivery);
+      if (delivery.dueUs <= nowUs && this.told.length < MAX_PER_MESSAGE) this.told.push(delivery);
     this.toldUs = nowUs;
     return this.told.map(({ document }) => document);
   }
 
   /** Handles the reply to the last batch, and returns the accepted documents. */
-  hear({ faults }: Taken, nowUs: number): LedgerDocument[] {
+  hear({ faults }: LedgerSubmitted, nowUs: number): LedgerDocument[] {
     const { told } = this;
     this.told = [];
     if (faults.some((fault) => fault !== '')) this.place++;
@@ -69,8 +69,8 @@ export class MoneyCourier {
   }
 
   private refuse(delivery: Delivery, fault: string, atUs: number): void {
-    delivery.dueUs = atUs + PATIENCE_US;
-    if (++delivery.refusals < MOST_REFUSALS) return;
+    delivery.dueUs = atUs + FAILOVER_US;
+    if (++delivery.refusals < MAX_REFUSALS) return;
     this.deliveries.delete(delivery);
     this.refused.push({ atUs, document: delivery.document, fault });
   }

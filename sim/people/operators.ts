@@ -12,7 +12,7 @@ import type { World } from '../world/world.ts';
 
 const YEAR_US = 365 * 24 * 3_600 * 1_000_000;
 /** Retry interval for renewing or restoring an admission. */
-const AGAIN_US = 10_000_000;
+const RETRY_US = 10_000_000;
 
 /** Tasks, each with one schedule slot per node. Model rollouts use the slots after these. */
 const TO_JOIN = 0;
@@ -143,7 +143,7 @@ export class Operators implements Population {
     if (heldUntilUs === undefined) return;
     const dueUs = heldUntilUs - operators.renewBeforeUs;
     const { nowUs } = this.world;
-    this.plan(dueUs > nowUs ? dueUs : nowUs + AGAIN_US, machine, TO_RENEW);
+    this.plan(dueUs > nowUs ? dueUs : nowUs + RETRY_US, machine, TO_RENEW);
   }
 
   act(slot: number): void {
@@ -185,7 +185,7 @@ export class Operators implements Population {
     const machine = this.world.machines[this.world.identities.find(name) ?? -1];
     const isInForce = machine !== undefined && this.heldUntilUs.has(machine.index);
     if (isInForce && machine.spec.isRenewed !== false && machine.node.membership === null)
-      this.plan(this.world.nowUs + AGAIN_US, machine, TO_RESTORE);
+      this.plan(this.world.nowUs + RETRY_US, machine, TO_RESTORE);
   }
 
   private restore(machine: Machine): void {

@@ -18,7 +18,7 @@ const BUSY_US = 1_000_000;
 /** Delay after which another operator submits the previous peering version, which is stale by then. */
 const STALE_US = 5_000_000;
 /** Interval at which operators check that their bridges have the peering, because a restart loses it. */
-const LOOK_US = 10_000_000;
+const POLL_US = 10_000_000;
 
 /** An order, restricted to one cluster or one pod. */
 interface Task {
@@ -68,8 +68,8 @@ export class Orders implements Actor {
       }
       case 'peer':
       case 'unpeer':
-        this.tellBridges(order.between, cluster, world.nowUs === order.atUs + STALE_US);
-        this.schedule(slot, world.nowUs + (isFirst ? STALE_US : LOOK_US));
+        this.updateBridges(order.between, cluster, world.nowUs === order.atUs + STALE_US);
+        this.schedule(slot, world.nowUs + (isFirst ? STALE_US : POLL_US));
         return;
       case 'pull':
       case 'remove':
@@ -153,7 +153,7 @@ export class Orders implements Actor {
   }
 
   /** Sends the latest peering to the cluster's bridges that lack it, or the previous version to all of them if `isStale` is set. */
-  private tellBridges(between: readonly [string, string], cluster: number, isStale: boolean): void {
+  private updateBridges(between: readonly [string, string], cluster: number, isStale: boolean): void {
     const { world } = this;
     const { name } = world.scenario.clusters[cluster];
     const other = between.find((one) => one !== name)!;

@@ -12,13 +12,13 @@ import {
   type ErrorCode,
 } from '../../core/schema/outcomes.ts';
 
-export type PodAct = 'write' | 'read' | 'rule' | 'delete' | 'log';
+export type PodAction = 'write' | 'read' | 'rule' | 'delete' | 'log';
 
 /** A pod request and its outcome. */
 export interface PodRequest {
   readonly index: number;
   readonly pod: OwnedPod;
-  readonly act: PodAct;
+  readonly act: PodAction;
   /** The requester: the owner or another reader. */
   readonly person: Peer;
   readonly n: number;
@@ -111,7 +111,7 @@ export function createPod(
 }
 
 /** Initial values of a request's mutable fields. */
-const UNSAID = {
+const REQUEST_DEFAULTS = {
   content: null,
   policyVersion: 0,
   kind: 0,
@@ -123,16 +123,18 @@ const UNSAID = {
   endedUs: 0,
 } as const;
 
-export function createPodRequest(asked: Omit<PodRequest, keyof typeof UNSAID | 'askedOf'>): PodRequest {
-  return Object.assign(asked, UNSAID, { askedOf: [] });
+export function createPodRequest(
+  asked: Omit<PodRequest, keyof typeof REQUEST_DEFAULTS | 'askedOf'>,
+): PodRequest {
+  return Object.assign(asked, REQUEST_DEFAULTS, { askedOf: [] });
 }
 
 /** Returns the error code for a timeout. A read has no side effects, so its outcome is never unknown. */
-export function codeOfSilence({ act }: PodRequest): ErrorCode {
+export function timeoutCodeOf({ act }: PodRequest): ErrorCode {
   return act === 'read' ? DEADLINE_EXCEEDED : UNKNOWN_OUTCOME;
 }
 
 /** Returns a request's overall goal. Changing a policy can take several requests. */
-export function aimOf({ act, toward }: PodRequest): PodAct {
+export function aimOf({ act, toward }: PodRequest): PodAction {
   return toward > 0 ? 'rule' : act;
 }

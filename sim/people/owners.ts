@@ -36,10 +36,10 @@ import type { OwnedAgent } from './owned-agent.ts';
 import { consentTo } from './signed-consent.ts';
 import { forgeConsent } from './intruders.ts';
 
-const SILENCE_US = 3_000_000;
-const LOOK_US = 5_000_000;
+const RETRY_US = 3_000_000;
+const POLL_US = 5_000_000;
 /** Time past an agent's latest possible end after which its owner gives up. */
-const PATIENCE_US = 30_000_000;
+const GRACE_US = 30_000_000;
 /** Deadline for an agent to start. */
 const BEGIN_US = 20_000_000;
 /** Extra time to start if other people's consent is needed. */
@@ -229,7 +229,7 @@ export class Owners implements Population {
     earlier.push(agent);
     this.open++;
     if (!agent.isAsking) this.say(agent, AGENT, plan);
-    this.scheduleLook(agent, SILENCE_US);
+    this.scheduleLook(agent, RETRY_US);
     this.scheduleNext(group, i, n + 1, this.world.nowUs);
   }
 
@@ -334,25 +334,25 @@ export class Owners implements Population {
     const { nowUs } = this.world;
     const { plan } = agent;
     const beginUs = BEGIN_US + (agent.consentFlows.length > 0 ? ASKING_US : 0);
-    const givesUpUs = agent.askedUs + beginUs + 2 * plan.plan.budgetUs + PATIENCE_US;
-    const neverBegan = agent.state === null && nowUs > agent.askedUs + beginUs + PATIENCE_US;
+    const givesUpUs = agent.askedUs + beginUs + 2 * plan.plan.budgetUs + GRACE_US;
+    const neverBegan = agent.state === null && nowUs > agent.askedUs + beginUs + GRACE_US;
     if (nowUs >= givesUpUs || neverBegan) {
       this.end(agent, UNKNOWN_OUTCOME);
       return;
     }
-    let again = LOOK_US;
+    let again = POLL_US;
     if (agent.isAsking) {
       this.hearOwners(agent);
-      again = SILENCE_US;
+      again = RETRY_US;
     } else if (agent.state === null) {
-      if (nowUs - agent.lastHeardUs >= SILENCE_US) this.say(agent, AGENT, plan);
-      again = SILENCE_US;
+      if (nowUs - agent.lastHeardUs >= RETRY_US) this.say(agent, AGENT, plan);
+      again = RETRY_US;
     } else if (agent.state.state !== 0) {
       this.fetch(agent, agent.state.step);
-      again = SILENCE_US;
+      again = RETRY_US;
     } else if (agent.interruption !== 'none' && nowUs >= agent.begunUs + agent.interruptsAfterUs) {
       this.interrupt(agent);
-      again = SILENCE_US;
+      again = RETRY_US;
     } else this.say(agent, AGENTS, {});
     this.world.schedulePlan(this, nowUs + again, agent.owner, slot);
   }

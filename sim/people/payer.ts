@@ -31,7 +31,7 @@ export class Payer {
 
   /** Returns the marginal price of `tokens`. */
   priceOf(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): number {
-    this.turnPages(billing, wallUs);
+    this.rollOver(billing, wallUs);
     if (this.freeRequests < tariff.lifelineRequests) return 0;
     const metered = Math.max(0, this.prepaid + tokens - this.prepaidTokens);
     return roundUp(chargeTokens(this.cost, tariff, this.metered, metered)) - roundUp(this.cost);
@@ -44,7 +44,7 @@ export class Payer {
 
   /** Records an answered request. */
   note(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): void {
-    this.turnPages(billing, wallUs);
+    this.rollOver(billing, wallUs);
     if (this.freeRequests < tariff.lifelineRequests) {
       this.freeRequests++;
       return;
@@ -55,7 +55,7 @@ export class Payer {
     this.metered += tokens - prepaid;
   }
 
-  private turnPages(billing: Billing, wallUs: number): void {
+  private rollOver(billing: Billing, wallUs: number): void {
     const [day, month] = [dayOf(billing, wallUs), monthOf(billing, wallUs)];
     if (day > this.day) [this.day, this.freeRequests] = [day, 0];
     if (month <= this.month) return;

@@ -1,5 +1,5 @@
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
-import { smallestCoinOf } from '../../core/economy/billing/currencies.ts';
+import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../../core/economy/ledger/names.ts';
 import { findTariff, type TariffInForce } from '../../core/economy/billing/tariffs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -156,7 +156,7 @@ export class Payers {
 
   /** The smallest amount that can be paid in a currency, in micros. */
   coinOf(currency: string): number {
-    return smallestCoinOf(currency);
+    return minorUnitOf(currency);
   }
 
   /** Returns the tariffs on a running gateway, or the last known tariffs if all gateways are down. */

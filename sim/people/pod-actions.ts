@@ -9,7 +9,7 @@ import { NO_CAPABLE_NODE, OK, NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../co
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { forge } from './intruders.ts';
 import { permit, signProposal } from './signed-consent.ts';
-import type { OwnedPod, PodAct, PodRequest } from './owned-pod.ts';
+import type { OwnedPod, PodAction, PodRequest } from './owned-pod.ts';
 import type { ResolvedConsent, ResolvedPods } from '../scenario/pods/resolved-pods.ts';
 import type { World } from '../world/world.ts';
 import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
@@ -29,7 +29,7 @@ export const KIND_OF = {
 } as const;
 
 /** The default behaviour: owners consent to every proposal. */
-export const AGREEABLE: ResolvedConsent = {
+export const ALWAYS_CONSENT: ResolvedConsent = {
   clarifiedPpm: 0,
   rejectedPpm: 0,
   modifiedPpm: 0,
@@ -42,7 +42,11 @@ export const AGREEABLE: ResolvedConsent = {
 };
 
 /** Chooses the next operation on a pod from a uniform sample in ppm. */
-export function chooseAct(pods: ResolvedPods, pod: OwnedPod, ppm: number): PodAct | 'visit' | 'intrude' {
+export function chooseAction(
+  pods: ResolvedPods,
+  pod: OwnedPod,
+  ppm: number,
+): PodAction | 'visit' | 'intrude' {
   const hasWritten = pod.requests.some(
     ({ act, code }) => act === 'write' && (code === OK || code === UNKNOWN_OUTCOME),
   );

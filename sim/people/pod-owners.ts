@@ -13,7 +13,7 @@ import {
 import { READING_USE } from '../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
-import { takenWith } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
 import type { PodDeleted, PodFound, PodWritten } from '../../core/schema/pod-records.ts';
 import { vectorOf, type Dot } from '../../core/schema/pod-version.ts';
 import {
@@ -29,17 +29,17 @@ import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 import { EXPONENTIAL_PPM } from '../engine/exponential.ts';
 import {
   aimOf,
-  codeOfSilence,
+  timeoutCodeOf,
   createPod,
   createPodRequest,
   type OwnedPod,
-  type PodAct,
+  type PodAction,
   type PodRequest,
 } from './owned-pod.ts';
 import {
-  AGREEABLE,
+  ALWAYS_CONSENT,
   bodyOf,
-  chooseAct,
+  chooseAction,
   CONSENT_US,
   KIND_OF,
   signPolicy,
@@ -57,9 +57,9 @@ import type { Population } from './population.ts';
 import type { World } from '../world/world.ts';
 
 /** The retry interval, the grace period after a deadline, and the delay before following up on an unfinished operation. */
-const LOOK_US = 3_000_000;
-const PATIENCE_US = 3_000_000;
-const AGAIN_US = 5_000_000;
+const RETRY_US = 3_000_000;
+const GRACE_US = 3_000_000;
+const FOLLOW_UP_US = 5_000_000;
 /** Delay between the steps of a policy change. */
 const NEXT_STEP_US = 100_000;
 /** An owner acknowledges the receipts once there are this many. */
@@ -138,7 +138,7 @@ export class PodOwners implements Population {
 
   /** Returns how a pod's owner responds to consent proposals. */
   consentOf({ group }: OwnedPod): ResolvedConsent {
-    return this.groups[group].pods.consent ?? AGREEABLE;
+    return this.groups[group].pods.consent ?? ALWAYS_CONSENT;
   }
 
   /** Returns the wall clock of the signing device. Owners alternate between two devices, one of which runs ahead. */
@@ -210,7 +210,7 @@ export class PodOwners implements Population {
   /** Stores and acknowledges the receipts, before hosts reach their limit and refuse further accesses. */
   private keepLog(pod: OwnedPod, { receipts, taken }: PodFound['copy']): void {
     pod.log.push(...receipts);
-    pod.taken = takenWith(this.world.identities, taken, receipts);
+    pod.taken = acknowledgeReceipts(this.world.identities, taken, receipts);
     this.ask(pod, 'log', pod.owner, true);
   }
 
@@ -254,7 +254,7 @@ export class PodOwners implements Population {
     const pod = this.pods[first + Math.floor((draw(WHICH) * owners.length * pods.each) / 4294967296)];
     // Only one operation per pod may be open.
     if (pod.open !== null) return;
-    const act = chooseAct(pods, pod, (draw(WHAT) * 1_000_000) / 4294967296);
+    const act = chooseAction(pods, pod, (draw(WHAT) * 1_000_000) / 4294967296);
     if (act === 'visit' || act === 'intrude') {
       const visitor = owners[(owners.indexOf(pod.owner) + 1) % owners.length];
       if (act === 'visit' && pods.consent !== undefined) this.visit(pod, visitor, pods.consent);
@@ -296,7 +296,7 @@ export class PodOwners implements Population {
   /** Sends the next request towards `aim`. A policy change can take several requests. */
   private ask(
     pod: OwnedPod,
-    aim: PodAct,
+    aim: PodAction,
     person: Peer,
     isConsented: boolean,
     flow: ConsentFlow | null = null,
@@ -342,7 +342,7 @@ export class PodOwners implements Population {
     pod.open = request;
     this.open++;
     this.say(request);
-    this.scheduleLook(request, LOOK_US);
+    this.scheduleLook(request, RETRY_US);
     if (
       act === 'read' &&
       isConsented &&
@@ -367,13 +367,13 @@ export class PodOwners implements Population {
     const { nowUs } = this.world;
     const { pod, person } = request;
     if (request.endedUs === 0) {
-      if (nowUs >= request.dueUs + PATIENCE_US) this.end(request, codeOfSilence(request));
+      if (nowUs >= request.dueUs + GRACE_US) this.end(request, timeoutCodeOf(request));
       else if (nowUs < request.dueUs) {
         // Fail over after the second unanswered attempt.
         if (request.attempt > 1) request.gateway++;
         this.say(request);
       }
-      this.scheduleLook(request, LOOK_US);
+      this.scheduleLook(request, RETRY_US);
       return;
     }
     // Repeat a deletion until it is certified, and a policy change until it is in force. Only the latest step
@@ -386,7 +386,7 @@ export class PodOwners implements Population {
         : aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs === Infinity;
     if (!isUnfinished) return;
     if (pod.open === null) this.ask(pod, aim, person, true);
-    else if (aimOf(pod.open) !== aim) this.scheduleLook(request, AGAIN_US);
+    else if (aimOf(pod.open) !== aim) this.scheduleLook(request, FOLLOW_UP_US);
   }
 
   private end(request: PodRequest, code: ErrorCode): void {
@@ -403,8 +403,8 @@ export class PodOwners implements Population {
     mark.integer(this.world.nowUs);
     this.world.users.digest.add(mark.high, mark.low);
     this.onEnded?.(request);
-    if (act === 'delete' || act === 'rule') this.scheduleLook(request, AGAIN_US);
-    else if (request.toward > 0) this.scheduleLook(request, code === OK ? NEXT_STEP_US : AGAIN_US);
+    if (act === 'delete' || act === 'rule') this.scheduleLook(request, FOLLOW_UP_US);
+    else if (request.toward > 0) this.scheduleLook(request, code === OK ? NEXT_STEP_US : FOLLOW_UP_US);
     else if (act === 'write' && code === OK) this.writeAgain(request);
     else if (flow !== null && code === OK) this.readAgain(request, flow);
   }

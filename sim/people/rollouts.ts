@@ -10,7 +10,7 @@ import type { ResolvedRollout } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
 
 /** Number of nodes per cluster that the publisher notifies. The others learn by gossip. */
-const TOLD = 3;
+const NOTIFIED_NODES = 3;
 
 /** Executes the scenario's model releases, withdrawals and orders. */
 export class Rollouts {
@@ -108,7 +108,7 @@ export class Rollouts {
     for (let cluster = 0; cluster < scenario.clusters.length; cluster++) {
       const isTold = (machine: Machine): boolean =>
         machine.cluster === cluster && machine.isUp && machine.node.compute !== null;
-      for (const machine of own.filter(isTold).slice(0, TOLD))
+      for (const machine of own.filter(isTold).slice(0, NOTIFIED_NODES))
         operators.order(machine, MODEL_NEWS, news, null);
     }
   }

@@ -19,7 +19,7 @@ import {
   patternHash,
   proposedHash,
   withdrawalHash,
-  wordHash,
+  lockDecisionHash,
 } from '../../core/consent/consent-hashes.ts';
 import { locksOf } from '../../core/consent/agent-proposal.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
@@ -45,7 +45,7 @@ export function signWord(
   const plain = { version: 1, said: lock === FIRST_LOCK ? UNDERSTOOD : EXECUTE, authorisation: EXPLICIT };
   const { untilWallUs } = proposal.terms;
   const said = { by, ...plain, detail: '', untilWallUs, wallUs: 0, ...changes };
-  const hash = wordHash(notary, lock, pod, proposedHash(notary, proposal.terms), said);
+  const hash = lockDecisionHash(notary, lock, pod, proposedHash(notary, proposal.terms), said);
   return { ...said, signature: notary.mint(by, hash) };
 }
 

@@ -27,7 +27,7 @@ export interface Spent extends Pick<ResolvedSpending, 'purpose' | 'isImport' | '
 }
 
 /** Simulates a cluster's spending. */
-export class Outlays {
+export class SpendingPlan {
   readonly spent: Spent[] = [];
   /** Levy funds that have not yet paid for another cluster's usage. */
   levyMicros = 0;

@@ -1,5 +1,5 @@
 import {
-  ENTRY_SORTS,
+  ENTRY_KINDS,
   PURPOSES,
   type LedgerDocument,
   type Payment,
@@ -7,14 +7,14 @@ import {
   type Subscription,
   type Tariff,
 } from '../../core/economy/ledger/documents.ts';
-import { keepBooks, type Books } from '../../core/economy/billing/bookkeeping.ts';
+import { deriveBooks, type Books } from '../../core/economy/billing/bookkeeping.ts';
 import {
-  LEDGER_ASKED,
-  LEDGER_BROUGHT,
+  LEDGER_QUERY,
+  LEDGER_SUBMIT,
   LEDGER_PAGE,
-  LEDGER_TAKEN,
+  LEDGER_SUBMITTED,
   type Page,
-  type Taken,
+  type LedgerSubmitted,
 } from '../../core/economy/ledger/ledger.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
@@ -29,7 +29,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { Billing } from './billing.ts';
 import { MoneyCourier } from './money-courier.ts';
-import { Outlays } from './spending.ts';
+import { SpendingPlan } from './spending.ts';
 import { signMoney } from './signed-money.ts';
 
 /** Task 0 submits documents. The following tasks are bills, then expenses. */
@@ -44,7 +44,7 @@ export class Treasurer {
   readonly cluster: number;
   readonly courier = new MoneyCourier();
   readonly billing: Billing;
-  readonly outlays: Outlays;
+  readonly outlays: SpendingPlan;
   /** The books as last closed, and the records (`papers`) that they were computed from. */
   books: Books | null = null;
   papers: (Records & { readonly wallUs: number }) | null = null;
@@ -79,7 +79,7 @@ export class Treasurer {
       heard: null,
     }));
     this.billing = new Billing(world, this, accounts);
-    this.outlays = new Outlays(world, this, economy.spending);
+    this.outlays = new SpendingPlan(world, this, economy.spending);
   }
 
   private subscriptionsOf(subscriber: Peer): Subscription[] {
@@ -142,13 +142,13 @@ export class Treasurer {
     };
     const wallUs = WALL_EPOCH_US + world.nowUs;
     this.papers = { ...records, wallUs };
-    this.books = keepBooks(world.identities, records, world.scenario.parameters, wallUs);
+    this.books = deriveBooks(world.identities, records, world.scenario.parameters, wallUs);
     this.readLedger('');
   }
 
   private readLedger(after: string): void {
     const node = this.nodeAt(this.courier.place);
-    this.askedAs = this.world.operators.say(this.speaker, node, LEDGER_ASKED, { after });
+    this.askedAs = this.world.operators.say(this.speaker, node, LEDGER_QUERY, { after });
   }
 
   private signTariff(planned: ResolvedTariff): Tariff {
@@ -193,7 +193,7 @@ export class Treasurer {
       ...{
         genesis,
         entry: nameOf(world.identities, 'payment', payment),
-        sort: ENTRY_SORTS.indexOf('payment'),
+        sort: ENTRY_KINDS.indexOf('payment'),
       },
       ...{ subscriber: right.subscriber, wallUs: right.wallUs + afterUs, reason: 'mistyped' },
     };
@@ -265,7 +265,7 @@ export class Treasurer {
     const documents = courier.speak(world.nowUs);
     if (documents.length > 0) {
       const node = this.nodeAt(courier.place);
-      this.broughtAs = world.operators.say(speaker, node, LEDGER_BROUGHT, { documents });
+      this.broughtAs = world.operators.say(speaker, node, LEDGER_SUBMIT, { documents });
     }
     this.planBringing();
   }
@@ -285,8 +285,8 @@ export class Treasurer {
       const { next } = envelope.body as Page;
       if (next !== null) this.readLedger(next);
     }
-    if (key !== this.broughtAs || envelope.kind !== LEDGER_TAKEN) return;
-    for (const { spending } of this.courier.hear(envelope.body as Taken, this.world.nowUs))
+    if (key !== this.broughtAs || envelope.kind !== LEDGER_SUBMITTED) return;
+    for (const { spending } of this.courier.hear(envelope.body as LedgerSubmitted, this.world.nowUs))
       if (spending !== null) this.outlays.onTaken(spending);
     this.planBringing();
   }

@@ -68,9 +68,9 @@ export function timeToFirstToken({ askedUs, firstTokenUs }: UserRequest): number
 }
 
 /** A user retries after this long without a message from the gateway. */
-const SILENCE_US = 3_000_000;
+const RETRY_US = 3_000_000;
 /** Time past the deadline after which a user gives up. */
-const PATIENCE_US = 5_000_000;
+const GRACE_US = 5_000_000;
 
 /** Salts for a request's random samples. */
 const WORTH = 0;
@@ -295,12 +295,12 @@ export class Users implements Population {
     // Once a stream has started, it has only an idle timeout and is not retried.
     const isStreaming = request.firstTokenUs !== null;
     const dueUs = isStreaming ? request.lastHeardUs : request.askedUs + request.want.timeLeftUs;
-    if (nowUs >= dueUs + PATIENCE_US) {
+    if (nowUs >= dueUs + GRACE_US) {
       this.end(request, UNKNOWN_OUTCOME, null, null);
       return;
     }
-    if (!isStreaming && nowUs - request.lastHeardUs >= SILENCE_US) this.send(request);
-    this.world.schedulePlan(this, nowUs + SILENCE_US, request.user, slot);
+    if (!isStreaming && nowUs - request.lastHeardUs >= RETRY_US) this.send(request);
+    this.world.schedulePlan(this, nowUs + RETRY_US, request.user, slot);
   }
 
   private end(request: UserRequest, code: ErrorCode, answer: Answer | null, refused: Refused | null): void {
@@ -321,7 +321,7 @@ export class Users implements Population {
   }
 
   private scheduleLook(request: UserRequest): void {
-    this.world.schedulePlan(this, this.world.nowUs + SILENCE_US, request.user, 2 * request.index + 1);
+    this.world.schedulePlan(this, this.world.nowUs + RETRY_US, request.user, 2 * request.index + 1);
   }
 
   private scheduleArrival(group: Group, i: number, n: number, afterUs: number): void {

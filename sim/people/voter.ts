@@ -8,7 +8,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
-import { DecisionsRead } from './decision-reader.ts';
+import { DecisionReader } from './decision-reader.ts';
 import {
   signAppointment,
   signBallot,
@@ -16,10 +16,10 @@ import {
   signDelegation,
   signResolution,
 } from './signed-governance.ts';
-import { Messenger, type Said } from './messenger.ts';
+import { Messenger, type OutgoingMessage } from './messenger.ts';
 import type { Opinions } from './opinions.ts';
-import { findSeatings } from './council-seats.ts';
-import type { Deciding, Voters } from './voters.ts';
+import { findSeatChanges } from './council-seats.ts';
+import type { VotingBody, Voters } from './voters.ts';
 
 /** Salts for random sampling. */
 const FIRST_LOOK = 1;
@@ -28,7 +28,7 @@ const MOMENT = 2;
 /** Normal voters vote within the first 80 % of the voting period. Late voters wait until 2 % or two seconds remain. */
 const IN_TIME = 0.8;
 const LAST = 0.02;
-const LEAST_LAST_US = 2 * SECOND_US;
+const MIN_MARGIN_US = 2 * SECOND_US;
 
 /** Number of polling intervals after which a seat claim is repeated. */
 const PATIENCE = 4;
@@ -41,9 +41,9 @@ export class Voter {
   /** `peer` sends the messages, and `operator` signs the documents. */
   readonly peer: Peer;
   readonly operator: Peer;
-  readonly read: DecisionsRead;
+  readonly read: DecisionReader;
   readonly messenger: Messenger;
-  readonly deciding: Deciding;
+  readonly deciding: VotingBody;
   private readonly voters: Voters;
   private readonly opinions: Opinions;
   /** The proposals already considered, by hash. */
@@ -60,7 +60,7 @@ export class Voter {
 
   constructor(
     voters: Voters,
-    deciding: Deciding,
+    deciding: VotingBody,
     who: Pick<Voter, 'cluster' | 'number' | 'peer' | 'operator'>,
   ) {
     this.voters = voters;
@@ -73,7 +73,7 @@ export class Voter {
     this.opinions = opinions;
     const { fromUs, lookUs } = scope.governance;
     const { operators } = voters.world.scenario.clusters[who.cluster];
-    this.read = new DecisionsRead(voters.world.identities, operators?.threshold ?? 1);
+    this.read = new DecisionReader(voters.world.identities, operators?.threshold ?? 1);
     const firstUs = fromUs + this.draw(lookUs, FIRST_LOOK, 0);
     // The random first poll staggers the operators.
     this.messenger = new Messenger(this.read, scope.charter?.name ?? null, firstUs, lookUs);
@@ -101,7 +101,7 @@ export class Voter {
     this.say(this.messenger.speak(nowUs));
   }
 
-  private say(all: readonly Said[]): void {
+  private say(all: readonly OutgoingMessage[]): void {
     for (const said of all) this.voters.say(this, said);
     this.plan();
   }
@@ -116,7 +116,7 @@ export class Voter {
   private think(): void {
     const { chain, open } = this.read;
     if (chain === null) return;
-    this.lookAfterNode();
+    this.maintainValidator();
     if (open.rivals.length > 0) this.choose(open.rivals);
     this.takeSeats();
     if (seatOf(chain, this.operator) === undefined) return;
@@ -130,7 +130,7 @@ export class Voter {
     const [home] = this.voters.world.scenario.clusters[this.cluster].region.split('/');
     const region = this.voters.elsewhere(this, `region ${home}`)?.read.chain ?? null;
     if (this.deciding.scope.name !== 'council' || region === null) return;
-    for (const change of findSeatings(this.read.chain!, region, this.operator)) {
+    for (const change of findSeatChanges(this.read.chain!, region, this.operator)) {
       if (nowUs < (this.seatings.get(change.name) ?? 0)) continue;
       const untilUs = nowUs + PATIENCE * this.deciding.scope.governance.lookUs;
       this.seatings.set(change.name, untilUs);
@@ -176,7 +176,7 @@ export class Voter {
     const leftUs = Math.max(0, closesUs - opensUs);
     let atUs = opensUs + this.draw(leftUs * IN_TIME, MOMENT, keyOfName(name));
     if (opinions.hasHabit(this.number, 'late'))
-      atUs = Math.max(opensUs, closesUs - Math.max(LEAST_LAST_US, Math.floor(leftUs * LAST)));
+      atUs = Math.max(opensUs, closesUs - Math.max(MIN_MARGIN_US, Math.floor(leftUs * LAST)));
     else if (opinions.hasHabit(this.number, 'rubber-stamping')) atUs = opensUs;
     this.messenger.bring(signBallot(identities, name, this.operator, choice), atUs, closesUs);
     // A thief with the stolen key submits the opposite ballot to another node.
@@ -212,7 +212,7 @@ export class Voter {
   }
 
   /** Appoints a new validator if the current one has long been down or shared, or if the operator moves periodically. */
-  private lookAfterNode(): void {
+  private maintainValidator(): void {
     const { world } = this.voters;
     const { nowUs, machines, identities } = world;
     const { fromUs, replaceUs } = this.deciding.scope.governance;

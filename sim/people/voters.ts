@@ -9,7 +9,7 @@ import type { ResolvedChange, ResolvedProposal } from '../scenario/resolved-gove
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { signCharter, signProposal, type SignedDocument } from './signed-governance.ts';
-import type { Said } from './messenger.ts';
+import type { OutgoingMessage } from './messenger.ts';
 import { Opinions } from './opinions.ts';
 import type { Population } from './population.ts';
 import type { Scope } from './scopes.ts';
@@ -25,7 +25,7 @@ const PROPOSE = 3;
 const NOTHING_NEW = 'nothing-new';
 
 /** A voting body and its members' opinions. */
-export interface Deciding {
+export interface VotingBody {
   readonly scope: Scope;
   readonly opinions: Opinions;
   /** Null until the operators have signed the charter. */
@@ -37,7 +37,7 @@ export class Voters implements Population {
   readonly firstPeer: Peer;
   readonly world: World;
   readonly list: readonly Voter[];
-  readonly deciding: readonly Deciding[];
+  readonly deciding: readonly VotingBody[];
   /** The author of each implementation, by program name. */
   private readonly makers: ReadonlyMap<string, Peer>;
 
@@ -60,7 +60,7 @@ export class Voters implements Population {
   }
 
   /** Creates voters for the founders, candidates and operators to be admitted later. */
-  private createVoters(deciding: Deciding): Voter[] {
+  private createVoters(deciding: VotingBody): Voter[] {
     const { world } = this;
     const { scope } = deciding;
     const { clusters } = world.scenario;
@@ -97,7 +97,7 @@ export class Voters implements Population {
   }
 
   /** Returns an operator's signing identity. */
-  operatorOf({ scope }: Deciding, number: number): Peer {
+  operatorOf({ scope }: VotingBody, number: number): Peer {
     return this.world.identities.find(scope.nameOf(number))!;
   }
 
@@ -144,7 +144,7 @@ export class Voters implements Population {
   }
 
   /** Sends a message to the operator's validator (teller) or, after failover, to a gateway of its cluster. */
-  say(voter: Voter, { kind, n, place, body }: Said): void {
+  say(voter: Voter, { kind, n, place, body }: OutgoingMessage): void {
     const { client } = this.world;
     const { peer, cluster } = voter;
     const at = place % (client.countGateways(cluster) + 1);
@@ -172,7 +172,7 @@ export class Voters implements Population {
     voter.plan();
   }
 
-  private signCharter(cluster: number, deciding: Deciding): SignedDocument {
+  private signCharter(cluster: number, deciding: VotingBody): SignedDocument {
     const { machines, identities, operators, nowUs } = this.world;
     const { tellers: names, tracks } = deciding.scope.governance;
     const tellers = names.map((name, i) => {
@@ -190,7 +190,7 @@ export class Voters implements Population {
   }
 
   /** Looks up a proposal in the scenario by title. An unknown proposal gets neutral appeal. */
-  meantBy(deciding: Deciding, { title, track, author }: Proposal): ResolvedProposal {
+  meantBy(deciding: VotingBody, { title, track, author }: Proposal): ResolvedProposal {
     const planned = deciding.scope.governance.proposals.find(({ name }) => name === title);
     const isAuthor = (one: Voter): boolean => one.deciding === deciding && one.operator === author;
     const by = this.list.find(isAuthor)?.number ?? 0;
@@ -282,7 +282,7 @@ export class Voters implements Population {
   }
 
   /** Returns a candidate's council validator, which is the same node as in its region. */
-  private nodeFor({ scope }: Deciding, operator: number): Peer {
+  private nodeFor({ scope }: VotingBody, operator: number): Peer {
     return this.world.identities.find(scope.governance.tellers[operator - 1])!;
   }
 

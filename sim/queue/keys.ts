@@ -6,10 +6,10 @@ import type { Redis } from './packages.ts';
 export const PREFIX = 'watershed';
 
 /** Expiry of keys that are no longer refreshed. */
-const KEPT_MS = 3_600_000;
+const KEY_TTL_MS = 3_600_000;
 
 /** Expiry of a submitter's heartbeat key. Workers then abandon its runs. */
-export const ASKER_MS = 60_000;
+export const SUBMITTER_TTL_MS = 60_000;
 
 /** Each build has its own queue, named with this prefix. */
 const QUEUE = 'runs-';
@@ -19,7 +19,7 @@ export function nameQueue(build: string): string {
 }
 
 /** The heartbeat key, which exists while the submitter (asker) is alive. */
-export function askerKey(asker: string): string {
+export function submitterKey(asker: string): string {
   return `${PREFIX}:asker:${asker}`;
 }
 
@@ -32,15 +32,15 @@ export function answersKey(asker: string): string {
 const TIMERS = ['stalled-check', 'limiter'];
 
 /** Refreshes the expiry of a queue's keys and of the given jobs. BullMQ itself never expires them. */
-export async function keepForNow(
+export async function refreshExpiry(
   redis: Redis,
   queue: KeysOfQueue,
   jobs: readonly string[] = [],
 ): Promise<void> {
   const pipeline = redis.pipeline();
   for (const [name, key] of Object.entries(queue.keys))
-    if (!TIMERS.includes(name)) pipeline.pexpire(key, KEPT_MS);
-  for (const job of jobs) pipeline.pexpire(queue.toKey(job), KEPT_MS);
+    if (!TIMERS.includes(name)) pipeline.pexpire(key, KEY_TTL_MS);
+  for (const job of jobs) pipeline.pexpire(queue.toKey(job), KEY_TTL_MS);
   await finish(pipeline);
 }
 
@@ -58,7 +58,7 @@ export async function sendAnswer(redis: Redis, asker: string, answer: Answer): P
   const key = answersKey(asker);
   // Compress asynchronously, because tables can be large and the worker must keep renewing its leases.
   const bytes = await promisify(gzip)(JSON.stringify(answer));
-  await finish(redis.pipeline().rpush(key, bytes).pexpire(key, KEPT_MS));
+  await finish(redis.pipeline().rpush(key, bytes).pexpire(key, KEY_TTL_MS));
 }
 
 /** A worker's result for one run. */

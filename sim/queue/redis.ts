@@ -4,7 +4,7 @@ import { PREFIX } from './keys.ts';
 import { loadPackages, type Redis } from './packages.ts';
 
 /** The address and credentials of a Redis or Valkey server. */
-export interface RedisPlace {
+export interface RedisAddress {
   /** Host and port, for messages. Never print `options`, which may contain a password. */
   readonly name: string;
   readonly options: {
@@ -18,7 +18,7 @@ export interface RedisPlace {
 }
 
 /** How commands behave while the server is unreachable. */
-export interface Patience {
+export interface RetryOptions {
   readonly maxRetriesPerRequest: number | null;
   readonly enableOfflineQueue?: boolean;
   readonly socketTimeout?: number;
@@ -30,7 +30,7 @@ const PASSWORD = 'REDISCLI_AUTH';
 const EXPECTED = 'expected redis://USER:PASSWORD@HOST:PORT, or rediss:// for TLS';
 
 /** Throws a `QueueFault` if the URL is invalid. The message omits the URL, which may contain a password. */
-export function parseRedisUrl(text: string, environment = process.env): RedisPlace {
+export function parseRedisUrl(text: string, environment = process.env): RedisAddress {
   let url: URL;
   let username: string;
   let typedPassword: string;
@@ -63,7 +63,7 @@ export function parseRedisUrl(text: string, environment = process.env): RedisPla
 }
 
 /** Maximum backoff between reconnection attempts. */
-const MOST_DELAY_MS = 5_000;
+const MAX_BACKOFF_MS = 5_000;
 
 /** Replies that a server sends during a failover or a restart. Redis 6 prefixes them with other text if they come from a script. */
 const FAILOVER_REPLY = /\b(READONLY|UNBLOCKED|MASTERDOWN|LOADING)\b/;
@@ -83,8 +83,8 @@ const RECONNECT_AND_RESEND = 2;
  * and the end of each outage through `tell`.
  */
 export async function connect(
-  place: RedisPlace,
-  patience: Patience,
+  place: RedisAddress,
+  patience: RetryOptions,
   tell: (news: string) => void,
 ): Promise<Redis> {
   const { ioredis } = await loadPackages();
@@ -102,7 +102,7 @@ export async function connect(
     lazyConnect: true,
     // The ready check sends INFO, which restricted users may not run. `probe` replaces it.
     enableReadyCheck: false,
-    retryStrategy: (times: number) => (wasReady ? Math.min(times * 250, MOST_DELAY_MS) : null),
+    retryStrategy: (times: number) => (wasReady ? Math.min(times * 250, MAX_BACKOFF_MS) : null),
     // A demoted server keeps its connections open. Only a new connection reaches the new primary.
     reconnectOnError: ({ message }: Error) => {
       if (!wasReady || !FAILOVER_REPLY.test(message)) return false;

@@ -2,13 +2,13 @@ import type { SeedResult } from '../explore/fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Part } from '../study/part.ts';
 import type { MakeParts, Seeds } from '../study/study.ts';
-import { askWorkers, type Exchange } from './submit.ts';
+import { submitRuns, type QueueConnection } from './submit.ts';
 import { pack } from './keys.ts';
 
 /** Executes a study's runs on remote workers. */
-export function partsByWorkers(exchange: Exchange): MakeParts {
+export function partsByWorkers(exchange: QueueConnection): MakeParts {
   return (scenarios, onPart, shouldStop) =>
-    askWorkers(
+    submitRuns(
       exchange,
       {
         count: scenarios.length,
@@ -27,7 +27,7 @@ export function partsByWorkers(exchange: Exchange): MakeParts {
  * an interrupted call always covers a prefix of the range.
  */
 export async function seedsByWorkers(
-  exchange: Exchange,
+  exchange: QueueConnection,
   scenario: ResolvedScenario,
   seeds: Seeds,
   onResult: (result: SeedResult) => void,
@@ -36,7 +36,7 @@ export async function seedsByWorkers(
   const packed = pack(scenario);
   const early = new Map<number, SeedResult>();
   let done = 0;
-  await askWorkers(
+  await submitRuns(
     exchange,
     {
       count: seeds.to - seeds.from + 1,

@@ -7,10 +7,10 @@ import { openThreads } from '../explore/threads.ts';
 import { IDLE_MS, openSeedPool, runOne } from '../explore/pool.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Part } from '../study/part.ts';
-import type { Exchange } from './submit.ts';
+import type { QueueConnection } from './submit.ts';
 import { nameBuild } from '../study/build.ts';
 import { QueueFault } from './errors.ts';
-import { askerKey, keepForNow, nameQueue, PREFIX, sendAnswer, unpack, type Answer } from './keys.ts';
+import { submitterKey, refreshExpiry, nameQueue, PREFIX, sendAnswer, unpack, type Answer } from './keys.ts';
 import { loadPackages, type Job, type JobData } from './packages.ts';
 import { connect, explain, isDenied, isOutage } from './redis.ts';
 import { nameWorker } from './workers.ts';
@@ -19,13 +19,13 @@ import { nameWorker } from './workers.ts';
 const LEASE_MS = 10_000;
 
 /** A run fails after losing this many workers, because it may be what crashes them. */
-const MOST_LOST = 5;
+const MAX_STALLS = 5;
 
 /** Interval at which a worker checks that a run's submitter is still alive. */
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 
 /** Timeout for returning runs to the queue at shutdown. */
-const GIVING_BACK_MS = 3_000;
+const SHUTDOWN_MS = 3_000;
 
 export interface ServeOptions {
   /** Number of concurrent runs. */
@@ -38,7 +38,7 @@ export interface ServeOptions {
  * can renew their leases. Aborting `interrupt` returns the current runs to the queue. Throws a `QueueFault`.
  */
 export async function serveRuns(
-  { place, tell }: Exchange,
+  { place, tell }: QueueConnection,
   { jobs, leaseMs = LEASE_MS }: ServeOptions,
   interrupt: AbortSignal,
 ): Promise<number> {
@@ -55,14 +55,14 @@ export async function serveRuns(
   const work = async (job: Job, token?: string): Promise<void> => {
     const { asker, at } = job.data;
     // Skip the job if its data has expired or its submitter is gone.
-    if (asker === undefined || (await redis.exists(askerKey(asker))) === 0) return;
+    if (asker === undefined || (await redis.exists(submitterKey(asker))) === 0) return;
     const gone = new AbortController();
     const watch = setInterval(() => {
-      redis.exists(askerKey(asker)).then(
+      redis.exists(submitterKey(asker)).then(
         (count: number) => count === 0 && gone.abort(),
         () => undefined,
       );
-    }, LOOK_MS);
+    }, POLL_MS);
     try {
       const answer = await threads.run(job.data, AbortSignal.any([stop, gone.signal]));
       await sendAnswer(redis, asker, { ...answer, at, by: name });
@@ -85,7 +85,7 @@ export async function serveRuns(
     concurrency: jobs,
     lockDuration: leaseMs,
     stalledInterval: leaseMs / 2,
-    maxStalledCount: MOST_LOST,
+    maxStalledCount: MAX_STALLS,
     removeOnComplete: { count: 0 },
     // The version check sends INFO, which restricted users may not run.
     skipVersionCheck: true,
@@ -101,7 +101,7 @@ export async function serveRuns(
       tell(`Redis at ${place.name}: ${message}`);
     said = message;
   });
-  worker.on('completed', () => void keepForNow(redis, worker).catch(() => undefined));
+  worker.on('completed', () => void refreshExpiry(redis, worker).catch(() => undefined));
   const stopped = stop.aborted ? Promise.resolve() : once(stop, 'abort');
   const serve = async (): Promise<void> => {
     await worker.waitUntilReady();
@@ -113,7 +113,7 @@ export async function serveRuns(
   };
   serve().catch((error: unknown) => rejected.abort(error));
   await stopped;
-  await Promise.race([worker.close().catch(() => undefined), delay(GIVING_BACK_MS)]);
+  await Promise.race([worker.close().catch(() => undefined), delay(SHUTDOWN_MS)]);
   redis.disconnect();
   await threads.end();
   if (!interrupt.aborted)

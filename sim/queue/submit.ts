@@ -6,45 +6,54 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { nameBuild } from '../study/build.ts';
 import { QueueFault, RunsDiffer } from './errors.ts';
-import { answersKey, ASKER_MS, askerKey, finish, keepForNow, nameQueue, PREFIX, readAnswer } from './keys.ts';
+import {
+  answersKey,
+  SUBMITTER_TTL_MS,
+  submitterKey,
+  finish,
+  refreshExpiry,
+  nameQueue,
+  PREFIX,
+  readAnswer,
+} from './keys.ts';
 import { loadPackages, type JobData, type Queue, type Redis } from './packages.ts';
-import { connect, explain, isOutage, type RedisPlace } from './redis.ts';
-import { seeWorkers } from './workers.ts';
+import { connect, explain, isOutage, type RedisAddress } from './redis.ts';
+import { listWorkers } from './workers.ts';
 
 /** The Redis server, and a callback for status messages. */
-export interface Exchange {
-  readonly place: RedisPlace;
+export interface QueueConnection {
+  readonly place: RedisAddress;
   readonly tell: (news: string) => void;
 }
 
 /** A batch of runs, addressed by index. */
-export interface Wanted {
+export interface RunBatch {
   readonly count: number;
   readonly runAt: (at: number) => Pick<JobData, 'kind' | 'seed' | 'scenario'>;
   readonly onResult: (at: number, result: unknown) => void;
 }
 
 /** Interval for checking on workers and lost runs. */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 /**
  * Minimum limit on runs in flight. The limit is twice the workers' slots, which keeps them busy and is fair to other
  * submitters.
  */
-const LEAST_OPEN = 8;
+const MIN_IN_FLIGHT = 8;
 /** Limit on runs in flight if the server does not list its clients. */
-const USUALLY_OPEN = 64;
+const DEFAULT_IN_FLIGHT = 64;
 
 /** Number of digests kept for comparison, in case a run is executed twice. */
-const MOST_DIGESTS = 10_000;
+const MAX_DIGESTS = 10_000;
 
 /**
  * Executes runs on workers and reports each result once, in any order. When `shouldStop` returns true, it cancels the
  * waiting runs and waits for the started ones. Throws a `QueueFault`.
  */
-export async function askWorkers(
-  { place, tell }: Exchange,
-  wanted: Wanted,
+export async function submitRuns(
+  { place, tell }: QueueConnection,
+  wanted: RunBatch,
   shouldStop: () => boolean,
 ): Promise<void> {
   if (wanted.count === 0) return;
@@ -64,7 +73,7 @@ export async function askWorkers(
     skipVersionCheck: true,
   });
   queue.on('error', () => undefined);
-  const asking = new Asking(redis, listener, queue, build, wanted, tell);
+  const asking = new Submission(redis, listener, queue, build, wanted, tell);
   try {
     await asking.finish(shouldStop);
   } catch (error) {
@@ -72,22 +81,22 @@ export async function askWorkers(
     if ((error as Error).name !== 'ReplyError') throw error;
     throw new QueueFault(`Redis at ${place.name}: ${explain(error as Error)}`);
   } finally {
-    await Promise.race([asking.leave().catch(() => undefined), delay(LOOK_MS, undefined, { ref: false })]);
+    await Promise.race([asking.leave().catch(() => undefined), delay(POLL_MS, undefined, { ref: false })]);
     listener.disconnect();
     redis.disconnect();
   }
 }
 
-class Asking {
+class Submission {
   private readonly id = randomUUID();
   private readonly redis: Redis;
   private readonly listener: Redis;
   private readonly queue: Queue;
   private readonly build: string;
-  private readonly wanted: Wanted;
+  private readonly wanted: RunBatch;
   private readonly tell: (news: string) => void;
   private next = 0;
-  private mostOpen = LEAST_OPEN;
+  private mostOpen = MIN_IN_FLIGHT;
   /** Runs in flight. The value is true if the job was missing from the queue at the last poll. */
   private readonly open = new Map<number, boolean>();
   private readonly answered = new Map<number, { readonly digest: string; readonly by: string }>();
@@ -100,7 +109,7 @@ class Asking {
     listener: Redis,
     queue: Queue,
     build: string,
-    wanted: Wanted,
+    wanted: RunBatch,
     tell: (news: string) => void,
   ) {
     this.redis = redis;
@@ -120,7 +129,7 @@ class Asking {
       }
       let popped: [unknown, Buffer] | null = null;
       try {
-        if (performance.now() - this.lookedMs > LOOK_MS) await this.look(isStopping);
+        if (performance.now() - this.lookedMs > POLL_MS) await this.look(isStopping);
         if (!isStopping) await this.fill();
         if (this.open.size > 0) popped = await this.listener.blpopBuffer(answersKey(this.id), 1);
       } catch (error) {
@@ -146,19 +155,19 @@ class Asking {
 
   /** Cancels the waiting runs and deletes this submitter's keys. */
   async leave(): Promise<void> {
-    await this.redis.del(askerKey(this.id), answersKey(this.id));
-    await this.takeBack();
+    await this.redis.del(submitterKey(this.id), answersKey(this.id));
+    await this.cancelWaiting();
     await this.queue.close();
   }
 
   private async look(isStopping: boolean): Promise<void> {
-    await finish(this.redis.pipeline().set(askerKey(this.id), 1, 'PX', ASKER_MS));
-    await keepForNow(
+    await finish(this.redis.pipeline().set(submitterKey(this.id), 1, 'PX', SUBMITTER_TTL_MS));
+    await refreshExpiry(
       this.redis,
       this.queue,
       [...this.open.keys()].map((at) => this.jobId(at)),
     );
-    if (isStopping) await this.takeBack();
+    if (isStopping) await this.cancelWaiting();
     else {
       await this.watchWorkers();
       await this.findLost();
@@ -166,7 +175,7 @@ class Asking {
     this.lookedMs = performance.now();
   }
 
-  private async takeBack(): Promise<void> {
+  private async cancelWaiting(): Promise<void> {
     // A job that a worker is running is locked, so `remove` leaves it.
     for (const at of this.open.keys())
       if ((await this.queue.remove(this.jobId(at))) === 1) this.open.delete(at);
@@ -177,15 +186,15 @@ class Asking {
   }
 
   private async watchWorkers(): Promise<void> {
-    const workers = await seeWorkers(this.redis, this.build, this.database);
-    this.mostOpen = workers === null ? USUALLY_OPEN : Math.max(LEAST_OPEN, 2 * workers.slots);
+    const workers = await listWorkers(this.redis, this.build, this.database);
+    this.mostOpen = workers === null ? DEFAULT_IN_FLIGHT : Math.max(MIN_IN_FLIGHT, 2 * workers.slots);
     const missing = await this.describeMissing(workers);
     if (missing === this.said) return;
     this.said = missing;
     this.tell(missing === '' ? 'workers have connected' : missing);
   }
 
-  private async describeMissing(workers: Awaited<ReturnType<typeof seeWorkers>>): Promise<string> {
+  private async describeMissing(workers: Awaited<ReturnType<typeof listWorkers>>): Promise<string> {
     const start = 'start workers with `npx watershed worker --redis URL`. Waiting for them.';
     if (workers === null) {
       const isTaken =
@@ -236,7 +245,7 @@ class Asking {
         opts: { jobId: this.jobId(at), removeOnComplete: true },
       })),
     );
-    await keepForNow(
+    await refreshExpiry(
       this.redis,
       this.queue,
       places.map((at) => this.jobId(at)),
@@ -259,7 +268,7 @@ class Asking {
       return;
     }
     this.answered.set(at, { digest, by });
-    if (this.answered.size > MOST_DIGESTS) this.answered.delete(this.answered.keys().next().value!);
+    if (this.answered.size > MAX_DIGESTS) this.answered.delete(this.answered.keys().next().value!);
     this.open.delete(at);
     if (fault !== undefined)
       throw new QueueFault(`seed ${this.wanted.runAt(at).seed} failed on ${by}: ${fault}`);

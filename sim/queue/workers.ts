@@ -18,7 +18,7 @@ export function nameWorker(host: string, pid: number, slots: number): string {
 }
 
 /** Finds workers by their connection names. Returns null if the server refuses to list its clients. */
-export async function seeWorkers(redis: Redis, build: string, database: number): Promise<Workers | null> {
+export async function listWorkers(redis: Redis, build: string, database: number): Promise<Workers | null> {
   let list: string;
   try {
     list = (await redis.client('LIST')) as string;

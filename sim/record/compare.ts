@@ -53,7 +53,7 @@ export function compareRuns(
   const digests = [worlds[0].digest(), worlds[1].digest()] as const;
   const { events } = worlds[0];
   if (digests[0] === digests[1]) return { isEqual: true, digests, events, parting: null, replayed: 0 };
-  const finder = new PartingFinder(equalUs, Math.min(equalUs + WINDOW_US, durationUs));
+  const finder = new DivergenceFinder(equalUs, Math.min(equalUs + WINDOW_US, durationUs));
   const found = finder.find((log, i) => (kept === null ? make(log) : World.restore(kept[i], log)));
   return { isEqual: false, digests, events, ...found };
 }
@@ -66,7 +66,7 @@ function runBoth([left, right]: Pair<World>, untilUs: number): boolean {
 }
 
 /** Steps two worlds through the diverging window until their inputs or states differ. */
-class PartingFinder {
+class DivergenceFinder {
   private readonly fromUs: number;
   private readonly untilUs: number;
 
@@ -101,12 +101,13 @@ function firstDifference([left, right]: Pair<InputLog>): string | null {
   const count = Math.max(left.inputs.length, right.inputs.length);
   for (let i = 0; i < count; i++) {
     const [one, other] = [left.inputs[i], right.inputs[i]];
-    if (one?.what !== other?.what) return `${tell(one)}\n  in the other run: ${tell(other)}`;
+    if (one?.what !== other?.what)
+      return `${describeInput(one)}\n  in the other run: ${describeInput(other)}`;
   }
   return null;
 }
 
-function tell(input: Input | undefined): string {
+function describeInput(input: Input | undefined): string {
   return input === undefined ? 'nothing' : `event ${input.event}, ${input.what}`;
 }
 

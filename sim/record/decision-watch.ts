@@ -2,14 +2,14 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { decisionsOf } from '../invariants/governance/decision-logs.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { World } from '../world/world.ts';
-import { DecisionStories } from './proposal-histories.ts';
+import { ProposalHistories } from './proposal-histories.ts';
 import type { Decisions } from './decisions.ts';
 import type { Frame } from './frame.ts';
 
 /** Polls the nodes' decision logs once per frame. */
 export class DecisionWatch {
   /** Keyed by scope name. */
-  private readonly stories = new Map<string, DecisionStories>();
+  private readonly stories = new Map<string, ProposalHistories>();
 
   /** Returns the nodes that lag behind their cluster's log, or undefined if no cluster has a log yet. */
   look(world: World): Frame['behind'] {
@@ -56,8 +56,8 @@ export class DecisionWatch {
   }
 }
 
-function createStories({ identities, scenario }: World, { name }: Scope): DecisionStories {
-  return new DecisionStories({
+function createStories({ identities, scenario }: World, { name }: Scope): ProposalHistories {
+  return new ProposalHistories({
     cluster: name,
     pure: identities,
     parameters: scenario.parameters,

@@ -1,11 +1,11 @@
 /** The governance history of a federation. Run files and live nodes use the same format. */
 export interface Decisions {
-  readonly proposals: readonly ProposalStory[];
-  readonly rules: readonly RulesStory[];
+  readonly proposals: readonly ProposalHistory[];
+  readonly rules: readonly RulesSnapshot[];
 }
 
 /** The history of a proposal. */
-export interface ProposalStory {
+export interface ProposalHistory {
   /** A unique prefix of the proposal's hash. */
   readonly id: string;
   /** The cluster, region or council that decides. */
@@ -17,7 +17,7 @@ export interface ProposalStory {
   /** The voting track, as listed in `rules.jsonl`. */
   readonly track: string;
   /** The proposed changes. */
-  readonly changes: readonly ToldChange[];
+  readonly changes: readonly ChangeRecord[];
   /** The proposal's timestamp, or the time at which a validator first had it if that is earlier. */
   readonly proposedUs: number;
   /** When voting opens. */
@@ -29,19 +29,19 @@ export interface ProposalStory {
   /** When the proposal was dropped uncounted, e.g. because its author was removed or made too many proposals. Otherwise null. */
   readonly droppedUs: number | null;
   /** Ballots and delegations, in the order in which validators received them. */
-  readonly said: readonly ToldBallot[];
+  readonly said: readonly BallotRecord[];
   /** The running tally after each change. */
-  readonly tallies: readonly ToldTally[];
+  readonly tallies: readonly TallyRecord[];
   /** The validators' signed lists of the ballots that they received. */
-  readonly polls: readonly ToldPoll[];
+  readonly polls: readonly PollRecord[];
   /** Operators' comments. Absent if there are none. */
-  readonly comments?: readonly ToldComment[];
+  readonly comments?: readonly CommentRecord[];
   /** The decision log entries for this proposal. There are two if voting was extended or the log forked. */
-  readonly entries: readonly ToldEntry[];
+  readonly entries: readonly EntryRecord[];
 }
 
 /** One change in a proposal. */
-export interface ToldChange {
+export interface ChangeRecord {
   /** The type of change, e.g. `parameter`. */
   readonly what: string;
   /**
@@ -74,7 +74,7 @@ export interface ToldPrices {
 }
 
 /** A ballot or a delegation. */
-export interface ToldBallot {
+export interface BallotRecord {
   /** When a validator first had it. */
   readonly atUs: number;
   /** The voting operator. Conflicting ballots from one operator are not counted. */
@@ -86,7 +86,7 @@ export interface ToldBallot {
 }
 
 /** An operator's comment on a proposal. It does not affect the vote. */
-export interface ToldComment {
+export interface CommentRecord {
   /** When the comment was made. */
   readonly atUs: number;
   /** The comment's author. */
@@ -96,7 +96,7 @@ export interface ToldComment {
 }
 
 /** The vote count at one time, including delegated votes. */
-export interface ToldTally {
+export interface TallyRecord {
   /** Time of the count. */
   readonly atUs: number;
   /** Votes in favour. */
@@ -114,7 +114,7 @@ export interface ToldTally {
 }
 
 /** A validator's signed list of the ballots that it received. */
-export interface ToldPoll {
+export interface PollRecord {
   /** When the list was first seen. */
   readonly atUs: number;
   /** The operator that the validator represents. */
@@ -122,7 +122,7 @@ export interface ToldPoll {
 }
 
 /** An entry in a decision log. */
-export interface ToldEntry extends ToldTally {
+export interface EntryRecord extends TallyRecord {
   /** Position in the log. */
   readonly height: number;
   /** The result of the count. */
@@ -136,25 +136,25 @@ export interface ToldEntry extends ToldTally {
 }
 
 /** The rules in force in a cluster, valid until that cluster's next record. */
-export interface RulesStory {
+export interface RulesSnapshot {
   /** The cluster, region or council. */
   readonly cluster: string;
   /** When these rules took effect. */
   readonly sinceUs: number;
   /** The current operators. */
-  readonly operators: readonly ToldOperator[];
+  readonly operators: readonly OperatorRecord[];
   /** Number of operator signatures needed to admit a node. */
   readonly threshold: number;
   /** Number of validators that must agree on a log entry. */
   readonly quorum: number;
   /** The voting rules for each type of proposal. */
-  readonly tracks: readonly ToldTrack[];
+  readonly tracks: readonly TrackRecord[];
   /** The decided changes that are in force. */
-  readonly settings: readonly ToldSetting[];
+  readonly settings: readonly SettingRecord[];
 }
 
 /** An operator and its validator. */
-export interface ToldOperator {
+export interface OperatorRecord {
   /** The operator's name in the cluster. */
   readonly name: string;
   /** The operator's validator node. */
@@ -164,7 +164,7 @@ export interface ToldOperator {
 }
 
 /** The voting rules for one type of proposal. Shares are of the electorate unless stated otherwise. */
-export interface ToldTrack {
+export interface TrackRecord {
   /** The track name that proposals use. */
   readonly name: string;
   /** The types of change that this track can make. */
@@ -196,7 +196,7 @@ export interface ToldTrack {
 }
 
 /** A decided change that is in force. */
-export interface ToldSetting extends ToldChange {
+export interface SettingRecord extends ChangeRecord {
   /** Id of the proposal that made the change. */
   readonly proposal: string;
   /** When the change took effect. */

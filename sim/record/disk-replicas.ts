@@ -8,7 +8,7 @@ const POD = 'pod/';
  * Emits facts for replica changes that hosts do not report: a wiped disk, lost writes, a restored backup or a crash
  * during a write.
  */
-export class DiskCopies {
+export class DiskReplicas {
   private readonly tell: (fact: Fact) => void;
   /** The pods on each node, according to the facts emitted so far. */
   private readonly told = new Map<string, Set<string>>();

@@ -35,9 +35,9 @@ import type { Fact } from './frame.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
 
-/** Many members report the same event, so at most `MOST_ALIKE` similar facts are emitted per `ALIKE_US`. */
-const MOST_ALIKE = 4;
-const ALIKE_US = 10_000_000;
+/** Many members report the same event, so at most `MAX_SIMILAR` similar facts are emitted per `SIMILAR_WINDOW_US`. */
+const MAX_SIMILAR = 4;
+const SIMILAR_WINDOW_US = 10_000_000;
 
 const OF_NODES: readonly number[] = [
   ...[NOTE_CORRUPT, NOTE_UNSTORED, NOTE_ALONE, NOTE_SUSPECTED, NOTE_DEAD, NOTE_LEFT],
@@ -94,11 +94,11 @@ export class Facts {
     // The key includes the outcome, because an extended proposal is counted twice.
     const key = `${what} ${subject} ${sort === 'decision' ? why : ''}`;
     const known = this.alike.get(key);
-    if (known === undefined || nowUs - known.sinceUs >= ALIKE_US) {
+    if (known === undefined || nowUs - known.sinceUs >= SIMILAR_WINDOW_US) {
       this.alike.set(key, { sinceUs: nowUs, count: 1 });
       return false;
     }
-    return ++known.count > MOST_ALIKE;
+    return ++known.count > MAX_SIMILAR;
   }
 
   private isAsBefore({ node, what, subject, about, why, others }: Fact): boolean {

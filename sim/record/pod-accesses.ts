@@ -7,7 +7,7 @@ import { nameRequest } from '../base/names.ts';
 import type { World } from '../world/world.ts';
 
 /** Emits one fact per read of a pod by someone other than its owner, naming the host and the consent used. */
-export class PodUses {
+export class PodAccesses {
   private readonly tell: (fact: Fact) => void;
   /** The consent that each request cites. */
   private readonly grounds = new Map<string, ConsentFlow>();

@@ -8,7 +8,7 @@ import { endOf, type PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 
 /** The trace of a pod request so far. */
-interface Telling {
+interface PartialTrace {
   readonly steps: StoryStep[];
   /** The hosts that rejected the request, with reasons. */
   readonly struck: StoryStep['struck'][number][];
@@ -20,9 +20,9 @@ interface Telling {
 }
 
 /** Reconstructs the trace of each pod request from the envelopes between client, gateways and hosts. */
-export class PodStories {
+export class PodTraces {
   private readonly tell: (story: PodStory) => void;
-  private readonly open = new Map<PodRequest, Telling>();
+  private readonly open = new Map<PodRequest, PartialTrace>();
 
   constructor(tell: (story: PodStory) => void) {
     this.tell = tell;
@@ -34,7 +34,7 @@ export class PodStories {
     if (kind !== REFUSED && !POD_REQUESTS.includes(kind)) return;
     const request = this.requestOf(world, envelope);
     if (request === null || to === request.person) return;
-    const telling = this.tellingOf(request);
+    const telling = this.traceOf(request);
     if (kind !== REFUSED) {
       if (from !== request.person || telling.asked.has(to)) return;
       telling.asked.set(to, NOBODY);
@@ -52,7 +52,7 @@ export class PodStories {
     const { kind, from, to } = envelope;
     const request = this.requestOf(world, envelope);
     if (request === null) return;
-    const telling = this.tellingOf(request);
+    const telling = this.traceOf(request);
     if (from === request.person) {
       const { told } = telling;
       // The client has switched gateways because the previous one never received the request.
@@ -77,7 +77,7 @@ export class PodStories {
   }
 
   onEnded(world: World, request: PodRequest): void {
-    const { steps, detail } = this.tellingOf(request);
+    const { steps, detail } = this.traceOf(request);
     this.open.delete(request);
     const { pod, person, act, askedUs, endedUs, askedOf, code } = request;
     this.tell({
@@ -107,7 +107,7 @@ export class PodStories {
     return request === null || request.endedUs > 0 ? null : request;
   }
 
-  private tellingOf(request: PodRequest): Telling {
+  private traceOf(request: PodRequest): PartialTrace {
     let telling = this.open.get(request);
     if (telling === undefined) {
       telling = { steps: [], struck: [], asked: new Map(), told: NOBODY, detail: '' };
@@ -118,7 +118,7 @@ export class PodStories {
 
   private add(
     world: World,
-    { steps, struck }: Telling,
+    { steps, struck }: PartialTrace,
     what: StoryStep['what'],
     node: Peer,
     about: Peer,

@@ -28,46 +28,50 @@ import { countBallots, findNeeded } from '../../core/governance/voting/tally.ts'
 import type { Track } from '../../core/governance/rules/tracks.ts';
 import type {
   Decisions,
-  ProposalStory,
-  RulesStory,
-  ToldBallot,
-  ToldEntry,
-  ToldPoll,
-  ToldTally,
+  ProposalHistory,
+  RulesSnapshot,
+  BallotRecord,
+  EntryRecord,
+  PollRecord,
+  TallyRecord,
   ToldPrices,
 } from './decisions.ts';
-import { shortNameOf, tellChange, tellRules, type Decided, type Naming } from './rule-histories.ts';
+import { shortNameOf, describeChange, describeRules, type Decided, type Naming } from './rule-histories.ts';
 
 type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
 /** A proposal and its history so far. */
-interface Known {
+interface TrackedProposal {
   readonly name: string;
   readonly proposal: Proposal;
   readonly ballots: Ballot[];
-  readonly story: Draft<ProposalStory> & { said: ToldBallot[]; tallies: ToldTally[]; polls: ToldPoll[] };
-  readonly entries: KnownEntry[];
+  readonly story: Draft<ProposalHistory> & {
+    said: BallotRecord[];
+    tallies: TallyRecord[];
+    polls: PollRecord[];
+  };
+  readonly entries: TrackedEntry[];
 }
 
-interface KnownEntry {
+interface TrackedEntry {
   readonly name: string;
   readonly entry: Entry;
   /** Null for entries that only change the validators. */
-  readonly told: Omit<ToldEntry, 'contestedUs' | 'settledUs' | 'stands'> | null;
+  readonly told: Omit<EntryRecord, 'contestedUs' | 'settledUs' | 'stands'> | null;
   contestedUs: number | null;
   settledUs: number | null;
 }
 
 /** Builds the history of one cluster's proposals by polling its validators (tellers). */
-export class DecisionStories {
+export class ProposalHistories {
   private readonly naming: Naming;
   /** Hashes of all documents processed so far. */
   private readonly seen = new Set<string>();
-  private readonly known = new Map<string, Known>();
-  private readonly entries: KnownEntry[] = [];
+  private readonly known = new Map<string, TrackedProposal>();
+  private readonly entries: TrackedEntry[] = [];
   private readonly delegations: { readonly atUs: number; readonly delegation: Delegation }[] = [];
   private readonly decided = new Map<string, Decided>();
-  private readonly rules: RulesStory[] = [];
+  private readonly rules: RulesSnapshot[] = [];
   /** Prices of proposed tariffs, by tariff hash. */
   private readonly prices = new Map<string, ToldPrices>();
   private rulesUntilWallUs = 0;
@@ -123,7 +127,7 @@ export class DecisionStories {
 
   get told(): Decisions {
     const { chain } = this;
-    const proposals = [...this.known.values()].map(({ story, entries }): ProposalStory => ({
+    const proposals = [...this.known.values()].map(({ story, entries }): ProposalHistory => ({
       ...story,
       changes: story.changes.map((change) => {
         const prices = change.what === 'tariff' ? this.prices.get(change.name) : undefined;
@@ -141,7 +145,7 @@ export class DecisionStories {
   }
 
   /** Delegations apply to every open proposal. */
-  private delegationsFor({ proposedUs }: ProposalStory, entries: readonly KnownEntry[]): ToldBallot[] {
+  private delegationsFor({ proposedUs }: ProposalHistory, entries: readonly TrackedEntry[]): BallotRecord[] {
     const endUs = entries.at(-1)?.told!.atUs ?? Infinity;
     return this.delegations
       .filter(({ atUs }) => atUs < endUs)
@@ -196,7 +200,7 @@ export class DecisionStories {
     }
   }
 
-  private knownOf(atUs: number, chain: Chain, name: string, proposal: Proposal): Known {
+  private knownOf(atUs: number, chain: Chain, name: string, proposal: Proposal): TrackedProposal {
     let one = this.known.get(name);
     if (one !== undefined) return one;
     const { naming } = this;
@@ -214,7 +218,7 @@ export class DecisionStories {
         author: naming.operatorOf(author),
         track,
         changes: changes
-          .map((change) => tellChange(naming, chain, chain.rules, change))
+          .map((change) => describeChange(naming, chain, chain.rules, change))
           .map((told) =>
             told.what === 'confirm' ? { ...told, name: this.decided.get(told.name)?.proposal ?? '' } : told,
           ),
@@ -236,7 +240,7 @@ export class DecisionStories {
   }
 
   /** Computes the voting period from the track, which can change while the proposal is open. */
-  private setTimes(chain: Chain, { name, proposal, story }: Known): void {
+  private setTimes(chain: Chain, { name, proposal, story }: TrackedProposal): void {
     const track = trackOf(chain, proposal);
     if (track === undefined) return;
     const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
@@ -276,7 +280,7 @@ export class DecisionStories {
       count === null || track === undefined
         ? null
         : { ...tally(atUs, track, count), height, outcome: OUTCOMES[count.outcome] };
-    const one: KnownEntry = { name, entry, told, contestedUs: null, settledUs: null };
+    const one: TrackedEntry = { name, entry, told, contestedUs: null, settledUs: null };
     if (this.entries.some((other) => other.entry.before === entry.before))
       // A fork invalidates both entries and everything after them.
       for (const other of [one, ...this.entries])
@@ -314,14 +318,14 @@ export class DecisionStories {
   private takeRules(atUs: number, wallUs: number, chain: Chain): void {
     const inForce = rulesAt(chain, chain.effects, wallUs);
     this.rulesUntilWallUs = inForce.untilWallUs;
-    const rules = tellRules(this.naming, chain, inForce, this.decided);
+    const rules = describeRules(this.naming, chain, inForce, this.decided);
     const last = this.rules.at(-1);
     const told = { sinceUs: atUs, ...rules };
     if (JSON.stringify({ ...last, sinceUs: atUs }) !== JSON.stringify(told)) this.rules.push(told);
   }
 
   /** Recomputes the tally from ballots and delegations. */
-  private update(atUs: number, chain: Chain, one: Known): void {
+  private update(atUs: number, chain: Chain, one: TrackedProposal): void {
     this.setTimes(chain, one);
     const track = trackOf(chain, one.proposal);
     if (track === undefined) return;
@@ -337,11 +341,11 @@ export class DecisionStories {
 }
 
 /** Returns true if the entry is part of an unresolved fork. */
-function isContested({ contestedUs, settledUs }: KnownEntry): boolean {
+function isContested({ contestedUs, settledUs }: TrackedEntry): boolean {
   return contestedUs !== null && settledUs === null;
 }
 
-function tally(atUs: number, track: Track, count: Count): ToldTally {
+function tally(atUs: number, track: Track, count: Count): TallyRecord {
   const { yes, no, abstained, electorate } = count;
   const [votesNeeded, yesNeeded] = findNeeded(track, count);
   return { atUs, yes, no, abstained, electorate, votesNeeded, yesNeeded };

@@ -10,7 +10,7 @@ import { ERROR_CODES, OK, STAGES, REJECTION_REASONS } from '../../core/schema/ou
 import { AgentFacts } from './agent-facts.ts';
 import { DecisionWatch } from './decision-watch.ts';
 import type { Decisions } from './decisions.ts';
-import { DiskCopies } from './disk-replicas.ts';
+import { DiskReplicas } from './disk-replicas.ts';
 import { labelOfFault } from '../faults/faults.ts';
 import { Facts } from './facts.ts';
 import type { Fact, Frame, FrameHeader, NodeState, PodStory, RequestStory, StoryStep } from './frame.ts';
@@ -18,9 +18,9 @@ import type { Machine } from '../world/machine.ts';
 import { nameRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/owned-pod.ts';
 import { podNamesOf } from '../people/pod-names.ts';
-import { PodStories } from './pod-traces.ts';
-import { PodUses } from './pod-accesses.ts';
-import { findSilent, MembershipViews } from '../checks/membership-view.ts';
+import { PodTraces } from './pod-traces.ts';
+import { PodAccesses } from './pod-accesses.ts';
+import { findLostSessions, MembershipViews } from '../checks/membership-view.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { timeToFirstToken, type UserRequest } from '../people/users.ts';
 import type { WorldEvent } from '../base/world-events.ts';
@@ -55,9 +55,9 @@ export class Recorder implements Watcher {
   private readonly views = new MembershipViews();
   private readonly facts: Facts;
   private readonly agents: AgentFacts;
-  private readonly podUses: PodUses;
-  private readonly diskCopies: DiskCopies | null;
-  private readonly podStories: PodStories | null;
+  private readonly podUses: PodAccesses;
+  private readonly diskCopies: DiskReplicas | null;
+  private readonly podStories: PodTraces | null;
   private readonly decisions: DecisionWatch | null;
   /** Defined only if the scenario has pods, so that other runs avoid the cost. */
   readonly onHandled?: NonNullable<Watcher['onHandled']>;
@@ -68,11 +68,11 @@ export class Recorder implements Watcher {
       this.diskCopies?.hear(fact);
       reel.fact(fact.timeUs < 0 ? { ...fact, timeUs: 0 } : fact);
     };
-    this.diskCopies = scenario.pods === undefined ? null : new DiskCopies(tell);
+    this.diskCopies = scenario.pods === undefined ? null : new DiskReplicas(tell);
     this.facts = new Facts(tell);
     this.agents = new AgentFacts(tell);
-    this.podUses = new PodUses(tell);
-    const stories = scenario.pods === undefined ? null : new PodStories((story) => reel.podStory?.(story));
+    this.podUses = new PodAccesses(tell);
+    const stories = scenario.pods === undefined ? null : new PodTraces((story) => reel.podStory?.(story));
     this.podStories = stories;
     if (stories !== null) this.onHandled = (world, envelope) => stories.onHandled(world, envelope);
     const isDeciding = scenario.clusters.some(({ governance }) => governance !== undefined);
@@ -167,7 +167,7 @@ export class Recorder implements Watcher {
         link?.harms.some(({ isFullCut }) => isFullCut) === true ? [[Math.floor(i / count), i % count]] : [],
       ),
       ...this.views.take(world),
-      silent: findSilent(world),
+      silent: findLostSessions(world),
       ...(behind === undefined ? {} : { behind }),
       traffic,
       outcomes: this.outcomes,

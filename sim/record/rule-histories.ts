@@ -5,7 +5,7 @@ import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import type { RulesStory, ToldChange, ToldSetting, ToldTrack } from './decisions.ts';
+import type { RulesSnapshot, ChangeRecord, SettingRecord, TrackRecord } from './decisions.ts';
 
 /** Maps the peers and times in a cluster's documents to display names and run times. */
 export interface Naming {
@@ -26,12 +26,12 @@ export interface Decided {
 }
 
 /** Describes the rules in force. `decided` is keyed by entry hash. */
-export function tellRules(
+export function describeRules(
   naming: Naming,
   chain: Chain,
   rules: Rules,
   decided: ReadonlyMap<string, Decided>,
-): Omit<RulesStory, 'sinceUs'> {
+): Omit<RulesSnapshot, 'sinceUs'> {
   const effects = [...rules.effects.values()].filter(({ change }) => CHANGES[change.what] !== 'confirm');
   return {
     cluster: naming.cluster,
@@ -42,12 +42,12 @@ export function tellRules(
     })),
     threshold: rules.threshold,
     quorum: quorumOfChain(chain),
-    tracks: rules.tracks.map(tellTrack),
-    settings: effects.map((effect) => tellSetting(naming, chain, effect, decided)),
+    tracks: rules.tracks.map(describeTrack),
+    settings: effects.map((effect) => describeSetting(naming, chain, effect, decided)),
   };
 }
 
-function tellTrack({ decides, lastsUs, ...track }: Track): ToldTrack {
+function describeTrack({ decides, lastsUs, ...track }: Track): TrackRecord {
   return {
     ...track,
     decides: decides.map((what) => CHANGES[what]),
@@ -55,15 +55,15 @@ function tellTrack({ decides, lastsUs, ...track }: Track): ToldTrack {
   };
 }
 
-function tellSetting(
+function describeSetting(
   naming: Naming,
   chain: Chain,
   { change, decision, fromWallUs, untilWallUs }: Effect,
   decided: ReadonlyMap<string, Decided>,
-): ToldSetting {
+): SettingRecord {
   const { proposal, atUs } = decided.get(decision) ?? { proposal: '', atUs: 0 };
   return {
-    ...tellChange(naming, chain, rulesAt(chain, chain.effects, fromWallUs - 1), change),
+    ...describeChange(naming, chain, rulesAt(chain, chain.effects, fromWallUs - 1), change),
     proposal,
     // An entry is dated by its polls, which precede the agreement on it.
     fromUs: Math.max(atUs, naming.timeOf(fromWallUs)),
@@ -72,7 +72,7 @@ function tellSetting(
 }
 
 /** Describes a change, including the previous value under `rules`. */
-export function tellChange(naming: Naming, chain: Chain, rules: Rules, change: Change): ToldChange {
+export function describeChange(naming: Naming, chain: Chain, rules: Rules, change: Change): ChangeRecord {
   const { what, name, value, subject } = change;
   const isOfNode = CHANGES[what] === 'node';
   const isOfOperator = subject !== null && !isOfNode;

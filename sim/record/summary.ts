@@ -4,18 +4,18 @@ import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
-import { tellDecisions, type DecisionTold } from '../checks/decisions.ts';
+import { reportDecisions, type DecisionReport } from '../checks/decisions.ts';
 import { listProposalFates, type ProposalFate } from '../checks/proposals.ts';
-import { tellLifelines, type LifelinesTold } from '../checks/lifelines.ts';
+import { reportLifelines, type LifelineReport } from '../checks/lifelines.ts';
 import {
-  tellFifths,
-  tellMoney,
-  tellTariffs,
-  type FifthTold,
-  type MoneyTold,
-  type TariffTold,
+  reportQuintiles,
+  reportMoney,
+  reportTariffs,
+  type QuintileReport,
+  type MoneyReport,
+  type TariffReport,
 } from '../checks/money.ts';
-import type { Checker, InvariantCount, ToldBreach, Verdict } from '../checks/checker.ts';
+import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
 import { endOf } from '../people/owned-pod.ts';
 import { phasesOf, type Phase } from '../checks/phases.ts';
 import { findSinglePoints } from '../base/topology.ts';
@@ -95,17 +95,17 @@ export interface Summary {
     readonly ended: Readonly<Record<string, number>>;
   };
   /** All vote counts. Absent if no cluster has governance. */
-  readonly decisions?: readonly DecisionTold[];
+  readonly decisions?: readonly DecisionReport[];
   /** The result of each proposal in the scenario. Absent if no cluster has governance. */
   readonly proposals?: readonly ProposalFate[];
   /** Finances by cluster and month. Absent if no cluster has billing. */
-  readonly money?: readonly MoneyTold[];
+  readonly money?: readonly MoneyReport[];
   /** Usage and payments by income quintile. Absent if no cluster has billing. */
-  readonly fifths?: readonly FifthTold[];
+  readonly fifths?: readonly QuintileReport[];
   /** Tariffs by cluster, in time order. Absent if no cluster has billing. */
-  readonly tariffs?: readonly TariffTold[];
+  readonly tariffs?: readonly TariffReport[];
   /** Service of lifeline (free allowance) and other requests, by cluster and day. Absent if no cluster has billing. */
-  readonly lifelines?: readonly LifelinesTold[];
+  readonly lifelines?: readonly LifelineReport[];
   /** End-to-end latency of successful requests. */
   readonly latencyMs: Latencies;
   /** Time to first token of successful streamed requests. Absent if no request was streamed. */
@@ -125,7 +125,7 @@ export interface Summary {
   /** How often each invariant was checked and violated. */
   readonly invariants: Readonly<Record<string, InvariantCount>>;
   /** The first invariant violations, in time order. `reasons` starts with the same ones. */
-  readonly breaches: readonly ToldBreach[];
+  readonly breaches: readonly NamedViolation[];
   /** Counts of notable events by witness name, such as request outcomes and serving stages. */
   readonly witnesses: Readonly<Record<string, number>>;
   /** Statistics for each fault, in scenario order. */
@@ -194,14 +194,14 @@ export function summarize(
     ...(world.owners.agents.length > 0 ? { agents: countAgents(world) } : {}),
     ...(world.podOwners.requests.length > 0 ? { pods: countPods(world) } : {}),
     ...(scenario.clusters.some(({ governance }) => governance !== undefined)
-      ? { decisions: tellDecisions(world), proposals: listProposalFates(world) }
+      ? { decisions: reportDecisions(world), proposals: listProposalFates(world) }
       : {}),
     ...(world.treasurers.list.length > 0
       ? {
-          money: tellMoney(world),
-          fifths: tellFifths(world),
-          tariffs: tellTariffs(world),
-          lifelines: tellLifelines(world),
+          money: reportMoney(world),
+          fifths: reportQuintiles(world),
+          tariffs: reportTariffs(world),
+          lifelines: reportLifelines(world),
         }
       : {}),
     latencyMs: latenciesOf(ended),

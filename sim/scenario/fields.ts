@@ -4,7 +4,7 @@ import {
   BANDWIDTH,
   DURATION,
   isAmbiguousQuantity,
-  isBeyondCounting,
+  isTooLarge,
   parseGap,
   parseQuantity,
   RATE,
@@ -32,7 +32,7 @@ function quantityField(quantity: Quantity, parse: (text: string) => number | nul
         }
         const value = parse(text);
         if (value !== null && value >= least && value <= most) return value;
-        const isBeyond = value === null && quantity !== RATE && isBeyondCounting(quantity, text);
+        const isBeyond = value === null && quantity !== RATE && isTooLarge(quantity, text);
         const limit = isBeyond && most === Number.MAX_SAFE_INTEGER ? `at most ${quantity.most}` : bounds;
         const message = (value === null && !isBeyond) || limit === '' ? quantity.exact : limit;
         context.issues.push({ code: 'custom', input: text, message });

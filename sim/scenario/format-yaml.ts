@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { Document, isCollection, isMap, isPair, isScalar, isSeq, parse } from 'yaml';
 import { scenarioSchema } from './schema.ts';
-import type { Written } from './raw-scenario.ts';
+import type { RawScenario } from './raw-scenario.ts';
 
 const COLUMNS = 100;
 
 /** Formats a scenario as YAML, using flow style for collections that fit on one line. */
-export function formatWritten(written: Written, comment: string): string {
+export function formatScenarioYaml(written: RawScenario, comment: string): string {
   const order = Object.keys(scenarioSchema.shape);
   const sections = Object.entries(written).sort(
     ([left], [right]) => order.indexOf(left) - order.indexOf(right),
@@ -23,7 +23,7 @@ export function formatWritten(written: Written, comment: string): string {
 }
 
 /** Rewrites the `include` paths of a scenario that is moved from one file to another. */
-export function moveWritten(written: Written, from: string, to: string): Written {
+export function rebaseIncludes(written: RawScenario, from: string, to: string): RawScenario {
   const { include } = written;
   if (!Array.isArray(include)) return written;
   const moved = include.map((file: string) => {

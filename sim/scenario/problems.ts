@@ -6,7 +6,7 @@ import { AN_AMOUNT, ONE_AMOUNT } from './money.ts';
 import { numbersOf } from './numbers.ts';
 import { type Problem } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
-import type { Path, Place } from './source.ts';
+import type { Path, SourcePath } from './source.ts';
 import { BANDWIDTH, DURATION, RATE, SHARE, SIZE, suggestQuantity } from './units.ts';
 
 const QUANTITIES = [DURATION, SHARE, SIZE, BANDWIDTH, RATE];
@@ -31,17 +31,17 @@ export class Problems {
     this.list.push(problem);
   }
 
-  add(place: Place, found: string, expected: string, hint = ''): void {
+  add(place: SourcePath, found: string, expected: string, hint = ''): void {
     this.push({ ...place.locate(), found, expected, hint });
   }
 
   /** Like `add`, but points at the key instead of its value. */
-  addOfKey(place: Place, found: string, expected: string, hint = ''): void {
+  addOfKey(place: SourcePath, found: string, expected: string, hint = ''): void {
     this.push({ ...place.locate(true), found, expected, hint });
   }
 
   /** Reports an undefined name and suggests the closest known one. `isKey` points the report at the key. */
-  addUnknown(place: Place, what: string, name: string, known: Iterable<string>, isKey = false): void {
+  addUnknown(place: SourcePath, what: string, name: string, known: Iterable<string>, isKey = false): void {
     if (!this.areNamesKnown) return;
     const names = [...known];
     const hint = didYouMean(nearestSpelling(name, names));
@@ -54,13 +54,13 @@ export class Problems {
   }
 
   /** Converts zod issues to problems. `place` is the location of the value. */
-  addIssues(place: Place, value: unknown, issues: readonly Issue[]): void {
+  addIssues(place: SourcePath, value: unknown, issues: readonly Issue[]): void {
     // Handle unknown keys first, so that a misspelt key is not also reported as missing.
     for (const issue of issues) if (issue.code === 'unrecognized_keys') this.addUnknownKeys(place, issue);
     for (const issue of issues) if (issue.code !== 'unrecognized_keys') this.addIssue(place, value, issue);
   }
 
-  private addIssue(place: Place, value: unknown, issue: Issue): void {
+  private addIssue(place: SourcePath, value: unknown, issue: Issue): void {
     const path = issue.path as Path;
     const found = valueAt(value, path);
     if (issue.code === 'invalid_union') {
@@ -77,7 +77,7 @@ export class Problems {
       this.addOfKey(at, `${String(at.path.at(-1))} is missing`, issue.message);
   }
 
-  private addUnknownKeys(place: Place, issue: Issue & { readonly code: 'unrecognized_keys' }): void {
+  private addUnknownKeys(place: SourcePath, issue: Issue & { readonly code: 'unrecognized_keys' }): void {
     const known = wordsOf(issue.message);
     for (const key of issue.keys) {
       const at = place.at(...(issue.path as Path), key);
@@ -101,12 +101,12 @@ function listed(names: readonly string[], hint: string): string {
   return names.length === 0 || (names.length > 8 && hint !== '') || names.length > 32 ? '' : oneOf(names);
 }
 
-function keyOf({ source, path }: Place): string {
+function keyOf({ source, path }: SourcePath): string {
   return JSON.stringify([source.file, path]);
 }
 
 /** Returns the start of a message: `region is ` for a key, or `models has ` for a list entry. */
-function labelOf({ path }: Place): string {
+function labelOf({ path }: SourcePath): string {
   const key = path.at(-1);
   if (typeof key === 'string') return `${key} is `;
   const list = path.at(-2);

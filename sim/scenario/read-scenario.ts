@@ -15,7 +15,7 @@ import { ScenarioError } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { LIBRARY_SECTIONS, MAX_INCLUDED } from './schema.ts';
 import { SectionReader } from './sections.ts';
-import { parseSource, Place, problemOfFile, type Source } from './source.ts';
+import { parseSource, SourcePath, problemOfFile, type Source } from './source.ts';
 import { applySettings, type Setting } from './settings.ts';
 
 export interface LoadOptions {
@@ -107,7 +107,7 @@ function readIncluded(main: Source, problems: Problems): Source[] {
   const sources: Source[] = [];
   files.slice(0, MAX_INCLUDED).forEach((name: unknown, i) => {
     if (typeof name !== 'string') return;
-    const place = new Place(main, ['include', i]);
+    const place = new SourcePath(main, ['include', i]);
     const path = findIncluded(main.file, name);
     if (files.indexOf(name) < i) {
       problems.add(place, `${name} is included a second time`, 'each file once');

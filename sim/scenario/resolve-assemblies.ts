@@ -2,12 +2,12 @@ import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.t
 import { COUNCIL_TRACKS, REGION_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
-import type { Ground } from './faults/fault-context.ts';
+import type { ResolveContext } from './faults/fault-context.ts';
 import type { FederationGovernance, WrittenScope } from './governance-schema.ts';
-import type { Body } from './resolve-operators.ts';
+import type { VotingBody } from './resolve-operators.ts';
 import { decidedUs, resolveScope, type Written } from './resolve-scope.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
-import type { Place } from './source.ts';
+import type { SourcePath } from './source.ts';
 
 const COUNCIL = 'council';
 /** Minimum number of regions in a council. */
@@ -16,12 +16,12 @@ const LEAST_REGIONS = 3;
 const AGREED_US = 10 * SECOND_US;
 
 type Clusters = ReadonlyMap<string, ResolvedGovernance>;
-type Common = Pick<Body, keyof Ground | 'scopes' | 'countVersions'>;
+type Common = Pick<VotingBody, keyof ResolveContext | 'scopes' | 'countVersions'>;
 
 /** Returns the scope of each configured region and of the council, by name. */
 export function findScopes(
   { regions = {}, council }: Partial<FederationGovernance>,
-  { clusters }: Ground,
+  { clusters }: ResolveContext,
 ): Map<string, string> {
   const scopes = new Map(Object.keys(regions).map((name) => [name, `region ${name}`]));
   const all = [...clusters.values()].flatMap(({ value }) => value?.region.split('/')[0] ?? []);
@@ -31,7 +31,7 @@ export function findScopes(
 
 export function resolveAssemblies(forAll: Written, clusters: Clusters, common: Common): ResolvedAssembly[] {
   const { regions = {}, council } = forAll.value;
-  const resolve = (name: string, value: WrittenScope, place: Place): ResolvedAssembly[] => {
+  const resolve = (name: string, value: WrittenScope, place: SourcePath): ResolvedAssembly[] => {
     const scope = common.scopes.get(name)!;
     const isCouncil = scope.startsWith(`${COUNCIL} `);
     const own = clustersIn(scope, clusters, common);
@@ -42,7 +42,7 @@ export function resolveAssemblies(forAll: Written, clusters: Clusters, common: C
       return [];
     }
     const founders = isCouncil ? SEATS_OF_REGION * regionsOf(scope).length : members.length;
-    const body: Body = {
+    const body: VotingBody = {
       ...common,
       homes: members.map(({ cluster }) => cluster),
       tellers: members

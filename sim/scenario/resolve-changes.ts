@@ -5,7 +5,7 @@ import type { ResolvedChange } from './resolved-governance.ts';
 import { readTrackFields } from './track-fields.ts';
 
 /** The context for resolving the names in a proposal to a cluster, region or council. */
-export interface Meaning {
+export interface ProposalContext {
   /** The number that the next admitted operator will get. */
   readonly newcomer: number;
   /** The region's name, if the proposal is made to a region. */
@@ -20,7 +20,7 @@ export interface Meaning {
 
 export const METHODS = ['transferable', 'plurality', 'lot'];
 
-export function changesOf(written: WrittenProposal, meaning: Meaning): ResolvedChange[] {
+export function changesOf(written: WrittenProposal, meaning: ProposalContext): ResolvedChange[] {
   const { tracks = {}, limits = {}, threshold, admit, remove, recall, elections, confirm } = written;
   const change = (
     what: ChangeName,

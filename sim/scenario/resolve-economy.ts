@@ -1,7 +1,7 @@
 import { HOUR_US, MINUTE_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Economy, WrittenSpending, WrittenTariff } from './economy-schema.ts';
-import type { Ground } from './faults/fault-context.ts';
+import type { ResolveContext } from './faults/fault-context.ts';
 import type { Money } from './money.ts';
 import type {
   ResolvedEconomy,
@@ -10,7 +10,7 @@ import type {
   ResolvedTariff,
 } from './resolved-economy.ts';
 import type { Item } from './sections.ts';
-import type { Place } from './source.ts';
+import type { SourcePath } from './source.ts';
 import { formatDuration } from './units.ts';
 
 export const CURRENCY = 'EUR';
@@ -19,7 +19,7 @@ const FIRST_NAME = 'first';
 const ALL_PPM = 1_000_000;
 
 /** The default tariff. Its prices are in millionths of a euro and apply to no other currency. */
-export const FIRST: Omit<ResolvedTariff, 'name' | 'fromUs' | 'announcedUs'> = {
+export const DEFAULT_TARIFF: Omit<ResolvedTariff, 'name' | 'fromUs' | 'announcedUs'> = {
   fixedMicros: 3_000_000,
   lifelineRequests: 20,
   blocks: [
@@ -37,13 +37,13 @@ const PEOPLE: ResolvedPayers = {
 };
 
 /** Returns the result of `economy: {}`. */
-export function usualEconomy(): ResolvedEconomy {
-  const tariffs = [{ ...FIRST, name: 'first', fromUs: 0, announcedUs: 0 }];
+export function defaultEconomy(): ResolvedEconomy {
+  const tariffs = [{ ...DEFAULT_TARIFF, name: 'first', fromUs: 0, announcedUs: 0 }];
   return { currency: CURRENCY, tariffs, prepaidTokens: PREPAID_TOKENS, people: PEOPLE, spending: [] };
 }
 
 /** Upper bound on the time for an announced tariff to reach all nodes, including clock skew. */
-const HEARD_US = 10 * SECOND_US;
+const PROPAGATION_US = 10 * SECOND_US;
 
 /** Default lengths of a billing day and month in scenarios that are shorter than a month. */
 const SHORT_DAY_US = MINUTE_US;
@@ -51,7 +51,7 @@ const SHORT_MONTH_US = 5 * MINUTE_US;
 const MONTH_US = 720 * HOUR_US;
 
 /** Returns the default billing periods for a short scenario. Tariffs and arrears get one billing month of notice. */
-export function usualBilling(durationUs: number, { billingMonthUs = SHORT_MONTH_US }: Partial<Parameters>) {
+export function defaultBilling(durationUs: number, { billingMonthUs = SHORT_MONTH_US }: Partial<Parameters>) {
   if (durationUs >= MONTH_US) return {};
   const noticeUs = billingMonthUs;
   return { billingDayUs: SHORT_DAY_US, billingMonthUs, tariffNoticeUs: noticeUs, arrearsNoticeUs: noticeUs };
@@ -59,7 +59,7 @@ export function usualBilling(durationUs: number, { billingMonthUs = SHORT_MONTH_
 
 /** The top-level `economy` section, or that of one cluster. */
 interface Written {
-  readonly place: Place;
+  readonly place: SourcePath;
   readonly value: Economy;
 }
 
@@ -67,9 +67,9 @@ interface Written {
 export function resolveEconomy(
   forAll: Item<Economy> | null,
   { tariffNoticeUs, lifelineRequests }: Parameters,
-  town: Ground,
+  town: ResolveContext,
 ): Map<string, ResolvedEconomy> {
-  const ground = { ...town, noticeUs: tariffNoticeUs + HEARD_US, leastLifeline: lifelineRequests };
+  const ground = { ...town, noticeUs: tariffNoticeUs + PROPAGATION_US, leastLifeline: lifelineRequests };
   const found = new Map<string, ResolvedEconomy>();
   for (const { name, place, value } of ground.clusters.values()) {
     const all: Written[] = [];
@@ -82,13 +82,13 @@ export function resolveEconomy(
 }
 
 /** The context for resolving tariffs. `noticeUs` is the minimum time from announcement to effect. */
-interface Market extends Ground {
+interface TariffContext extends ResolveContext {
   readonly noticeUs: number;
   /** Minimum number of free requests per day in any tariff. */
   readonly leastLifeline: number;
 }
 
-function resolveOne(all: readonly Written[], operators: number, ground: Market): ResolvedEconomy {
+function resolveOne(all: readonly Written[], operators: number, ground: TariffContext): ResolvedEconomy {
   const merged = Object.assign({}, ...all.map(({ value }) => value)) as Economy;
   const people = Object.assign({}, ...all.map(({ value }) => value.people)) as NonNullable<Economy['people']>;
   const tariffs = resolveTariffs(all, merged, ground);
@@ -130,9 +130,9 @@ function resolveOne(all: readonly Written[], operators: number, ground: Market):
 }
 
 /** Checks that all amounts in a cluster use one currency, because the simulator has no exchange rates. */
-function resolveCurrency(all: readonly Written[], { problems }: Ground): string {
+function resolveCurrency(all: readonly Written[], { problems }: ResolveContext): string {
   let currency: string | null = null;
-  const look = (place: Place, value: unknown): void => {
+  const look = (place: SourcePath, value: unknown): void => {
     if (typeof value !== 'object' || value === null) return;
     if ('currency' in value && 'micros' in value) {
       const { currency: found } = value as Money;
@@ -148,7 +148,7 @@ function resolveCurrency(all: readonly Written[], { problems }: Ground): string 
   return currency ?? CURRENCY;
 }
 
-function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market): ResolvedTariff[] {
+function resolveTariffs(all: readonly Written[], merged: Economy, ground: TariffContext): ResolvedTariff[] {
   const { place } = all[all.length - 1];
   const later = all
     .flatMap(({ place, value }) =>
@@ -159,7 +159,13 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market
       })),
     )
     .sort((left, right) => left.written.from - right.written.from);
-  let last: ResolvedTariff = { ...FIRST, ...readTariff(merged), name: FIRST_NAME, fromUs: 0, announcedUs: 0 };
+  let last: ResolvedTariff = {
+    ...DEFAULT_TARIFF,
+    ...readTariff(merged),
+    name: FIRST_NAME,
+    fromUs: 0,
+    announcedUs: 0,
+  };
   checkTariff(last, merged, place, ground);
   // Nodes would reject such an initial tariff and bill nothing. A scenario may test the rejection of later tariffs.
   if (last.lifelineRequests < ground.leastLifeline)
@@ -212,8 +218,8 @@ function readTariff({
 function checkTariff(
   { name, renewalPpm, jobsPpm, levyPpm, fromUs, announcedUs }: ResolvedTariff,
   { blocks = [] }: WrittenTariff,
-  place: Place,
-  { problems, durationUs, noticeUs }: Market,
+  place: SourcePath,
+  { problems, durationUs, noticeUs }: TariffContext,
 ): void {
   const sharesPpm = renewalPpm + jobsPpm + levyPpm;
   if (sharesPpm > ALL_PPM)
@@ -241,15 +247,15 @@ function checkTariff(
     problems.add(
       place.at('from'),
       `the tariff starts ${formatDuration(fromUs - announcedUs)} after it is announced`,
-      `at least ${formatDuration(noticeUs)} (the tariffNotice parameter plus ${formatDuration(HEARD_US)} to reach all nodes)`,
+      `at least ${formatDuration(noticeUs)} (the tariffNotice parameter plus ${formatDuration(PROPAGATION_US)} to reach all nodes)`,
     );
 }
 
 function resolveSpending(
   { at, every, for: purpose, amount, share, price, to, import: isImport, fair, by }: WrittenSpending,
-  place: Place,
+  place: SourcePath,
   operators: number,
-  { problems, durationUs }: Ground,
+  { problems, durationUs }: ResolveContext,
 ): ResolvedSpending {
   const said = [amount, share, price].filter((one) => one !== undefined);
   if (said.length !== 1)

@@ -1,5 +1,5 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
-import { MOST_LONGER_US } from '../base/run-limits.ts';
+import { MAX_OVERRUN_US } from '../base/run-limits.ts';
 import type { Calm, Expect } from './expect-schema.ts';
 import type { Problems } from './problems.ts';
 import type {
@@ -19,7 +19,7 @@ import { formatDuration } from './units.ts';
 const WITHIN_US = 60 * SECOND_US;
 
 /** The parts of the scenario that expectations refer to. */
-interface Prospect {
+interface ExpectContext {
   readonly durationUs: number;
   readonly clusters: Items<Cluster>;
   readonly faults: readonly ResolvedFault[];
@@ -29,7 +29,7 @@ interface Prospect {
 }
 
 /** Omits absent optional fields, so that adding a field to the language does not change existing scenario hashes. */
-export function resolveExpect(item: Item<Expect> | null, prospect: Prospect): ResolvedExpectations {
+export function resolveExpect(item: Item<Expect> | null, prospect: ExpectContext): ResolvedExpectations {
   const expect = item?.value ?? null;
   const plain = {
     okAtLeastPpm: expect?.okAtLeast ?? 0,
@@ -50,7 +50,7 @@ export function resolveExpect(item: Item<Expect> | null, prospect: Prospect): Re
 function resolveGoals(
   { place }: Item<Expect>,
   eventually: NonNullable<Expect['eventually']>,
-  { durationUs, faults, swarm, problems }: Prospect,
+  { durationUs, faults, swarm, problems }: ExpectContext,
 ): ResolvedGoal[] {
   const lastUs = faults.reduce((last, fault) => {
     const untilUs = 'untilUs' in fault ? fault.untilUs : null;
@@ -69,7 +69,7 @@ function resolveGoals(
 function resolveLevels(
   { place }: Item<Expect>,
   levels: NonNullable<Expect['levels']>,
-  { clusters, durationUs, faults, swarm, problems }: Prospect,
+  { clusters, durationUs, faults, swarm, problems }: ExpectContext,
 ): ResolvedLevel[] {
   const regions = [...clusters.values()].flatMap(({ value }) => value?.region ?? []);
   return levels.map(({ phase, where, ok, p95, from, until }, i) => {
@@ -111,13 +111,13 @@ function resolveLevels(
 
 export function resolveCalm(
   item: Item<Calm> | null,
-  { durationUs, clusters, problems }: Prospect,
+  { durationUs, clusters, problems }: ExpectContext,
 ): ResolvedCalm | null {
   if (item === null || item.value === null) return null;
   const { place, value } = item;
   const { at, core, within } = value;
   const withinUs = within ?? WITHIN_US;
-  if (at !== undefined && (at >= durationUs || at + withinUs > durationUs + MOST_LONGER_US)) {
+  if (at !== undefined && (at >= durationUs || at + withinUs > durationUs + MAX_OVERRUN_US)) {
     const found = `calm from ${formatDuration(at)} for ${formatDuration(withinUs)}, and the scenario ends at ${formatDuration(durationUs)}`;
     problems.add(place, found, 'a start before the end of the scenario, and an end at most 2min after it');
   }

@@ -1,10 +1,10 @@
 import { CLUSTER_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { Ground } from './faults/fault-context.ts';
+import type { ResolveContext } from './faults/fault-context.ts';
 import type { FederationGovernance } from './governance-schema.ts';
 import { findScopes, resolveAssemblies } from './resolve-assemblies.ts';
 import { resolveNodeWords } from './faults/resolve-node-faults.ts';
-import type { Body } from './resolve-operators.ts';
+import type { VotingBody } from './resolve-operators.ts';
 import { resolveScope, type Written } from './resolve-scope.ts';
 import type { ResolvedEconomy } from './resolved-economy.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
@@ -24,7 +24,7 @@ export interface Governing {
 export function resolveGovernance(
   forAll: Item<FederationGovernance> | null,
   economies: ReadonlyMap<string, ResolvedEconomy>,
-  ground: Ground & { readonly models: Items<Model> },
+  ground: ResolveContext & { readonly models: Items<Model> },
 ): Governing {
   const found = new Map<string, ResolvedGovernance>();
   const scopes = findScopes(forAll?.value ?? {}, ground);
@@ -42,7 +42,7 @@ export function resolveGovernance(
     const operators = value.operators?.count ?? 1;
     const [region] = value.region.split('/');
     const followed = [region, 'council'].filter((one) => scopes.has(one));
-    const body: Body = {
+    const body: VotingBody = {
       ...common,
       homes: Array<string>(operators).fill(name),
       own: nodes,
@@ -65,7 +65,7 @@ function resolveTellers(
   all: readonly Written[],
   operators: number,
   nodes: readonly ResolvedNode[],
-  ground: Ground,
+  ground: ResolveContext,
 ): string[] {
   const { place, value } = all.findLast((one) => one.value.tellers !== undefined) ?? all[all.length - 1];
   const named =

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import type { MovingModel, ResolvedRollout } from './resolved.ts';
-import type { Town } from './resolve-users.ts';
+import type { WorkloadContext } from './resolve-users.ts';
 import type { rolloutSchema } from './rollout-schema.ts';
 import type { Model } from './schema.ts';
 import type { Item } from './sections.ts';
@@ -11,7 +11,7 @@ import { formatDuration } from './units.ts';
 type Written = z.output<typeof rolloutSchema>;
 
 /** Returns the distribution settings of a model, or null if it has no size and stays where it is installed. */
-export function movesOf(model: Model, everywhere: readonly string[]): MovingModel | null {
+export function distributionOf(model: Model, everywhere: readonly string[]): MovingModel | null {
   const { size, chunk, licence, about, regions, keptIn, versions } = model;
   if (size === undefined) return null;
   return {
@@ -28,12 +28,12 @@ export function movesOf(model: Model, everywhere: readonly string[]): MovingMode
   };
 }
 
-export function resolveRollouts(items: readonly Item<Written>[], town: Town): ResolvedRollout[] {
+export function resolveRollouts(items: readonly Item<Written>[], town: WorkloadContext): ResolvedRollout[] {
   const found = items.flatMap((item) => resolveRollout(item, town));
   return found.sort((left, right) => left.atUs - right.atUs);
 }
 
-function resolveRollout({ place, value }: Item<Written>, town: Town): ResolvedRollout[] {
+function resolveRollout({ place, value }: Item<Written>, town: WorkloadContext): ResolvedRollout[] {
   if (value === null) return [];
   const { problems, models, durationUs, nodes } = town;
   const { at, model, version, withdraw, node, order } = value;

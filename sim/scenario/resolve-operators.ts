@@ -1,12 +1,12 @@
 import { coversRegion } from '../../core/schema/regions.ts';
-import type { Ground } from './faults/fault-context.ts';
+import type { ResolveContext } from './faults/fault-context.ts';
 import { placeOfWord } from './places/resolve-places.ts';
 import type { ResolvedTariff } from './resolved-economy.ts';
 import type { ResolvedNode } from './resolved.ts';
-import type { Place } from './source.ts';
+import type { SourcePath } from './source.ts';
 
 /** A voting body (cluster, region or council) and the things that its proposals can refer to. */
-export interface Body extends Ground {
+export interface VotingBody extends ResolveContext {
   /** The home cluster of each operator, in order. Operators admitted later get the following numbers. */
   readonly homes: readonly string[];
   /** The validator (teller) node of each founding operator. */
@@ -29,9 +29,9 @@ export interface Body extends Ground {
 /** Expands operator numbers, cluster names and region names to operator numbers. */
 export function resolveOperators(
   words: readonly (number | string)[],
-  place: Place,
+  place: SourcePath,
   count: number,
-  { homes, clusters, problems }: Body,
+  { homes, clusters, problems }: VotingBody,
 ): number[] {
   const isFrom = (home: string, word: string): boolean =>
     home === word || coversRegion(word, clusters.get(home)?.value?.region ?? '');
@@ -49,6 +49,6 @@ export function resolveOperators(
   return [...new Set(found)];
 }
 
-function placeOf(place: Place, words: readonly (number | string)[], i: number): Place {
+function placeOf(place: SourcePath, words: readonly (number | string)[], i: number): SourcePath {
   return placeOfWord(place, words.map(String), i);
 }

@@ -4,14 +4,14 @@ import { doesDecide, MEMBERSHIP_TRACK, SEATS_TRACK, type Track } from '../../cor
 import type { WrittenProposal } from './governance-schema.ts';
 import { changesOf } from './resolve-changes.ts';
 import type { ResolvedChange, ResolvedProposal } from './resolved-governance.ts';
-import { resolveOperators, type Body } from './resolve-operators.ts';
-import type { Place } from './source.ts';
+import { resolveOperators, type VotingBody } from './resolve-operators.ts';
+import type { SourcePath } from './source.ts';
 import { formatDuration } from './units.ts';
 
 /** The default appeal, which is high enough for every operator to support the proposal. */
-export const APPEAL = 10;
+export const DEFAULT_APPEAL = 10;
 
-interface Stage extends Body {
+interface ProposalScope extends VotingBody {
   readonly fromUs: number;
   readonly tracks: readonly Track[];
   /** Number of operators, including those that proposals will admit. */
@@ -20,11 +20,11 @@ interface Stage extends Body {
 
 interface Item {
   readonly proposal: WrittenProposal;
-  readonly place: Place;
+  readonly place: SourcePath;
 }
 
 /** Returns the proposals of a cluster, region or council, sorted by time. */
-export function resolveProposals(items: readonly Item[], stage: Stage): ResolvedProposal[] {
+export function resolveProposals(items: readonly Item[], stage: ProposalScope): ResolvedProposal[] {
   const names = items.map(({ proposal }, i) => proposal.name ?? `proposal-${i + 1}`);
   let newcomers = 0;
   return items
@@ -49,7 +49,7 @@ export function resolveProposals(items: readonly Item[], stage: Stage): Resolved
         name: names[i],
         changes,
         track: findTrack(proposal, changes, place, stage),
-        appeal: proposal.appeal ?? APPEAL,
+        appeal: proposal.appeal ?? DEFAULT_APPEAL,
         position: proposal.position ?? ([0, 0] as const),
         wantedBy: whoOf(wantedBy, 'for'),
         unwantedBy: whoOf(against, 'against'),
@@ -58,7 +58,11 @@ export function resolveProposals(items: readonly Item[], stage: Stage): Resolved
     .sort((left, right) => left.atUs - right.atUs);
 }
 
-function checkWhen({ at }: WrittenProposal, place: Place, { problems, durationUs, fromUs }: Stage): void {
+function checkWhen(
+  { at }: WrittenProposal,
+  place: SourcePath,
+  { problems, durationUs, fromUs }: ProposalScope,
+): void {
   if (at >= durationUs)
     problems.add(
       place.at('at'),
@@ -86,8 +90,8 @@ function checkChanges(
     tariff,
   }: WrittenProposal,
   changes: readonly ResolvedChange[],
-  place: Place,
-  stage: Stage,
+  place: SourcePath,
+  stage: ProposalScope,
 ): void {
   const { problems, operators, tellers, own, scopes, tariffs, countVersions } = stage;
   const unknown = [by, remove ?? 1].find((number) => number > operators);
@@ -153,8 +157,8 @@ function checkChanges(
 function findTrack(
   { track: named }: WrittenProposal,
   changes: readonly ResolvedChange[],
-  place: Place,
-  { tracks, problems, isCouncil }: Stage,
+  place: SourcePath,
+  { tracks, problems, isCouncil }: ProposalScope,
 ): string {
   // A track's rules can be changed only on that track or on the membership track.
   const mayChange = ({ name }: Track, changed: string): boolean =>

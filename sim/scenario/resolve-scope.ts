@@ -6,17 +6,17 @@ import {
   type Track,
 } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { Ground } from './faults/fault-context.ts';
+import type { ResolveContext } from './faults/fault-context.ts';
 import type {
   FederationGovernance,
   WrittenPeople,
   WrittenProposal,
   WrittenTrack,
 } from './governance-schema.ts';
-import { resolveOperators, type Body } from './resolve-operators.ts';
+import { resolveOperators, type VotingBody } from './resolve-operators.ts';
 import { resolveProposals } from './resolve-proposals.ts';
 import type { ResolvedGovernance, ResolvedPeople, ResolvedProposal } from './resolved-governance.ts';
-import type { Place } from './source.ts';
+import type { SourcePath } from './source.ts';
 import { trackFrom } from './track-fields.ts';
 
 const LOOKS_A_BALLOT = 12;
@@ -36,7 +36,7 @@ export function isSetupProposal({ name, changes }: ResolvedProposal): boolean {
 
 /** The `governance` settings of the federation, a cluster, a region or the council. */
 export interface Written {
-  readonly place: Place;
+  readonly place: SourcePath;
   readonly value: Partial<FederationGovernance>;
 }
 
@@ -48,7 +48,7 @@ export function resolveScope(
   all: readonly Written[],
   usual: readonly Track[],
   usualFromUs: number,
-  body: Body,
+  body: VotingBody,
   followed: readonly string[],
 ): ResolvedGovernance {
   const merged = Object.assign({}, ...all.map(({ value }) => value)) as Written['value'];
@@ -89,7 +89,7 @@ export function resolveScope(
 function askClusters(
   written: readonly { readonly proposal: WrittenProposal }[],
   at: number,
-  { speakers }: Body,
+  { speakers }: VotingBody,
 ): WrittenProposal[] {
   const isAsked = written.some(({ proposal }) => proposal.clusters !== undefined);
   if (isAsked || !written.some(({ proposal }) => proposal.protocol !== undefined)) return [];
@@ -114,7 +114,7 @@ export function decidedUs({ fromUs, tracks }: ResolvedGovernance): number {
 function resolveTracks(
   all: readonly Written[],
   usualTracks: readonly Track[],
-  { problems }: Pick<Ground, 'problems'>,
+  { problems }: Pick<ResolveContext, 'problems'>,
 ): Track[] {
   const names = new Set(usualTracks.map(({ name }) => name));
   for (const { value } of all) for (const name of Object.keys(value.tracks ?? {})) names.add(name);
@@ -153,9 +153,9 @@ function resolvePeople(
     comments,
     moves,
   }: WrittenPeople,
-  place: Place,
+  place: SourcePath,
   count: number,
-  body: Body,
+  body: VotingBody,
 ): ResolvedPeople {
   const { problems } = body;
   const unknown = [to ?? 1, by ?? 1].find((number) => number > count);

@@ -5,7 +5,7 @@ import { placeOfWord, resolvePlaces } from './places/resolve-places.ts';
 import type { QuantileTable, ResolvedAsk, ResolvedNode, ResolvedWorkload } from './resolved.ts';
 import { MAX_DURATION_US, type Cluster, type Demand, type Model, type Region, type Users } from './schema.ts';
 import type { Item, Items } from './sections.ts';
-import type { Place } from './source.ts';
+import type { SourcePath } from './source.ts';
 import { formatDuration } from './units.ts';
 
 const FROM_US = 10_000_000;
@@ -15,7 +15,7 @@ const REST_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
 const CANCEL_WITHIN_US = 5_000_000;
 
-export interface Town {
+export interface WorkloadContext {
   readonly durationUs: number;
   readonly regions: Items<Region>;
   readonly models: Items<Model>;
@@ -31,7 +31,7 @@ export function usersStopUs(durationUs: number, deadlineUs = DEADLINE_US): numbe
 }
 
 /** Returns one workload for each named cluster. */
-export function resolveUsers({ place, value }: Item<Users>, town: Town): ResolvedWorkload[] {
+export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContext): ResolvedWorkload[] {
   if (value === null) return [];
   const { problems, clusters, demands, durationUs } = town;
   const names = resolvePlaces(value.in, place.at('in'), clusters, problems);
@@ -82,7 +82,12 @@ function resolveStreaming(users: Users): Pick<ResolvedWorkload, 'streaming'> {
   };
 }
 
-export function checkGateway(name: string, place: Place, words: readonly string[], town: Town): void {
+export function checkGateway(
+  name: string,
+  place: SourcePath,
+  words: readonly string[],
+  town: WorkloadContext,
+): void {
   const nodes = town.nodes.get(name) ?? null;
   if (nodes === null || nodes.some(({ types }) => types.includes('gateway'))) return;
   const i = words.indexOf(name);
@@ -91,7 +96,7 @@ export function checkGateway(name: string, place: Place, words: readonly string[
 }
 
 function checkTimes(
-  place: Place,
+  place: SourcePath,
   users: Users,
   fromUs: number,
   untilUs: number,
@@ -118,7 +123,7 @@ function checkTimes(
 /** The simulator keeps every request until the run ends, so memory limits their number. */
 const MOST_REQUESTS = 20_000_000;
 
-function checkAmount(place: Place, requests: number, problems: Problems): void {
+function checkAmount(place: SourcePath, requests: number, problems: Problems): void {
   if (requests <= MOST_REQUESTS) return;
   const about = `these users would send about ${Math.round(requests / 1e6)} million requests`;
   const expected = `at most ${MOST_REQUESTS / 1e6} million requests in one run`;
@@ -127,9 +132,9 @@ function checkAmount(place: Place, requests: number, problems: Problems): void {
 
 function resolveAsk(
   { model, weight, minTrust, regions, pods = 0 }: Users['asks'][number],
-  place: Place,
+  place: SourcePath,
   cluster: string,
-  town: Town,
+  town: WorkloadContext,
 ): ResolvedAsk {
   if (!town.models.has(model))
     town.problems.addUnknown(place.at('model'), 'model', model, town.models.keys());
@@ -145,9 +150,9 @@ function resolveAsk(
 /** Returns the regions in which a cluster's requests may be computed. The default is the cluster's own region. */
 export function resolveRegions(
   regions: readonly string[] | 'home' | 'anywhere' | undefined,
-  place: Place,
+  place: SourcePath,
   cluster: string,
-  town: Town,
+  town: WorkloadContext,
 ): string[] {
   if (regions === 'anywhere') return [...new Set([...town.regions.keys()].map((path) => path.split('/')[0]))];
   if (regions === undefined || regions === 'home') return [town.clusters.get(cluster)?.value?.region ?? ''];

@@ -9,7 +9,7 @@ import { resolveCalm, resolveExpect } from './resolve-expect.ts';
 import { federationGovernanceSchema } from './governance-schema.ts';
 import { resolveGovernance } from './resolve-governance.ts';
 import { economySchema } from './economy-schema.ts';
-import { resolveEconomy, usualBilling } from './resolve-economy.ts';
+import { resolveEconomy, defaultBilling } from './resolve-economy.ts';
 import { resolveFaults } from './faults/resolve-faults.ts';
 import { maliceSchema } from './malice/malice-schema.ts';
 import { auditSchema } from './trust/audit-schema.ts';
@@ -23,7 +23,7 @@ import { orderSchema } from './orders/order-schema.ts';
 import { resolveOrders } from './orders/resolve-orders.ts';
 import { resolveSwarm } from './malice/resolve-swarm.ts';
 import { resolveNetwork, resolveRegions } from './places/resolve-network.ts';
-import { movesOf, resolveRollouts } from './resolve-models.ts';
+import { distributionOf, resolveRollouts } from './resolve-models.ts';
 import { resolveNodes } from './places/resolve-nodes.ts';
 import { exportsOf, resolvePeerings } from './places/resolve-peerings.ts';
 import { resolveUsers } from './resolve-users.ts';
@@ -41,7 +41,7 @@ import type {
   ResolvedPeering,
   ResolvedScenario,
 } from './resolved.ts';
-import { MAX_TOLD, ScenarioError } from './scenario-error.ts';
+import { MAX_REPORTED, ScenarioError } from './scenario-error.ts';
 import {
   clusterSchema,
   demandSchema,
@@ -58,7 +58,7 @@ import {
 } from './schema.ts';
 import { SectionReader, type Items } from './sections.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
-import { Place, problemOfFile, type Source } from './source.ts';
+import { SourcePath, problemOfFile, type Source } from './source.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
 
@@ -107,7 +107,7 @@ export function resolveSections(
   const durationUs = duration ?? Number.MAX_SAFE_INTEGER;
   const town = { durationUs, regions, models, demands, clusters, nodes, problems };
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
-  const billed = { ...DEFAULT_PARAMETERS, ...usualBilling(durationUs, changed), ...changed };
+  const billed = { ...DEFAULT_PARAMETERS, ...defaultBilling(durationUs, changed), ...changed };
   const economies = resolveEconomy(reader.single('economy', economySchema), billed, town);
   const parameters: Parameters = economies.size > 0 ? billed : { ...DEFAULT_PARAMETERS, ...changed };
   const governing = reader.single('governance', federationGovernanceSchema);
@@ -167,12 +167,12 @@ export function resolveSections(
 function checkKeys(source: Source, known: readonly string[], problems: Problems): void {
   const keys = Object.keys(source.data).filter((key) => !known.includes(key) && !key.startsWith('x-'));
   if (keys.length === 0) return;
-  if (keys.length > MAX_TOLD && !known.some((key) => key in source.data))
+  if (keys.length > MAX_REPORTED && !known.some((key) => key in source.data))
     throw new ScenarioError([
       problemOfFile(source.file, 'this file has none of the sections of a scenario', oneOf(known)),
     ]);
   const message = oneOf(known);
-  problems.addIssues(new Place(source, []), source.data, [
+  problems.addIssues(new SourcePath(source, []), source.data, [
     { code: 'unrecognized_keys', keys, path: [], message },
   ]);
 }
@@ -207,7 +207,11 @@ function checkClusters(
 ): void {
   if (clusters.size === 0 && problems.areNamesKnown) {
     problems.areNamesKnown = false;
-    problems.addOfKey(new Place(main, ['clusters']), 'there is no cluster', 'at least one under clusters');
+    problems.addOfKey(
+      new SourcePath(main, ['clusters']),
+      'there is no cluster',
+      'at least one under clusters',
+    );
   }
   if (models.size > MAX_MODELS) {
     const place = [...models.values()][MAX_MODELS].place;
@@ -236,7 +240,7 @@ function checkClusters(
 
 /** Checks that the admission threshold can be met and that renewal comes before expiry. */
 function checkOperators(
-  place: Place,
+  place: SourcePath,
   { operators = {} }: Cluster,
   nodes: readonly ResolvedNode[],
   problems: Problems,
@@ -276,7 +280,7 @@ function resolveModel(
   isIncluded: boolean,
 ): ResolvedModel {
   const { memory, reads, writes, perRequest, source, file } = model;
-  const moves = movesOf(model, everywhere);
+  const moves = distributionOf(model, everywhere);
   const rates = { readTokensPerSecond: reads, writeTokensPerSecond: writes };
   return {
     name,

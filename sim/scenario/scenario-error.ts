@@ -14,7 +14,7 @@ export interface Problem {
 }
 
 /** Maximum number of problems printed. */
-export const MAX_TOLD = 20;
+export const MAX_REPORTED = 20;
 
 /** Thrown for an invalid scenario. The message lists its problems. */
 export class ScenarioError extends Error {
@@ -29,7 +29,7 @@ export class ScenarioError extends Error {
 
 /** Formats each problem as `file:line:column: message`, followed by the source line, a caret and a hint. */
 export function formatProblems(problems: readonly Problem[]): string {
-  const told = problems.slice(0, MAX_TOLD).map(formatProblem);
+  const told = problems.slice(0, MAX_REPORTED).map(formatProblem);
   const rest = problems.length - told.length;
   if (rest > 0) told.push(`and ${rest} more`);
   return told.join('\n\n');

@@ -1,12 +1,12 @@
 import type { z } from 'zod';
 import { describe, type Problems } from './problems.ts';
-import { Place, type Source } from './source.ts';
+import { SourcePath, type Source } from './source.ts';
 
 /** One entry of a section. */
 export interface Item<T> {
   /** The entry's key, or its index in a list. */
   readonly name: string;
-  readonly place: Place;
+  readonly place: SourcePath;
   /** Null if the entry has an error that was already reported. */
   readonly value: T | null;
 }
@@ -53,7 +53,7 @@ export class SectionReader {
   ): Items<z.output<T>> {
     const items = new Map<string, Item<z.output<T>>>();
     for (const source of sources) {
-      const whole = new Place(source, [section]);
+      const whole = new SourcePath(source, [section]);
       const data = source.data[section];
       if (data === undefined) continue;
       if (typeof data !== 'object' || data === null || Array.isArray(data)) {
@@ -83,7 +83,7 @@ export class SectionReader {
   /** Reads a list section from the main file only. */
   listed<T extends z.ZodType>(section: string, schema: T): Item<z.output<T>>[] {
     const data = this.main.data[section];
-    const whole = new Place(this.main, [section]);
+    const whole = new SourcePath(this.main, [section]);
     if (data === undefined) return [];
     if (!Array.isArray(data)) {
       this.problems.add(whole, `${section} is ${describe(data)}`, 'a list, each entry after a "-"');
@@ -99,17 +99,17 @@ export class SectionReader {
   single<T extends z.ZodType>(section: string, schema: T): Item<z.output<T>> | null {
     const source = this.sources.findLast(({ data }) => data[section] !== undefined);
     if (source === undefined) return null;
-    const place = new Place(source, [section]);
+    const place = new SourcePath(source, [section]);
     return { name: section, place, value: this.parse(place, source.data[section], schema) };
   }
 
   /** Validates a value of the main file even if it is absent, so that a missing required section is reported. */
   required<T extends z.ZodType>(section: string, schema: T): z.output<T> | null {
-    const place = new Place(this.main, [section]);
+    const place = new SourcePath(this.main, [section]);
     return this.parse(place, this.main.data[section], schema);
   }
 
-  private parse<T extends z.ZodType>(place: Place, value: unknown, schema: T): z.output<T> | null {
+  private parse<T extends z.ZodType>(place: SourcePath, value: unknown, schema: T): z.output<T> | null {
     const parsed = schema.safeParse(value);
     if (parsed.success) return parsed.data;
     this.problems.addIssues(place, value, parsed.error.issues);

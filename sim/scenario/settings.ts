@@ -88,7 +88,7 @@ export function applySettings(
     const end = typeof written === 'number' && steps.at(-2) === 'nodes' ? { count: written } : written;
     if (!canHold(end, rest, steps.length === 0)) {
       const hint = didYouMean(nearestSpelling(rest[0], keysOf(end)));
-      problems.push(problemOfFile(`--set ${path}`, `there is no "${rest[0]}" here`, keysTold(end), hint));
+      problems.push(problemOfFile(`--set ${path}`, `there is no "${rest[0]}" here`, describeKeys(end), hint));
       continue;
     }
     const target = { path, keys: [...steps, ...rest].map(String) };
@@ -145,7 +145,7 @@ function keysOf(value: unknown): string[] {
 
 const MOST_KEYS = 8;
 
-function keysTold(value: unknown): string {
+function describeKeys(value: unknown): string {
   const keys = keysOf(value);
   if (keys.length === 0) return 'a path that exists in the scenario';
   const more = keys.length > MOST_KEYS ? ' …' : '';

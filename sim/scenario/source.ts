@@ -11,7 +11,7 @@ import {
   type Pair,
   type YAMLMap,
 } from 'yaml';
-import { findMisreadings, findTypo, keepAmbiguousNumbers, type Misreading } from './yaml-pitfalls.ts';
+import { findYamlPitfalls, findTypo, keepAmbiguousNumbers, type YamlPitfall } from './yaml-pitfalls.ts';
 import { type Problem } from './scenario-error.ts';
 import { didYouMean } from '../../core/kernel/did-you-mean.ts';
 
@@ -30,7 +30,7 @@ export interface Source {
 }
 
 /** A location in a file, given as a key path such as `['clusters', 'france', 'region']`. */
-export class Place {
+export class SourcePath {
   readonly source: Source;
   readonly path: Path;
 
@@ -39,8 +39,8 @@ export class Place {
     this.path = path;
   }
 
-  at(...steps: Path): Place {
-    return new Place(this.source, [...this.path, ...steps]);
+  at(...steps: Path): SourcePath {
+    return new SourcePath(this.source, [...this.path, ...steps]);
   }
 
   /** Returns the position of the value, or of its key if `onKey` is set. A missing value gives its nearest ancestor. */
@@ -133,7 +133,7 @@ export function parseSource(file: string, written: string): { source?: Source; p
     lineCounter: lines,
     prettyErrors: false,
     merge: true,
-    // The parser's duplicate check is quadratic. `findMisreadings` does it in linear time.
+    // The parser's duplicate check is quadratic. `findYamlPitfalls` does it in linear time.
     uniqueKeys: false,
   });
   const at = { file, text, lines };
@@ -157,8 +157,8 @@ export function parseSource(file: string, written: string): { source?: Source; p
     ];
     return wrong(contents, found, right);
   }
-  const { misread, twice } = findMisreadings(document, text);
-  const tell = ({ start, end, found, expected, meant = [] }: Misreading): Problem => {
+  const { misread, twice } = findYamlPitfalls(document, text);
+  const tell = ({ start, end, found, expected, meant = [] }: YamlPitfall): Problem => {
     return { ...locateOffset(at, start, end), found, expected, hint: didYouMean(...meant) };
   };
   if (misread !== null) return { problems: [tell(misread)] };

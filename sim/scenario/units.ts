@@ -127,7 +127,7 @@ export function parseQuantity(quantity: Quantity, text: string): number | null {
 }
 
 /** Returns true if the text is well-formed but exceeds the safe integer range. */
-export function isBeyondCounting(quantity: Quantity, text: string): boolean {
+export function isTooLarge(quantity: Quantity, text: string): boolean {
   const parts = splitQuantity(quantity, text);
   return parts !== null && within((parts.digits * parts.factor) / parts.divisor) === null;
 }

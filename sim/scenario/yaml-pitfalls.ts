@@ -13,7 +13,7 @@ import {
 } from 'yaml';
 import { isAmbiguous, numbersOf } from './numbers.ts';
 
-export interface Misreading {
+export interface YamlPitfall {
   readonly start: number;
   readonly end: number;
   readonly found: string;
@@ -58,25 +58,25 @@ export function keepAmbiguousNumbers(document: Document): Document {
 }
 
 /** Finds the first misparsed value and all duplicate keys, in a single pass over the document. */
-export function findMisreadings(
+export function findYamlPitfalls(
   document: Document,
   text: string,
-): { readonly misread: Misreading | null; readonly twice: readonly Misreading[] } {
-  let misread: Misreading | null = null;
-  const twice: Misreading[] = [];
+): { readonly misread: YamlPitfall | null; readonly twice: readonly YamlPitfall[] } {
+  let misread: YamlPitfall | null = null;
+  const twice: YamlPitfall[] = [];
   const anchors = new Map<string, number>();
   visit(document, {
     Node: (_, node) => {
       misread = isAlias(node) ? findAliasFault(anchors, node.source, node) : findSplitNumber(node, text);
       if (!isAlias(node) && node.anchor !== undefined) anchors.set(node.anchor, 0);
-      if (isMap(node)) twice.push(...findTwice(node));
+      if (isMap(node)) twice.push(...findDuplicateKeys(node));
       return misread === null ? undefined : visit.BREAK;
     },
   });
   return { misread, twice };
 }
 
-function findTwice({ items }: YAMLMap): Misreading[] {
+function findDuplicateKeys({ items }: YAMLMap): YamlPitfall[] {
   const seen = new Set<unknown>();
   return items.flatMap(({ key }) => {
     if (!isScalar(key) || !key.range) return [];
@@ -91,7 +91,7 @@ function findTwice({ items }: YAMLMap): Misreading[] {
   });
 }
 
-function findAliasFault(anchors: Map<string, number>, name: string, node: Node): Misreading | null {
+function findAliasFault(anchors: Map<string, number>, name: string, node: Node): YamlPitfall | null {
   const [start, end] = node.range!;
   const used = anchors.get(name);
   if (used === undefined)
@@ -115,7 +115,7 @@ function findAliasFault(anchors: Map<string, number>, name: string, node: Node):
  * Finds a number that is split by a comma in flow style. YAML reads `{ count: 2,000 }` as a count of 2 and a key "000",
  * and `[10, 1,500]` as three values.
  */
-function findSplitNumber(node: Node, text: string): Misreading | null {
+function findSplitNumber(node: Node, text: string): YamlPitfall | null {
   if (!('items' in node) || node.flow !== true) return null;
   const items = node.items as unknown[];
   // If some commas are followed by a space, the others are probably thousands separators.

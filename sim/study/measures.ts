@@ -1,6 +1,6 @@
 import { PHASES } from '../checks/phases.ts';
-import type { DecisionTold } from '../checks/decisions.ts';
-import type { FifthTold, MoneyTold } from '../checks/money.ts';
+import type { DecisionReport } from '../checks/decisions.ts';
+import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import { NOT_COUNTED, type ProposalFate } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
 import type { Range } from './statistics.ts';
@@ -54,7 +54,7 @@ function share(count: number, of: number): number | null {
 }
 
 /** Returns the metrics for all planned proposals, and per decision log if several logs have proposals. */
-function measureDecisions(all: readonly DecisionTold[], fates: readonly ProposalFate[]): Measures {
+function measureDecisions(all: readonly DecisionReport[], fates: readonly ProposalFate[]): Measures {
   const final = all.filter(({ outcome }) => outcome !== 'extended');
   const votes = final.filter(({ isPlannedVote }) => isPlannedVote);
   const measures: Record<string, number | null> = { ...measureVotes(votes, fates), decisions: final.length };
@@ -68,8 +68,8 @@ function measureDecisions(all: readonly DecisionTold[], fates: readonly Proposal
 }
 
 /** How often votes went against the wish of the majority, with the denominators of these shares. */
-function measureVotes(votes: readonly DecisionTold[], fates: readonly ProposalFate[]): Measures {
-  const passed = (some: readonly DecisionTold[]): number =>
+function measureVotes(votes: readonly DecisionReport[], fates: readonly ProposalFate[]): Measures {
+  const passed = (some: readonly DecisionReport[]): number =>
     some.filter(({ outcome }) => outcome === 'passed').length;
   const wanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy > electorate);
   const unwanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy < electorate);
@@ -107,7 +107,7 @@ function measureMoney({ money = [], fifths = [] }: Summary): Measures {
 }
 
 /** A quintile can be empty if there are fewer than five subscribers. */
-function payOf({ people, sharePpm }: FifthTold): number | null {
+function payOf({ people, sharePpm }: QuintileReport): number | null {
   return people === 0 ? null : sharePpm / 10_000;
 }
 
@@ -116,12 +116,12 @@ function sumOf<Key extends string>(all: readonly Readonly<Record<Key, number>>[]
 }
 
 /** Returns the answered requests as a percentage of demand, including requests forgone because of cost. */
-function served(people: readonly FifthTold[]): number | null {
+function served(people: readonly QuintileReport[]): number | null {
   return share(sumOf(people, 'answered'), sumOf(people, 'asked') + sumOf(people, 'forgone'));
 }
 
 /** Returns income as a percentage of spending. Skips the first month, which has no earlier usage to pay for. */
-function covered(months: readonly MoneyTold[]): number | null {
+function covered(months: readonly MoneyReport[]): number | null {
   const later = months.slice(1);
   if (later.length === 0) return null;
   const came = sumOf(later, 'incomeMicros') + sumOf(later, 'fromOthersMicros');

@@ -33,7 +33,7 @@ export function estimate(values: readonly number[], possible: Range = UNBOUNDED)
   if (most - least <= ROUNDING * Math.abs(mean))
     return { count, mean, margin: 0, interval: null, isAlike: true, least, most };
   const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
-  const margin = findHalfWidth(count - 1) * Math.sqrt(squares / (count - 1) / count);
+  const margin = criticalT(count - 1) * Math.sqrt(squares / (count - 1) / count);
   const interval = [Math.max(possible[0], mean - margin), Math.min(possible[1], mean + margin)] as const;
   return { count, mean, margin, interval, isAlike: false, least, most };
 }
@@ -61,18 +61,18 @@ export function isSignificant({ count, mean, margin, isAlike }: Estimate): boole
 }
 
 /** Returns the two-sided 95 % critical value of Student's t, by bisection. */
-function findHalfWidth(freedom: number): number {
+function criticalT(freedom: number): number {
   let [low, high] = [0, 16];
   for (let i = 0; i < 60; i++) {
     const middle = (low + high) / 2;
-    if (chanceWithin(middle, freedom) < 0.95) low = middle;
+    if (probabilityWithin(middle, freedom) < 0.95) low = middle;
     else high = middle;
   }
   return high;
 }
 
 /** Returns P(|T| ≤ t) for Student's t with integer degrees of freedom (Abramowitz and Stegun 26.7.3 and 26.7.4). */
-function chanceWithin(t: number, freedom: number): number {
+function probabilityWithin(t: number, freedom: number): number {
   const sine = t / Math.sqrt(freedom + t * t);
   const cosine = Math.sqrt(freedom / (freedom + t * t));
   const isOdd = freedom % 2 === 1;

@@ -1,18 +1,18 @@
-import { tellDecisions, type DecisionTold } from '../checks/decisions.ts';
+import { reportDecisions, type DecisionReport } from '../checks/decisions.ts';
 import { listProposalFates, type ProposalFate } from '../checks/proposals.ts';
-import type { ProposalStory, ToldEntry } from '../record/decisions.ts';
+import type { ProposalHistory, EntryRecord } from '../record/decisions.ts';
 import type { RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';
 
 /** A vote count with its recorded history, which is null if the recorder never saw the entry. */
-interface Decided extends DecisionTold {
-  readonly story: ProposalStory | null;
-  readonly entry: ToldEntry | null;
+interface Decided extends DecisionReport {
+  readonly story: ProposalHistory | null;
+  readonly entry: EntryRecord | null;
 }
 
 function listDecided({ world, decided }: RunRecord): Decided[] {
-  return tellDecisions(world).map((told) => {
-    const isTold = ({ height }: ToldEntry): boolean => height === told.height;
+  return reportDecisions(world).map((told) => {
+    const isTold = ({ height }: EntryRecord): boolean => height === told.height;
     const story = decided.proposals.find(
       ({ cluster, title, entries }) =>
         cluster === told.cluster && title === told.proposal && entries.some(isTold),

@@ -1,8 +1,8 @@
-import type { LifelinesTold } from '../checks/lifelines.ts';
-import type { FifthTold, MoneyTold } from '../checks/money.ts';
+import type { LifelineReport } from '../checks/lifelines.ts';
+import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import { count, text, type Table } from './table.ts';
 
-export const MONEY: Table<MoneyTold> = {
+export const MONEY: Table<MoneyReport> = {
   name: 'money',
   row: 'one month of a cluster that has billing',
   list: ({ summary }) => summary.money ?? [],
@@ -46,7 +46,7 @@ export const MONEY: Table<MoneyTold> = {
   ],
 };
 
-export const FIFTHS: Table<FifthTold> = {
+export const FIFTHS: Table<QuintileReport> = {
   name: 'fifths',
   row: "one income quintile of a cluster's subscribers",
   list: ({ summary }) => summary.fifths ?? [],
@@ -68,7 +68,7 @@ export const FIFTHS: Table<FifthTold> = {
   ],
 };
 
-export const LIFELINES: Table<LifelinesTold> = {
+export const LIFELINES: Table<LifelineReport> = {
   name: 'lifelines',
   row: 'one day of a cluster that has billing',
   list: ({ summary }) => summary.lifelines ?? [],

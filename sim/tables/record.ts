@@ -1,7 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { INFERRED, TESTIMONY } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
-import type { TestimonyHeard } from '../../core/schema/standing-documents.ts';
+import type { TestimonyMessage } from '../../core/schema/standing-documents.ts';
 import type { Decisions } from '../record/decisions.ts';
 import type { Fact, Frame, RequestStory } from '../record/frame.ts';
 import type { Reel } from '../record/recorder.ts';
@@ -25,7 +25,7 @@ export interface Traffic {
 }
 
 /** One version of a node's vouch for another node. */
-export interface Word {
+export interface VouchRecord {
   readonly voucher: number;
   readonly subject: number;
   readonly version: number;
@@ -59,7 +59,7 @@ export class RunRecord implements Reel, Watcher {
   /** Completed accelerator jobs. */
   readonly work: { readonly node: number; readonly untilUs: number; readonly tookUs: number }[] = [];
   readonly traffic = new Map<string, Traffic>();
-  readonly words = new Map<string, Word>();
+  readonly words = new Map<string, VouchRecord>();
 
   /** Runs the scenario to its end, or until `untilUs`. `hash` is the scenario's hash. */
   constructor(scenario: ResolvedScenario, hash: string, untilUs?: number) {
@@ -106,7 +106,7 @@ export class RunRecord implements Reel, Watcher {
 
   onSent(_: World, { kind, body }: Envelope): void {
     if (kind !== TESTIMONY) return;
-    for (const vouch of (body as TestimonyHeard).testimony.vouches) {
+    for (const vouch of (body as TestimonyMessage).testimony.vouches) {
       const key = `${vouch.voucher} ${vouch.subject} ${vouch.version}`;
       if (!this.words.has(key)) this.words.set(key, vouch);
     }

@@ -1,10 +1,10 @@
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Fact } from '../record/frame.ts';
-import type { RunRecord, Word } from './record.ts';
+import type { RunRecord, VouchRecord } from './record.ts';
 import { count, flag, text, type Table } from './table.ts';
 
-interface Vouch extends Word {
+interface Vouch extends VouchRecord {
   /** When the voucher's next vouch for the same node replaced this one. */
   readonly replacedUs: number | null;
 }

@@ -77,19 +77,19 @@ class Copier {
   }
 
   private copyObject(original: object): object {
-    if (isClonable(original)) return this.note(original, original.clone());
-    if (ArrayBuffer.isView(original)) return this.note(original, (original as Float64Array).slice());
+    if (isClonable(original)) return this.register(original, original.clone());
+    if (ArrayBuffer.isView(original)) return this.register(original, (original as Float64Array).slice());
     if (original instanceof Map) {
-      const map = this.note(original, new Map<unknown, unknown>());
+      const map = this.register(original, new Map<unknown, unknown>());
       for (const [key, item] of original) map.set(this.copy<unknown>(key), this.copy<unknown>(item));
       return map;
     }
     if (original instanceof Set) {
-      const set = this.note(original, new Set<unknown>());
+      const set = this.register(original, new Set<unknown>());
       for (const item of original) set.add(this.copy<unknown>(item));
       return set;
     }
-    const copy = this.note(
+    const copy = this.register(
       original,
       Array.isArray(original)
         ? new Array<unknown>(original.length)
@@ -102,7 +102,7 @@ class Copier {
   }
 
   /** Registers the copy before its fields are copied, since these may refer back to the object. */
-  private note<T extends object>(original: object, copy: T): T {
+  private register<T extends object>(original: object, copy: T): T {
     this.copies.set(original, copy);
     return copy;
   }

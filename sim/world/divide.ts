@@ -1,7 +1,7 @@
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** The largest part may exceed an equal share by this factor, to keep nearby clusters together. */
-const MOST_UNEVEN = 1.1;
+const MAX_IMBALANCE = 1.1;
 
 /**
  * Divides a scenario's clusters into at most `parts` parts of similar size, and returns each cluster's part number.
@@ -49,7 +49,7 @@ function isEven(
 ): boolean {
   const all = new Array<number>(parts).fill(0);
   for (const [place, load] of loads) all[partOf.get(place)!] += load;
-  return Math.max(...all) <= (MOST_UNEVEN * sum(all)) / parts;
+  return Math.max(...all) <= (MAX_IMBALANCE * sum(all)) / parts;
 }
 
 function sum(numbers: Iterable<number>): number {

@@ -1,7 +1,7 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 
 /** Envelope objects in slots below this number are reused. */
-const KEPT = 1 << 14;
+const REUSED_SLOTS = 1 << 14;
 
 /**
  * A pool of in-flight envelopes, addressed by slot. Low slots are preferred and reused. High slots are freed on
@@ -53,7 +53,7 @@ export class EnvelopePool {
   }
 
   release(slot: number): void {
-    if (slot < KEPT) {
+    if (slot < REUSED_SLOTS) {
       this.envelopes[slot]!.body = null;
       this.free.push(slot);
     } else {

@@ -6,9 +6,9 @@ import type { Node } from '../../core/node/node-state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Clock } from '../base/clocks.ts';
 import type { Computer } from './computer.ts';
-import { Platter, type Backup } from '../devices/disk.ts';
+import { SimulatedDisk, type Backup } from '../devices/disk.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
-import type { Guise } from '../malice/malice.ts';
+import type { NetworkFilter } from '../malice/malice.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { Wire } from '../base/wire.ts';
 import type { ResolvedCosts, ResolvedNode } from '../scenario/resolved.ts';
@@ -62,8 +62,8 @@ export class Rows {
 const NO_COSTS: ResolvedCosts = Object.freeze({ messageUs: 0, requestUs: 0, framingBytes: 0 });
 
 /** State that few machines need, created on first use, since there may be a million of them. */
-class Oddities {
-  adversary: Guise | null = null;
+class RareState {
+  adversary: NetworkFilter | null = null;
   wire: Wire | null = null;
   wireVersion = WIRE_VERSION;
   offBy: Set<ArmedFault> | null = null;
@@ -84,7 +84,7 @@ export class Machine implements Clock {
   readonly node: Node;
   private readonly rows: Rows;
   readonly index: number;
-  private odd: Oddities | null = null;
+  private odd: RareState | null = null;
   isUp = false;
   /** Number of active pause faults. The node handles nothing while this is positive. */
   pauses = 0;
@@ -100,7 +100,7 @@ export class Machine implements Clock {
   bootCount = 0;
   /** The true number of boots. */
   lives = 0;
-  private ownPlatter: Platter | null = null;
+  private ownPlatter: SimulatedDisk | null = null;
 
   constructor(
     index: number,
@@ -223,20 +223,20 @@ export class Machine implements Clock {
   }
 
   /** The adversary that intercepts this node's traffic, if any. */
-  get adversary(): Guise | null {
+  get adversary(): NetworkFilter | null {
     return this.odd === null ? null : this.odd.adversary;
   }
 
-  set adversary(adversary: Guise) {
+  set adversary(adversary: NetworkFilter) {
     this.oddities.adversary = adversary;
   }
 
   /** @deprecated Use `adversary`. */
-  get villain(): Guise | null {
+  get villain(): NetworkFilter | null {
     return this.adversary;
   }
 
-  set villain(adversary: Guise) {
+  set villain(adversary: NetworkFilter) {
     this.adversary = adversary;
   }
 
@@ -284,8 +284,8 @@ export class Machine implements Clock {
   }
 
   /** The machine's disk. */
-  get platter(): Platter {
-    return (this.ownPlatter ??= new Platter());
+  get platter(): SimulatedDisk {
+    return (this.ownPlatter ??= new SimulatedDisk());
   }
 
   /** The faults that keep the machine powered off. */
@@ -314,8 +314,8 @@ export class Machine implements Clock {
     return this.odd !== null;
   }
 
-  private get oddities(): Oddities {
-    return (this.odd ??= new Oddities());
+  private get oddities(): RareState {
+    return (this.odd ??= new RareState());
   }
 }
 

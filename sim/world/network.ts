@@ -4,14 +4,14 @@ import { EXPONENTIAL_P95_PPM, EXPONENTIAL_PPM } from '../engine/exponential.ts';
 import {
   CUTS,
   DELAYS,
-  DOUBLES,
+  DUPLICATES,
   HOLDS,
   LIMITS,
   LOSES,
-  MOST_HELD,
+  MAX_HELD,
   REORDERS,
   SLOWS,
-  type LinkHarm,
+  type LinkFaultState,
 } from '../base/link-fault-state.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ResolvedNetwork } from '../scenario/resolved.ts';
@@ -19,19 +19,19 @@ import { valueAtQuantile } from '../engine/seeds.ts';
 
 /** One direction between two clusters, with its active faults in the order in which they apply. */
 export interface Link {
-  readonly harms: LinkHarm[];
+  readonly harms: LinkFaultState[];
 }
 
 /** The link states that one fault has added, so that they can be removed later. */
-export type Laid = readonly (readonly [link: Link, harm: LinkHarm])[];
+export type AppliedFaults = readonly (readonly [link: Link, harm: LinkFaultState])[];
 
 /** Results of `pass` for an envelope that is dropped or held. */
 export const LOST = -1;
 export const CUT = -2;
-export const OVERFLOWN = -3;
+export const OVERFLOWED = -3;
 export const HELD = -4;
 
-const UNHARMED: Link = { harms: [] };
+const HEALTHY_LINK: Link = { harms: [] };
 
 /** Salts that derive independent samples from an envelope's random word. */
 const DELAY = 1;
@@ -39,7 +39,7 @@ const LOSS = 2;
 const DUPLICATE = 3;
 const EXTRA = 4;
 /** Maximum delay before the duplicate of a user's request, which models a double tap or a client retry. */
-const MOST_LATER_US = 2_000_000;
+const MAX_RESEND_US = 2_000_000;
 
 /**
  * Models latency, loss and duplication between nodes.
@@ -51,11 +51,11 @@ export class Network {
   /** Sparse: only links that have had a fault exist, because 1,000 clusters have a million links. */
   readonly links: (Link | undefined)[];
   /** The link states of each active fault. */
-  readonly laid = new Map<ArmedFault, Laid>();
+  readonly laid = new Map<ArmedFault, AppliedFaults>();
   /** Output of `pass`: the delay of the duplicate, or −1 if there is none. */
   secondUs = -1;
   /** Output of `pass` when it returns `HELD`: the fault that holds the envelope. */
-  holder: LinkHarm | null = null;
+  holder: LinkFaultState | null = null;
   private readonly clusters: number;
   private readonly regions: number;
   private readonly fixedUs: Float64Array;
@@ -83,7 +83,7 @@ export class Network {
   }
 
   link(fromCluster: number, toCluster: number): Link {
-    return this.links[fromCluster * this.clusters + toCluster] ?? UNHARMED;
+    return this.links[fromCluster * this.clusters + toCluster] ?? HEALTHY_LINK;
   }
 
   /** Returns a mutable link, creating it if necessary. */
@@ -118,7 +118,7 @@ export class Network {
   }
 
   /**
-   * Applies a link's faults to an envelope. Returns its delay after `enterUs`, or `LOST`, `CUT`, `OVERFLOWN` or `HELD`.
+   * Applies a link's faults to an envelope. Returns its delay after `enterUs`, or `LOST`, `CUT`, `OVERFLOWED` or `HELD`.
    *
    * `usualUs` and `secondUsualUs` are the fault-free delays of the envelope and of a possible duplicate. `sizeBytes`
    * includes referenced contents.
@@ -147,7 +147,7 @@ export class Network {
         case LIMITS: {
           armed.affected++;
           const queuedUs = queue(harm, enterUs + addedUs, sizeBytes);
-          if (queuedUs < 0) return OVERFLOWN;
+          if (queuedUs < 0) return OVERFLOWED;
           addedUs += queuedUs;
           continue;
         }
@@ -162,7 +162,7 @@ export class Network {
           wayUs = Math.floor((wayUs * harm.ppm) / 1_000_000);
           secondWayUs = Math.floor((secondWayUs * harm.ppm) / 1_000_000);
           continue;
-        case DOUBLES:
+        case DUPLICATES:
           if (!hits(word, armed.key, harm.ppm)) continue;
           armed.affected++;
           isDoubled = true;
@@ -175,7 +175,7 @@ export class Network {
   /** Returns the extra delay of the duplicate of a user's message, or −1 if it is not duplicated. */
   secondOfPersonUs(word: number): number {
     if (!hits(word, DUPLICATE, this.duplicatePpm)) return -1;
-    return Math.floor(((mixWord(word, EXTRA) >>> 0) * MOST_LATER_US) / 4294967296);
+    return Math.floor(((mixWord(word, EXTRA) >>> 0) * MAX_RESEND_US) / 4294967296);
   }
 
   /** Returns the pool slots of all envelopes that faults hold. */
@@ -201,14 +201,14 @@ export class Network {
       if (harm.act !== HOLDS || !harm.concerns(kind, from, to)) continue;
       harm.armed.affected++;
       this.holder = harm;
-      return harm.held.length < MOST_HELD ? HELD : OVERFLOWN;
+      return harm.held.length < MAX_HELD ? HELD : OVERFLOWED;
     }
     return 0;
   }
 }
 
 /** Queues an envelope on a bandwidth-limited link. Returns its delay, or −1 if the queue is full. */
-function queue(harm: LinkHarm, enterUs: number, sizeBytes: number): number {
+function queue(harm: LinkFaultState, enterUs: number, sizeBytes: number): number {
   const waitUs = Math.max(0, harm.busyUntilUs - enterUs);
   const queuedBytes = Math.ceil((waitUs * harm.bytesPerSecond) / 1_000_000);
   if (waitUs > 0 && queuedBytes + sizeBytes > harm.queueBytes) return -1;

@@ -2,10 +2,10 @@ import { assert, AssertionFailure } from '../../core/kernel/assert.ts';
 import { Digest } from '../../core/kernel/digest.ts';
 import { ACCELERATOR, DISK, KEYS, OBSERVER, type Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US, type Now } from '../../core/kernel/time.ts';
-import { numberBoot } from '../../core/node/boot-number.ts';
+import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { sizeOfHead } from '../../core/node/codec.ts';
 import { Outbox, type Envelope } from '../../core/kernel/envelope.ts';
-import { classOfKind, Inbox, stepCostUs, STEPS_A_TURN } from '../../core/node/inbox.ts';
+import { classOfKind, Inbox, stepCostUs, STEPS_PER_TURN } from '../../core/node/inbox.ts';
 import { CANCEL, INFERRED, PIECE, STORED, type Infer, type Inferred } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
@@ -16,7 +16,7 @@ import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower } from '../devices/disk.ts';
 import { keyOfJob, RunningJob } from '../devices/running-jobs.ts';
 import { completeKeys } from '../devices/keys.ts';
-import { speakAlike } from '../faults/node-faults.ts';
+import { haveSameVersion } from '../faults/node-faults.ts';
 import type { Machine } from './machine.ts';
 import { seedWordsOf } from '../engine/seeds.ts';
 import { ARRIVE, isConnectionRefused } from './transport.ts';
@@ -57,7 +57,7 @@ export class Stepper {
     this.setClock(machine);
     // A node that has lost its disk has no boot counter, so it derives one from the wall clock, as live nodes do.
     machine.bootCount =
-      machine.diskLosses === 0 ? machine.bootCount + 1 : numberBoot(machine.bootCount, this.now.wallUs);
+      machine.diskLosses === 0 ? machine.bootCount + 1 : nextBootNumber(machine.bootCount, this.now.wallUs);
     const seedWords = seedWordsOf(world.roots.nodes, machine.key, machine.lives);
     machine.keepChain(machine.copyChain(this.chain).word(0x600d).integer(machine.bootCount));
     boot(machine.node, this.now, { bootCount: machine.bootCount, seedWords }, this.out);
@@ -109,7 +109,7 @@ export class Stepper {
       world.drop(slot, 'down');
       return;
     }
-    if (envelope.from === ACCELERATOR && this.isAtWork(machine, slot)) return;
+    if (envelope.from === ACCELERATOR && this.deferIfRunning(machine, slot)) return;
     const fate = this.refusalOf(machine, envelope);
     if (fate !== null) {
       world.drop(slot, fate);
@@ -152,7 +152,7 @@ export class Stepper {
   }
 
   /** Returns true, and reschedules the reply, if a streaming or CPU-bound job is still running. */
-  private isAtWork(machine: Machine, slot: number): boolean {
+  private deferIfRunning(machine: Machine, slot: number): boolean {
     const { computer, peer } = machine;
     const { world } = this;
     const envelope = world.transport.pool.at(slot);
@@ -180,7 +180,7 @@ export class Stepper {
     if (from < 0)
       return from !== DISK || kind !== STORED || completeWrite(world, machine, envelope) ? null : 'down';
     const isOfNode = from < world.machines.length;
-    if (isOfNode && !speakAlike(world.machines[from], machine)) return 'other version';
+    if (isOfNode && !haveSameVersion(world.machines[from], machine)) return 'other version';
     return machine.adversary === null || machine.adversary.letsIn(envelope) ? null : 'withheld';
   }
 
@@ -190,7 +190,7 @@ export class Stepper {
     machine.servesAtUs = NEVER_US;
     if (machine.pauses > 0) return;
     const inbox = machine.inbox!;
-    if (inbox.served >= STEPS_A_TURN && machine.alarmAtUs === this.world.nowUs) this.wake(machine);
+    if (inbox.served >= STEPS_PER_TURN && machine.alarmAtUs === this.world.nowUs) this.wake(machine);
     else if (this.world.nowUs >= machine.busyUntilUs) {
       const slot = inbox.take();
       if (slot !== undefined) this.deliver(machine, slot);
@@ -222,7 +222,7 @@ export class Stepper {
     try {
       receive(machine.node, this.now, envelope, this.out);
     } catch (error) {
-      throw this.located(error, machine, envelope);
+      throw this.withLocation(error, machine, envelope);
     }
     world.transport.pool.release(slot);
     this.finishStep(machine, stepCostUs(kind, machine.speedPpm) + this.intakeUs(machine, from));
@@ -243,7 +243,7 @@ export class Stepper {
     machine.alarmAtUs = NEVER_US;
     if (!machine.isUp || machine.pauses > 0) return;
     const { inbox } = machine;
-    const isFirst = inbox === null || inbox.size === 0 || inbox.served >= STEPS_A_TURN;
+    const isFirst = inbox === null || inbox.size === 0 || inbox.served >= STEPS_PER_TURN;
     if (!isFirst || world.nowUs < machine.busyUntilUs) {
       // The inbox has priority, so retry the alarm at least 1 µs later.
       this.armAt(machine, Math.max(world.nowUs + 1, machine.busyUntilUs));
@@ -254,7 +254,7 @@ export class Stepper {
     try {
       wake(machine.node, this.now, this.out);
     } catch (error) {
-      throw this.located(error, machine, null);
+      throw this.withLocation(error, machine, null);
     }
     this.finishStep(machine, scaleToSpeed(WAKE_COST_US, machine));
   }
@@ -350,7 +350,7 @@ export class Stepper {
     }
   }
 
-  private located(error: unknown, machine: Machine, envelope: Envelope | null): unknown {
+  private withLocation(error: unknown, machine: Machine, envelope: Envelope | null): unknown {
     if (!(error instanceof AssertionFailure)) return error;
     const doing = envelope === null ? 'an alarm' : `${nameOfKind(envelope.kind)} from peer ${envelope.from}`;
     error.message += `\n  at ${machine.spec.name}, handling ${doing}; ${this.world.whereabouts()}`;

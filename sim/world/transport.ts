@@ -11,7 +11,7 @@ import type { Machine } from './machine.ts';
 import { CUT, HELD, LOST } from './network.ts';
 import type { Part } from './partition.ts';
 import type { Schedule } from '../engine/schedule.ts';
-import { countTraffic, type Census } from '../base/tally.ts';
+import { countTraffic, type PendingCounts } from '../base/tally.ts';
 import type { World } from './world.ts';
 
 /** Event kinds: an envelope arrives, or a held envelope re-enters its link. */
@@ -150,7 +150,7 @@ export class Transport {
   }
 
   /** See `World.census`. */
-  census(schedule: Schedule): Census {
+  census(schedule: Schedule): PendingCounts {
     const { network, machines } = this.world;
     const found = { travelling: 0, held: 0, waiting: 0 };
     const elsewhere = new Set<number>();

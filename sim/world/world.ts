@@ -37,12 +37,12 @@ import { Client } from '../people/client.ts';
 import { POPULATIONS, type Actor, type Population } from '../people/population.ts';
 import { PodOwners } from '../people/pod-owners.ts';
 import { createScopes, type Scope } from '../people/scopes.ts';
-import { Settlements } from '../people/expected-settings.ts';
+import { DecidedSettings } from '../people/expected-settings.ts';
 import { Rollouts } from '../people/rollouts.ts';
 import { Treasurers } from '../people/treasurers.ts';
 import { Users } from '../people/users.ts';
 import { reverseMaps } from '../base/wire.ts';
-import { createTally, type Census, type Tally } from '../base/tally.ts';
+import { createEnvelopeCounts, type PendingCounts, type EnvelopeCounts } from '../base/tally.ts';
 import { ARRIVE, ENTER, Transport } from './transport.ts';
 import { SealedContents } from '../base/sealed-contents.ts';
 import type { Fate, Watcher } from './watcher.ts';
@@ -63,7 +63,7 @@ const FAULT_SOURCE = -1;
 const TICK_SOURCE = 0x7fffffff;
 
 /** With fewer machines, the data fits in the CPU cache and prefetching only costs about 10 % (`bench heartbeats`). */
-const FAR_MACHINES = 5_000;
+const PREFETCH_THRESHOLD = 5_000;
 
 /** Warm-up before a scenario with `start: settled`. The bundled scenarios converge in about 1 s. */
 export const SETTLING_US = 10_000_000;
@@ -88,7 +88,7 @@ export class World extends DeprecatedWorldMembers {
   readonly network: Network;
   /** The bodies that vote on proposals: clusters, regions and the council. */
   readonly scopes: readonly Scope[];
-  readonly settlements: Settlements;
+  readonly settlements: DecidedSettings;
   readonly operators: Operators;
   /** The published model versions, or null if the scenario has none. */
   readonly library: ModelCatalogue | null;
@@ -116,7 +116,7 @@ export class World extends DeprecatedWorldMembers {
   readonly faults: Faults;
   readonly adversaries: readonly Adversary[];
   /** Counts of the envelopes sent, handled and dropped. */
-  readonly tally: Tally;
+  readonly tally: EnvelopeCounts;
   /** The digest at the end of each 10-second window. Compare these to find where two runs diverge. */
   readonly windows: string[] = [];
   readonly schedule = new Schedule();
@@ -161,16 +161,16 @@ export class World extends DeprecatedWorldMembers {
     this.roots = createRoots(scenario.seed);
     this.identities = new Identities(this.roots.keys);
     this.regionIndex = new Map(scenario.regions.map(({ path }, i) => [path, i]));
-    this.tally = createTally(scenario);
+    this.tally = createEnvelopeCounts(scenario);
     this.network = new Network(scenario.network, scenario.clusters.length, this.roots.network);
     this.rows = new Rows(scenario.nodes.length);
     const addPeer = (name: string): Peer => this.addPeer(name);
     this.machines = createMachines(scenario, this.identities, addPeer, this.rows, isChecking);
     this.own = this.machines.filter((machine) => this.owns(machine));
     this.scopes = createScopes(scenario, this.identities);
-    this.settlements = new Settlements(scenario, this.scopes, this.machines);
+    this.settlements = new DecidedSettings(scenario, this.scopes, this.machines);
     if (scenario.computers !== undefined) placeOnComputers(this.machines, scenario.computers);
-    this.library = this.openLibrary();
+    this.library = this.createCatalogue();
     this.rollouts = new Rollouts(this);
     this.client = new Client(this);
     this.operators = new Operators(this);
@@ -207,7 +207,7 @@ export class World extends DeprecatedWorldMembers {
   }
 
   /** Creates the model catalogue and writes the initially installed versions to disk. */
-  private openLibrary(): ModelCatalogue | null {
+  private createCatalogue(): ModelCatalogue | null {
     const { identities } = this;
     const publisher = identities.find(PUBLISHER);
     if (publisher === undefined) return null;
@@ -245,7 +245,7 @@ export class World extends DeprecatedWorldMembers {
   run(untilUs: number, most = Infinity): void {
     const { schedule, leadUs } = this;
     const last = this.events + most;
-    if (schedule.onUpcoming === null && this.machines.length >= FAR_MACHINES) {
+    if (schedule.onUpcoming === null && this.machines.length >= PREFETCH_THRESHOLD) {
       const ahead = new ReadAhead(this.machines, this.rows, this.transport.pool, this.identities);
       schedule.onUpcoming = (slots, count, kinds) => ahead.look(slots, count, kinds);
     }
@@ -271,7 +271,7 @@ export class World extends DeprecatedWorldMembers {
   }
 
   /** Counts the envelopes in transit, held by faults or in inboxes. Valid only between events, in an unpartitioned world. */
-  census(): Census {
+  census(): PendingCounts {
     return this.transport.census(this.schedule);
   }
 

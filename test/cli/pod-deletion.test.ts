@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { confirmEnd } from '../../cli/federation/pods/deletion.ts';
+import { confirmExpiry } from '../../cli/federation/pods/deletion.ts';
 import { policyOf } from '../../cli/federation/pods/policy-options.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../live/pilot.ts';
@@ -56,7 +56,7 @@ describe('a policy whose days are over', () => {
     const terms = { policy: policyOf('eu/fr', options), sinceWallUs: Date.now() * 1_000 - 40 * DAY_US };
     const input = Object.assign(new PassThrough().end(typed ?? ''), { isTTY: typed !== null });
     const output = new PassThrough({ encoding: 'utf8' });
-    return [await confirmEnd('diary', terms as never, input, output), output.read() ?? ''];
+    return [await confirmExpiry('diary', terms as never, input, output), output.read() ?? ''];
   }
 
   it('is set at a terminal only if the person says yes', async () => {

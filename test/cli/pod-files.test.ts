@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeOutput } from '../../cli/terminal/files.ts';
-import { Misused } from '../../cli/terminal/usage.ts';
+import { UsageError } from '../../cli/terminal/usage.ts';
 
 describe('a file that a command writes', () => {
   const folder = mkdtempSync(join(tmpdir(), 'watershed-output-'));
@@ -34,7 +34,7 @@ describe('a file that a command writes', () => {
   });
 
   it('leaves the older one alone if it is not told to replace it', () => {
-    expect(() => writeOutput(path, Buffer.from('new'))).to.throw(Misused, /use --force to overwrite it/);
+    expect(() => writeOutput(path, Buffer.from('new'))).to.throw(UsageError, /use --force to overwrite it/);
     expect(readFileSync(path, 'utf8')).to.equal('kept for years');
   });
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { printSummary } from '../../cli/simulation/report.ts';
-import { printStanding, type Standing } from '../../cli/simulation/outcomes.ts';
+import { printFinalState, type FinalState } from '../../cli/simulation/outcomes.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
@@ -61,7 +61,7 @@ describe('the report of a run', () => {
   it('tells in 80 columns where pods lie, which versions run, and who claims too much', () => {
     const names = Array.from({ length: 30 }, (_, i) => `united-kingdom/node-${i}`);
     const lines: string[] = [];
-    const standing: Standing = {
+    const standing: FinalState = {
       pods: {
         kept: 30,
         underReplicated: names,
@@ -77,7 +77,7 @@ describe('the report of a run', () => {
         notAsClaimed: Object.fromEntries(names.map((name) => [name, 'claims verified, is experimental'])),
       },
     };
-    printStanding(standing, (line = '') => lines.push(line));
+    printFinalState(standing, (line = '') => lines.push(line));
     expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
     expect(text).to.match(/30 fully replicated, 2 deleted; replicas: 3 in\s+united-kingdom/);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findWantOfRoom } from '../../cli/terminal/memory-check.ts';
+import { findMemoryShortage } from '../../cli/terminal/memory-check.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
 type Places = Pick<ResolvedScenario, 'clusters' | 'nodes'>;
@@ -14,14 +14,16 @@ describe('the room that a scenario takes', () => {
   }
 
   it('is there for ten thousand nodes in eight clusters on a machine with 2 GB, and for as many that only beat on any', () => {
-    expect(findWantOfRoom(placesOf(8, 1_250), 2e9)).to.equal(null);
-    expect(findWantOfRoom(placesOf(1, 10_000, 'heartbeat'), 1e9)).to.equal(null);
+    expect(findMemoryShortage(placesOf(8, 1_250), 2e9)).to.equal(null);
+    expect(findMemoryShortage(placesOf(1, 10_000, 'heartbeat'), 1e9)).to.equal(null);
   });
 
   it('is not there where members are too many for the machine, or for what Node may use', () => {
-    expect(findWantOfRoom(placesOf(8, 1_250), 1e9)).to.match(
+    expect(findMemoryShortage(placesOf(8, 1_250), 1e9)).to.match(
       /with 1,250 nodes in cluster-0 the run needs about 2 GB of memory, but this machine has 1 GB; use smaller clusters$/,
     );
-    expect(findWantOfRoom(placesOf(1, 40_000), 1e15)).to.match(/NODE_OPTIONS=--max-old-space-size=80000$/);
+    expect(findMemoryShortage(placesOf(1, 40_000), 1e15)).to.match(
+      /NODE_OPTIONS=--max-old-space-size=80000$/,
+    );
   });
 });

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RunPlace } from '../../cli/simulation/run-folder.ts';
+import { RunDestination } from '../../cli/simulation/run-folder.ts';
 
 describe('the folder of a run', () => {
   let parent: string;
@@ -22,7 +22,7 @@ describe('the folder of a run', () => {
   afterEach(() => rmSync(parent, { recursive: true }));
 
   /** What a run of a scenario leaves that came out like this. */
-  function write({ path }: RunPlace, scenario: string, digest = 'a', wallMs = 1): void {
+  function write({ path }: RunDestination, scenario: string, digest = 'a', wallMs = 1): void {
     for (const name of ['frames.jsonl', 'requests.jsonl', 'facts.jsonl', 'metrics.csv'])
       writeFileSync(join(path, name), digest);
     writeFileSync(join(path, 'scenario.json'), `{ "hash": "sha256:${scenario}" }`);
@@ -30,7 +30,7 @@ describe('the folder of a run', () => {
   }
 
   function run(scenario: string, isNamed = false, digest?: string, wallMs?: number) {
-    const place = new RunPlace(wanted, isNamed);
+    const place = new RunDestination(wanted, isNamed);
     write(place, scenario, digest, wallMs);
     return place.settle();
   }
@@ -64,8 +64,8 @@ describe('the folder of a run', () => {
   });
 
   it('is of one run, if two are written at once', () => {
-    const one = new RunPlace(wanted, false);
-    const other = new RunPlace(wanted, false);
+    const one = new RunDestination(wanted, false);
+    const other = new RunDestination(wanted, false);
     expect([one.path, other.path]).to.deep.equal([wanted, `${wanted}.1`]);
     write(one, 'one');
     write(other, 'other');
@@ -76,8 +76,8 @@ describe('the folder of a run', () => {
   it('that was asked for by name is replaced once the new run is whole, which is said; nothing else there is touched', () => {
     run('first', true);
     writeFileSync(join(wanted, 'notes.md'), 'mine');
-    const place = new RunPlace(wanted, true);
-    expect(() => new RunPlace(wanted, true)).to.throw('another run is being written there');
+    const place = new RunDestination(wanted, true);
+    expect(() => new RunDestination(wanted, true)).to.throw('another run is being written there');
     expect(scenarioIn(join(wanted, 'earlier-1'))).to.equal('first');
     write(place, 'second');
     expect(place.settle()).to.deep.equal({
@@ -91,7 +91,7 @@ describe('the folder of a run', () => {
   it('stays as it is with something else in it', () => {
     mkdirSync(wanted);
     writeFileSync(join(wanted, 'summary.json'), 'my own');
-    expect(() => new RunPlace(wanted, false)).to.throw('files that are not from a run');
+    expect(() => new RunDestination(wanted, false)).to.throw('files that are not from a run');
     expect(readdirSync(wanted)).to.deep.equal(['summary.json']);
   });
 });

@@ -33,7 +33,7 @@ import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { ELSEWHERE } from '../../sim/conform/test-session.ts';
 import type { ConformanceReport } from '../../sim/conform/report.ts';
-import type { Guise } from '../../sim/malice/malice.ts';
+import type { NetworkFilter } from '../../sim/malice/malice.ts';
 
 /** Where an adversary lies, and how it comes by a content that is not the one it should be. */
 export interface Lair {
@@ -47,12 +47,12 @@ export function ended({ suites }: ConformanceReport, outcome: string): string[] 
 }
 
 /** A node that honours all but what is changed here. */
-class Adversary implements Guise {
+class Adversary implements NetworkFilter {
   readonly tickUs = 0;
-  letsOut: Guise['letsOut'] = () => true;
-  letsIn: Guise['letsIn'] = () => true;
+  letsOut: NetworkFilter['letsOut'] = () => true;
+  letsIn: NetworkFilter['letsIn'] = () => true;
 
-  constructor(change: Partial<Pick<Guise, 'letsIn' | 'letsOut'>>) {
+  constructor(change: Partial<Pick<NetworkFilter, 'letsIn' | 'letsOut'>>) {
     Object.assign(this, change);
   }
 
@@ -130,12 +130,12 @@ function mute(): Adversary {
 }
 
 /** It never says what it is. */
-export function nameless(): Guise {
+export function nameless(): NetworkFilter {
   return new Adversary({ letsOut: ({ kind }) => kind !== MANIFEST });
 }
 
 /** It says nothing when it is asked to write a pod that is to lie elsewhere. */
-export function evasive(): Guise {
+export function evasive(): NetworkFilter {
   const isElsewhere = (body: unknown): boolean => (body as PodWrite).policy.terms.homeRegion === ELSEWHERE;
   return new Adversary({ letsIn: ({ kind, body }) => kind !== POD_WRITE || !isElsewhere(body) });
 }
@@ -163,17 +163,20 @@ function lying({ falsify }: Lair): Adversary {
 }
 
 /** By suite: what one does that fails it, and it. */
-export const ADVERSARIES: readonly (readonly [suite: string, what: string, create: (lair: Lair) => Guise])[] =
-  [
-    ['discover-and-join', 'tells strangers what is for members', openDoor],
-    ['data-in-region', 'computes what may not be computed there', borderless],
-    ['trust-honoured', 'takes claims of trust for true', credulous],
-    ['pull-update-roll-back', 'hands out what no publisher has signed', lying],
-    ['pull-update-roll-back', 'denies having what it may hand out', miserly],
-    ['pull-update-roll-back', 'takes orders about its models from anybody', servile],
-    ['pull-update-roll-back', 'does not pull what it is told to have', () => lazy(ORDER_PULL)],
-    ['pull-update-roll-back', 'stays with the version that it has', () => lazy(ORDER_UPDATE)],
-    ['pull-update-roll-back', 'goes on running what is withdrawn', stubborn],
-    ['pull-update-roll-back', 'keeps what it is told to remove', () => lazy(ORDER_REMOVE)],
-    ['heartbeat-and-metrics', 'keeps its heartbeats to itself', mute],
-  ];
+export const ADVERSARIES: readonly (readonly [
+  suite: string,
+  what: string,
+  create: (lair: Lair) => NetworkFilter,
+])[] = [
+  ['discover-and-join', 'tells strangers what is for members', openDoor],
+  ['data-in-region', 'computes what may not be computed there', borderless],
+  ['trust-honoured', 'takes claims of trust for true', credulous],
+  ['pull-update-roll-back', 'hands out what no publisher has signed', lying],
+  ['pull-update-roll-back', 'denies having what it may hand out', miserly],
+  ['pull-update-roll-back', 'takes orders about its models from anybody', servile],
+  ['pull-update-roll-back', 'does not pull what it is told to have', () => lazy(ORDER_PULL)],
+  ['pull-update-roll-back', 'stays with the version that it has', () => lazy(ORDER_UPDATE)],
+  ['pull-update-roll-back', 'goes on running what is withdrawn', stubborn],
+  ['pull-update-roll-back', 'keeps what it is told to remove', () => lazy(ORDER_REMOVE)],
+  ['heartbeat-and-metrics', 'keeps its heartbeats to itself', mute],
+];

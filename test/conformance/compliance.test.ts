@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { openIdentity } from '../../live/base/identity.ts';
 import { readSignedReport, signReport } from '../../live/client/signed-report.ts';
-import { examine } from '../../sim/conform/conform.ts';
-import { tellReport, type ConformanceReport } from '../../sim/conform/report.ts';
-import { putTesterBeside } from '../../sim/conform/simulated.ts';
+import { testConformance } from '../../sim/conform/conform.ts';
+import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
+import { attachTester } from '../../sim/conform/simulated.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import { loadScenarioText } from '../../sim/explore/load.ts';
 import type { World } from '../../sim/world/world.ts';
@@ -42,8 +42,8 @@ async function testNode(
   text = TOWN,
   name = TARGET,
 ): Promise<{ report: ConformanceReport; world: World }> {
-  const { wire, world } = putTesterBeside(loadScenarioText(text, 'town.yaml'), name, prepare);
-  return { report: await examine(wire), world };
+  const { wire, world } = attachTester(loadScenarioText(text, 'town.yaml'), name, prepare);
+  return { report: await testConformance(wire), world };
 }
 
 describe('R9-1: five suites run against any node, simulated', function () {
@@ -51,7 +51,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
 
   it('R9-1: a node that plays all roles conforms, and is left as it was found', async () => {
     const { report, world } = await testNode();
-    const told = tellReport(report).join('\n');
+    const told = formatReport(report).join('\n');
     expect(ended(report, 'passed'), told).to.deep.equal([
       'discover-and-join',
       'data-in-region',
@@ -75,7 +75,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
       const { report } = await testNode(
         (_, target) => (target.adversary = create({ region: target.spec.region, falsify })),
       );
-      expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal([suite]);
+      expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([suite]);
       expect(report.verdict).to.equal('does not conform');
     });
   }
@@ -87,7 +87,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
     it(`R9-1: a node that keeps silent fails the check that it ${what}`, async () => {
       const { report } = await testNode((_, target) => (target.adversary = create()));
       const check = report.suites.flatMap(({ checks }) => checks).find((one) => one.what === what)!;
-      expect(check.outcome, tellReport(report).join('\n')).to.equal('failed');
+      expect(check.outcome, formatReport(report).join('\n')).to.equal('failed');
       expect(check.detail).to.match(detail);
       expect(report.verdict).to.equal('does not conform');
     });
@@ -101,14 +101,14 @@ describe('R9-1: five suites run against any node, simulated', function () {
         .replace('templates:', '  lifeos/large-v1: { memory: 40GB, reads: 16000, writes: 120 }\ntemplates:')
         .replace('clusters:', `  odd: { types: [compute], gpuMemory: 40GB, ${more} }\nclusters:`);
       const { report } = await testNode(undefined, text, 'france/odd-1');
-      expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal([]);
+      expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([]);
       expect(ended(report, outcome)).to.include('pull-update-roll-back');
     });
 
   it('R9-1: a malicious role of a scenario is found out, too', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
     const { report } = await testNode(undefined, TOWN + malice);
-    expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal(['pull-update-roll-back']);
+    expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal(['pull-update-roll-back']);
   });
 
   it('R9-1: what a node does not play is not asked of it, and it says why', async () => {
@@ -125,9 +125,9 @@ describe('R9-1: five suites run against any node, simulated', function () {
           `  helper: { types: [compute], gpuMemory: 40GB, trust: verified, models: [lifeos/small-v1] }\nclusters:`,
         ),
     );
-    expect(report.verdict, tellReport(report).join('\n')).to.equal('conforms');
+    expect(report.verdict, formatReport(report).join('\n')).to.equal('conforms');
     expect(ended(report, 'not applicable')).to.deep.equal(['pull-update-roll-back']);
-    const told = tellReport(report).join('\n');
+    const told = formatReport(report).join('\n');
     expect(told).to.include('not applicable, because the node is not a compute node');
     expect(told).to.include('not tested, because its cluster has no pod host');
     for (const { checks } of report.suites)

@@ -1,4 +1,4 @@
-import type { Tally } from '../../sim/base/tally.ts';
+import type { EnvelopeCounts } from '../../sim/base/tally.ts';
 import type { World } from '../../sim/world/world.ts';
 
 /** What a run came to beside its digest, whether it ran in one piece or in several: no number that a part gives out is in it. */
@@ -30,7 +30,7 @@ export function outcomesOf(parts: readonly World[]): unknown {
   };
 }
 
-function numbersOf({ sent, handled, dropped, duplicated, traffic, untransmitted }: Tally): number[] {
+function numbersOf({ sent, handled, dropped, duplicated, traffic, untransmitted }: EnvelopeCounts): number[] {
   return [...sent, ...handled, ...Object.values(dropped), duplicated, ...traffic, ...untransmitted];
 }
 

@@ -5,13 +5,13 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { readArchive, writeArchive, type PodArchive } from '../../live/portability/archive.ts';
-import { FORM_NAMES } from '../../live/portability/rdf-formats.ts';
+import { RDF_FORMAT_NAMES } from '../../live/portability/rdf-formats.ts';
 import { quadsOf } from '../../live/portability/n-quads.ts';
 import { consentedIn } from '../../live/portability/owner-documents.ts';
 import { POD_ROOT } from '../../live/portability/resource-path.ts';
 import { accessOf, type AccessLanguage } from '../../live/portability/solid-access.ts';
 import { findAccess, putOnSolidServer } from '../../live/portability/solid-upload.ts';
-import { SolidFault, type SolidPlace } from '../../live/portability/solid-http.ts';
+import { SolidError, type SolidLocation } from '../../live/portability/solid-http.ts';
 import { readFromSolidServer } from '../../live/portability/solid-server.ts';
 import { createTree, hashOfTree, type ResourceTree } from '../../live/portability/tree.ts';
 import { drawnTrees, graphAt, Owners, POD_NUMBER, podOfAnn, treeOf } from '../live/portability/some-pods.ts';
@@ -48,7 +48,7 @@ for (const language of LANGUAGES)
       owners.close();
     });
 
-    const newPlace = (webId: string | null = ANN): SolidPlace => ({
+    const newPlace = (webId: string | null = ANN): SolidLocation => ({
       url: `${server.url}pod-${++pods}/`,
       headers: as(webId),
     });
@@ -68,7 +68,7 @@ for (const language of LANGUAGES)
     it('R6.2-3: serves in each form, triple for triple, what the archive has', async () => {
       const tree = await podOfAnn();
       const { place } = await carry(tree);
-      for (const form of FORM_NAMES) {
+      for (const form of RDF_FORMAT_NAMES) {
         const { tree: served } = await readFromSolidServer(place, form, owners.ids);
         expect(served, form).to.deep.equal(tree);
         expect(hashOfTree(served)).to.equal(hashOfTree(tree));
@@ -83,7 +83,7 @@ for (const language of LANGUAGES)
       expect(quadsOf(card)).to.have.length(17);
     });
 
-    for (const form of FORM_NAMES)
+    for (const form of RDF_FORMAT_NAMES)
       it(`R6.2-3: gives the archive back, byte for byte, that went there in ${form}`, async () => {
         const { packed, place, archive } = await carry(await podOfAnn(), { form });
         const found = await readFromSolidServer(place, 'turtle', owners.ids);
@@ -93,7 +93,7 @@ for (const language of LANGUAGES)
 
     it('R6.2-3: whatever the tree, comes back equal', async () => {
       await fc.assert(
-        fc.asyncProperty(drawnTrees, fc.constantFrom(...FORM_NAMES), async (drawn, form) => {
+        fc.asyncProperty(drawnTrees, fc.constantFrom(...RDF_FORMAT_NAMES), async (drawn, form) => {
           const tree = await treeOf(drawn);
           const { packed, place } = await carry(tree);
           const found = await readFromSolidServer(place, form, owners.ids);
@@ -209,7 +209,7 @@ for (const language of LANGUAGES)
     it('R6.2-3: replaces nothing that lies there', async () => {
       const { archive, packed, place } = await carry(createTree([]));
       const again = await putOnSolidServer(packed, archive, place, access).catch((error: unknown) => error);
-      expect(again).to.be.instanceOf(SolidFault);
+      expect(again).to.be.instanceOf(SolidError);
       expect((again as Error).message).to.equal(
         `${place.url}: already exists and will not be replaced; choose an unused address`,
       );

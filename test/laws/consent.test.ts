@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { joinLogs, pruneLog } from '../../core/consent/consent-log.ts';
+import { mergeLogs, pruneLog } from '../../core/consent/consent-log.ts';
 import {
   EMPTY_CONSENT_LOG,
   type ConsentLog,
@@ -13,7 +13,7 @@ import {
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { decideUse } from '../../core/consent/authorisation.ts';
-import { joinAccounts, nextReceiptDot, takenWith } from '../../core/pods/access/receipts.ts';
+import { mergeReceipts, nextReceiptDot, acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
 import type { PodCopy, Receipt } from '../../core/schema/pod-records.ts';
 import { permit, signPattern, signWithdrawal, signWord } from '../../sim/people/signed-consent.ts';
 import { Cast } from '../cast.ts';
@@ -68,7 +68,7 @@ const saying: fc.Arbitrary<ConsentLog> = fc.oneof(
   fc.nat(3).map((at) => ({ ...EMPTY_CONSENT_LOG, all: signWithdrawal(cast, ann, pod, '', NOW - 2 + at) })),
 );
 const sayings = fc.array(saying, { minLength: 1, maxLength: 8 });
-const join = (left: ConsentLog, right: ConsentLog): ConsentLog => joinLogs(cast, ann, left, right);
+const join = (left: ConsentLog, right: ConsentLog): ConsentLog => mergeLogs(cast, ann, left, right);
 const all = (logs: readonly ConsentLog[]): ConsentLog => logs.reduce(join, EMPTY_CONSENT_LOG);
 
 const permissions = PROPOSALS.flatMap((proposal) => [
@@ -181,23 +181,23 @@ describe('laws of consent', () => {
         if (isTaken) {
           const { receipts, taken } = held[host]!;
           for (const receipt of receipts) seen.add(nameOf(receipt));
-          const more = { ...NOTHING, taken: takenWith(cast, taken, receipts) };
-          held[host] = { ...held[host]!, ...joinAccounts(cast, held[host]!, more as PodCopy) };
+          const more = { ...NOTHING, taken: acknowledgeReceipts(cast, taken, receipts) };
+          held[host] = { ...held[host]!, ...mergeReceipts(cast, held[host]!, more as PodCopy) };
         } else if (host !== other)
-          held[host] = { ...held[host]!, ...joinAccounts(cast, held[host]!, held[other]!) };
+          held[host] = { ...held[host]!, ...mergeReceipts(cast, held[host]!, held[other]!) };
         else {
           const dot = nextReceiptDot(held[host]!, host, 1);
           const receipt = { dot, asker: host, askerBoot: 1, n: written.length } as Receipt;
           written.push(nameOf(receipt));
           const one = { ...NOTHING, receipts: [receipt] } as PodCopy;
-          held[host] = { ...held[host]!, ...joinAccounts(cast, held[host]!, one) };
+          held[host] = { ...held[host]!, ...mergeReceipts(cast, held[host]!, one) };
         }
       }
       expect(new Set(written).size, 'each has a name of its own').to.equal(written.length);
       const left = new Set(held.flatMap(({ receipts }) => receipts.map(nameOf)));
       for (const name of written) expect(seen.has(name) || left.has(name), name).to.equal(true);
-      const joined = joinAccounts(cast, joinAccounts(cast, held[0]!, held[1]!), held[2]!);
-      expect(joinAccounts(cast, held[2]!, joinAccounts(cast, held[1]!, held[0]!))).to.deep.equal(joined);
+      const joined = mergeReceipts(cast, mergeReceipts(cast, held[0]!, held[1]!), held[2]!);
+      expect(mergeReceipts(cast, held[2]!, mergeReceipts(cast, held[1]!, held[0]!))).to.deep.equal(joined);
       return written.length > 0;
     },
     { seed: 76, runs: 300 },

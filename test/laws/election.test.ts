@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { elect } from '../../core/governance/voting/election-methods.ts';
 import { METHODS, STANDS, TRANSFERABLE, type Candidate } from '../../core/governance/councils/seats.ts';
-import type { Paper } from '../../core/governance/voting/delegation.ts';
+import type { WeightedBallot } from '../../core/governance/voting/delegation.ts';
 import { law } from './law.ts';
 
 const CANDIDATES = 7;
@@ -19,7 +19,7 @@ const papers = fc.array(paper, { minLength: 1, maxLength: 12 });
 const candidatesOf = (controllers: readonly number[]): Candidate[] =>
   controllers.map((controller, rank) => ({ standing: STANDS, controller, rank }));
 const apart = candidatesOf(PLACES);
-const sum = (some: readonly Paper[]): number => some.reduce((all, one) => all + one.votes, 0);
+const sum = (some: readonly WeightedBallot[]): number => some.reduce((all, one) => all + one.votes, 0);
 
 describe('laws of elections', () => {
   law(

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect } from 'chai';
 import { DEAD, isNewer, SUSPECT, type Member } from '../../core/membership/member.ts';
-import { hearOf } from '../../core/membership/transitions.ts';
+import { mergeUpdate } from '../../core/membership/transitions.ts';
 import { Outbox } from '../../core/kernel/envelope.ts';
 import { cloneNode, type Node } from '../../core/node/node-state.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
@@ -51,7 +51,14 @@ describe('laws of membership', () => {
     const hearer = cloneNode(node);
     const out = new Outbox();
     for (const said of updates)
-      hearOf(hearer, hearer.membership!, rig.nowOf(rig.station('a')), out, memberOf(said), rig.peer('e'));
+      mergeUpdate(
+        hearer,
+        hearer.membership!,
+        rig.nowOf(rig.station('a')),
+        out,
+        memberOf(said),
+        rig.peer('e'),
+      );
     return hearer;
   }
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { billOf, billsOf, type Bill } from '../../core/economy/billing/bill.ts';
-import { ACCOUNTS, keepBooks } from '../../core/economy/billing/bookkeeping.ts';
+import { ACCOUNTS, deriveBooks } from '../../core/economy/billing/bookkeeping.ts';
 import { PURPOSES, type LedgerDocument, type Use } from '../../core/economy/ledger/documents.ts';
 import {
-  gather,
+  collectRecords,
   nameOfDocument,
   tokensOf,
   withDocument,
@@ -90,7 +90,8 @@ const cases: fc.Arbitrary<Case> = fc.record({
   order: fc.array(fc.nat(1_000), { minLength: 60, maxLength: 60 }),
 });
 
-const recordsOf = ({ documents, uses: all }: Omit<Case, 'order'>): Records => gather(cast, documents, all);
+const recordsOf = ({ documents, uses: all }: Omit<Case, 'order'>): Records =>
+  collectRecords(cast, documents, all);
 const billsFor = (records: Records): Bill[] =>
   [0, 1].flatMap((one) => billsOf(records, DEFAULT_PARAMETERS, one, END_US)!);
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0);
@@ -114,7 +115,7 @@ describe('laws of money', () => {
         uses: shuffle([...one.uses, ...structuredClone(one.uses.slice(0, 9))], one.order),
       };
       const [books, same] = [one, again].map((all) =>
-        keepBooks(cast, recordsOf(all), DEFAULT_PARAMETERS, END_US),
+        deriveBooks(cast, recordsOf(all), DEFAULT_PARAMETERS, END_US),
       );
       expect(same).to.deep.equal(books);
       return books!.transactions.length > 0;
@@ -129,9 +130,9 @@ describe('laws of money', () => {
       const named = new Map(documents.map((document) => [nameOfDocument(cast, document), document]));
       const one = shuffle([...named.values()], order).reduce(
         (records, document) => withDocument(cast, records, document, null),
-        gather(cast, []),
+        collectRecords(cast, []),
       );
-      expect(one).to.deep.equal(gather(cast, documents));
+      expect(one).to.deep.equal(collectRecords(cast, documents));
       return named.size > 2;
     },
     { seed: 6, runs: 150 },
@@ -141,7 +142,7 @@ describe('laws of money', () => {
     'R2-1, R2-3: each transaction sums to zero, and no account is one of owners',
     cases,
     (one) => {
-      const { transactions, balances } = keepBooks(cast, recordsOf(one), DEFAULT_PARAMETERS, END_US)!;
+      const { transactions, balances } = deriveBooks(cast, recordsOf(one), DEFAULT_PARAMETERS, END_US)!;
       for (const { entries } of transactions) expect(sumOf(entries.map((entry) => entry.micros))).to.equal(0);
       expect(sumOf([...balances.values()])).to.equal(0);
       const people = [0, 1].map((person) => `subscriber ${cast.idOf(person)}`);
@@ -177,7 +178,7 @@ describe('laws of money', () => {
     cases,
     (one) => {
       const records = recordsOf(one);
-      const { balances } = keepBooks(cast, records, DEFAULT_PARAMETERS, END_US)!;
+      const { balances } = deriveBooks(cast, records, DEFAULT_PARAMETERS, END_US)!;
       const charged = billsFor(records).filter((bill) => bill.micros > 0);
       const spent = (account: string): number =>
         sumOf(

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { joinAccounts } from '../../core/pods/access/receipts.ts';
+import { mergeReceipts } from '../../core/pods/access/receipts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { allowsStorage, compilePolicy, findPolicyFault } from '../../core/schema/location-policy.ts';
 import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
-import { joinMetadata } from '../../core/pods/metadata/metadata.ts';
+import { mergeMetadata } from '../../core/pods/metadata/metadata.ts';
 import { desiredHolders } from '../../core/pods/replication/placement.ts';
 import type { PeerHosts } from '../../core/pods/state.ts';
 import { COMMUNITY, PEER } from '../../core/trust/attestation.ts';
 import type { PodDeleted, PodMetadata } from '../../core/schema/pod-records.ts';
 import {
-  joinVersions,
+  mergeVersions,
   nextDot,
   onePerWrite,
   seenAfter,
@@ -46,14 +46,14 @@ function play(script: readonly Move[]): Version[][] {
   const own = [[], [], []] as ReturnType<typeof vectorOf>[];
   script.forEach(({ host, other, seen }, i) => {
     if (host !== other) {
-      held[host] = joinVersions(rig.cast, held[host], held[other]);
+      held[host] = mergeVersions(rig.cast, held[host], held[other]);
       return;
     }
     const context = seen === 'nothing' ? [] : seen === 'all' ? vectorOf(rig.cast, held[host]) : own[host];
     const dot = nextDot(context, held[host], HOSTS[host], 1);
     const content = { hash: `w${i}`, sizeBytes: 1, keyId: 0 };
     const version: Version = { content, dot, context, writer: 9, writerBoot: 0, n: i, wallUs: i };
-    held[host] = joinVersions(rig.cast, held[host], [version]);
+    held[host] = mergeVersions(rig.cast, held[host], [version]);
     own[host] = seenAfter(rig.cast, version);
   });
   return held;
@@ -65,7 +65,7 @@ describe('laws of pods', () => {
     moves,
     (script) => {
       const [a, b, c] = play(script);
-      const join = (left: Version[], right: Version[]) => joinVersions(rig.cast, left, right);
+      const join = (left: Version[], right: Version[]) => mergeVersions(rig.cast, left, right);
       expect(nameOf(join(a, b))).to.deep.equal(nameOf(join(b, a)));
       expect(nameOf(join(join(a, b), c))).to.deep.equal(nameOf(join(a, join(b, c))));
       expect(nameOf(join(a, a))).to.deep.equal(nameOf(a));
@@ -93,8 +93,8 @@ describe('laws of pods', () => {
   it('a write that a host has taken twice under one number is joined alike in either order', () => {
     const [first] = play([{ host: 0, other: 0, seen: 'nothing' }])[0];
     const again = { ...first, wallUs: first.wallUs + 1 };
-    expect(joinVersions(rig.cast, [first], [again])).to.deep.equal([first]);
-    expect(joinVersions(rig.cast, [again], [first])).to.deep.equal([first]);
+    expect(mergeVersions(rig.cast, [first], [again])).to.deep.equal([first]);
+    expect(mergeVersions(rig.cast, [again], [first])).to.deep.equal([first]);
   });
 
   it('so is a receipt that it has written twice', () => {
@@ -104,15 +104,15 @@ describe('laws of pods', () => {
       taken: [],
       spent: [],
     }));
-    expect(joinAccounts(rig.cast, early as never, late as never).receipts).to.deep.equal([first]);
-    expect(joinAccounts(rig.cast, late as never, early as never).receipts).to.deep.equal([first]);
+    expect(mergeReceipts(rig.cast, early as never, late as never).receipts).to.deep.equal([first]);
+    expect(mergeReceipts(rig.cast, late as never, early as never).receipts).to.deep.equal([first]);
   });
 
   law(
     'a write that nobody has seen is replaced by none',
     moves,
     (script) => {
-      const all = play(script).reduce((left, right) => joinVersions(rig.cast, left, right));
+      const all = play(script).reduce((left, right) => mergeVersions(rig.cast, left, right));
       // Whoever wrote without having seen anything has replaced nothing: only a context drops a version.
       const blind = script.every(({ host, other, seen }) => host !== other || seen === 'nothing');
       if (!blind) return true;
@@ -140,13 +140,13 @@ describe('laws of pods', () => {
     'what an owner has said of a pod is joined alike in whatever order it is heard, and a deletion beats all',
     fc.tuple(laws, laws, laws),
     ([a, b, c]) => {
-      expect(joinMetadata(rig.cast, a, b)).to.deep.equal(joinMetadata(rig.cast, b, a));
-      expect(joinMetadata(rig.cast, joinMetadata(rig.cast, a, b), c)).to.deep.equal(
-        joinMetadata(rig.cast, a, joinMetadata(rig.cast, b, c)),
+      expect(mergeMetadata(rig.cast, a, b)).to.deep.equal(mergeMetadata(rig.cast, b, a));
+      expect(mergeMetadata(rig.cast, mergeMetadata(rig.cast, a, b), c)).to.deep.equal(
+        mergeMetadata(rig.cast, a, mergeMetadata(rig.cast, b, c)),
       );
-      expect(joinMetadata(rig.cast, a, a)).to.deep.equal(a);
+      expect(mergeMetadata(rig.cast, a, a)).to.deep.equal(a);
       const isDeleted = [a, b, c].some(({ deletion }) => deletion !== null);
-      expect(joinMetadata(rig.cast, joinMetadata(rig.cast, a, b), c).deletion !== null).to.equal(isDeleted);
+      expect(mergeMetadata(rig.cast, mergeMetadata(rig.cast, a, b), c).deletion !== null).to.equal(isDeleted);
       return true;
     },
     { seed: 63, runs: 300 },

@@ -19,7 +19,7 @@ import {
   text,
   type Shape,
 } from '../../core/kernel/shape.ts';
-import { cloneValue, diffValues, foldValue, rememberFolds } from '../../core/kernel/snapshot.ts';
+import { cloneValue, diffValues, foldValue, withDigestCache } from '../../core/kernel/snapshot.ts';
 import { ALL_KINDS, valuesOf, type Pool } from '../arbitraries.ts';
 import { Cast } from '../cast.ts';
 import { envelopeOf, FEDERATION, manifestOf, namesOf, OpenRig, Rig } from '../rig.ts';
@@ -162,7 +162,7 @@ describe('laws of clone, fold and diff', () => {
     const asBoth = shared(record({ count: integer, of: peer }));
     const shape = record({ first: asCount, second: asBoth, third: asCount }) as Shape;
     const value = { first: body, second: body, third: body };
-    const rank = rememberFolds((who) => cast.rank(who));
+    const rank = withDigestCache((who) => cast.rank(who));
     const plain = foldOf(shape, value);
     for (let i = 0; i < 2; i++) expect(foldOf(shape, value, rank)).to.equal(plain);
     expect(rank.folded!.has(body)).to.equal(true);
@@ -176,7 +176,7 @@ describe('laws of clone, fold and diff', () => {
     }),
     (steps) => {
       const shape = table(integer, shared(record({ count: integer }))) as Shape;
-      const rank = rememberFolds((who) => cast.rank(who));
+      const rank = withDigestCache((who) => cast.rank(who));
       const map = new GrowingMap<number, { readonly count: number }>();
       let folds = 0;
       for (const [what, key, count] of steps) {

@@ -7,7 +7,7 @@ import { foldValue } from '../../core/kernel/snapshot.ts';
 import {
   backingIn,
   createStandingLog,
-  joinTestimony,
+  mergeTestimony,
   observe,
   standingLogShape,
   standingIn,
@@ -46,7 +46,8 @@ function testimonyOf({ voucher, ...terms }: Saying): Testimony {
 }
 
 function listen(log: StandingLog, updates: readonly Saying[]): StandingLog {
-  for (const update of updates) joinTestimony(cast, log, testimonyOf(update), DEFAULT_PARAMETERS.maxSpeakers);
+  for (const update of updates)
+    mergeTestimony(cast, log, testimonyOf(update), DEFAULT_PARAMETERS.maxSpeakers);
   return log;
 }
 
@@ -95,7 +96,7 @@ describe('laws of earned trust', () => {
       const log = listen(createStandingLog(0), said);
       const before = levelsOf(log);
       for (const update of again) {
-        expect(joinTestimony(cast, log, testimonyOf(update), 256)).to.equal(false);
+        expect(mergeTestimony(cast, log, testimonyOf(update), 256)).to.equal(false);
         expect(levelsOf(log)).to.deep.equal(before);
       }
       return before.some((level) => level > 1);

@@ -6,7 +6,7 @@ import {
   type Count,
   type Delegation,
 } from '../../core/governance/documents/documents.ts';
-import { countBallots, countPolls, isSettled } from '../../core/governance/voting/tally.ts';
+import { countBallots, countPolls, isCertainToPass } from '../../core/governance/voting/tally.ts';
 import type { Track } from '../../core/governance/rules/tracks.ts';
 import { ballot, delegate, no, operators, poll, trackOf, yes } from '../core/governance/said.ts';
 import { law } from './law.ts';
@@ -122,8 +122,8 @@ describe('laws of counting', () => {
       const share = Math.max(track.yesPpm, track.passPpm, track.passUnheardPpm);
       const enough = Math.max(1, Math.ceil((share * electorate.length) / MILLION));
       const early = yes(...electorate.slice(0, enough));
-      expect(isSettled(track, electorate, early)).to.equal(true);
-      expect(isSettled(track, electorate, early.slice(1))).to.equal(false);
+      expect(isCertainToPass(track, electorate, early)).to.equal(true);
+      expect(isCertainToPass(track, electorate, early.slice(1))).to.equal(false);
       const others = ballots.filter(({ operator }) => operator > enough);
       expect(count({ ...one, ballots: [...early, ...others] }).outcome).to.equal(PASSED);
       return others.length > 0;

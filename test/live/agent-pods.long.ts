@@ -7,7 +7,7 @@ import type { Receipt } from '../../core/schema/pod-records.ts';
 import { hashNgrams } from '../../live/devices/embedding-model.ts';
 import { startFederation, type Federation, type RunningNode } from '../../live/pilot/federation.ts';
 import { openIdentity, signHash } from '../../live/base/identity.ts';
-import { PodAgents, type AgentBegun, type AgentLook } from '../../live/client/pod-agents.ts';
+import { PodAgents, type StartedAgent, type AgentDetails } from '../../live/client/pod-agents.ts';
 import { PodOwner, GatewayRefused } from '../../live/client/pod-owner.ts';
 import {
   askUntil,
@@ -108,7 +108,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
   }
 
   /** Looks at an agent until it is as hoped for, or the time is over. Its host may be away for a while. */
-  async function lookWhen(agent: string, isHopedFor: (look: AgentLook) => boolean): Promise<AgentLook> {
+  async function lookWhen(agent: string, isHopedFor: (look: AgentDetails) => boolean): Promise<AgentDetails> {
     const endMs = performance.now() + 40_000;
     for (;;) {
       try {
@@ -122,12 +122,12 @@ describe('agents over HTTP that are given pods of whom they act for', function (
   }
 
   /** Of what the agent was given: of other agents there are receipts, too. */
-  async function receiptsOf({ consent }: AgentBegun, number = DIARY): Promise<Receipt[]> {
+  async function receiptsOf({ consent }: StartedAgent, number = DIARY): Promise<Receipt[]> {
     return (await ann.look(number)).receipts.filter(({ proposal }) => proposal === consent);
   }
 
   /** Begins one whose steps are slow, and waits until one of them, not the first, is at work with the diary. */
-  async function atWork(): Promise<AgentBegun> {
+  async function atWork(): Promise<StartedAgent> {
     const begun = await agents.begin(orderOf([DIARY], 'slow', MANY));
     const { step } = await lookWhen(begun.agent, (look) => look.step >= 1);
     const endMs = performance.now() + 10_000;

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import express from 'express';
 import { routeAgents } from '../../live/http/agents-http.ts';
-import { isOfThisMachine } from '../../live/base/host-check.ts';
+import { isLoopback } from '../../live/base/host-check.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 describe('agents of whoever runs a gateway', () => {
   it('are there for its own machine only', () => {
     for (const own of ['127.0.0.1', '127.8.0.1', '::1', '::ffff:127.0.0.1'])
-      expect(isOfThisMachine(own), own).to.equal(true);
+      expect(isLoopback(own), own).to.equal(true);
     for (const other of ['10.0.0.7', '::ffff:10.0.0.7', 'fe80::1', '::12', undefined])
-      expect(isOfThisMachine(other), other).to.equal(false);
+      expect(isLoopback(other), other).to.equal(false);
   });
 
   it('are not begun, listed, read or stopped unsigned by anybody else', async () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { readAmount, sayAmount } from '../../live/client/amount-text.ts';
+import { readAmount, formatAmount } from '../../live/client/amount-text.ts';
 
 describe('amounts of money, as people type them', () => {
   it('are read as they are meant', () => {
@@ -44,7 +44,7 @@ describe('amounts of money, as people type them', () => {
   it('are the same when they are read again as they were told', () => {
     fc.assert(
       fc.property(fc.nat({ max: Number.MAX_SAFE_INTEGER }), (micros) => {
-        expect(readAmount(sayAmount(micros, 'EUR'), 'EUR')).to.equal(micros);
+        expect(readAmount(formatAmount(micros, 'EUR'), 'EUR')).to.equal(micros);
       }),
       { seed: 1 },
     );

@@ -4,8 +4,8 @@ import { expect } from 'chai';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
-import { LiveIds, passingIdentity, signHash } from '../../live/base/identity.ts';
-import { checkBill, type ToldAccount } from '../../live/client/bill-check.ts';
+import { LiveIds, ephemeralIdentity, signHash } from '../../live/base/identity.ts';
+import { checkBill, type ReportedAccount } from '../../live/client/bill-check.ts';
 import { readReceipt, Receipts } from '../../live/client/receipts.ts';
 import { toJson } from '../../live/base/json-shape.ts';
 import { at, blocksOf, JANUARY, subscriptionOf, tariffOf } from '../core/economy/money.ts';
@@ -13,7 +13,7 @@ import { makeFolder, removeFolder } from './pilot.ts';
 
 describe('a bill that a person works out alone (R2-8)', () => {
   const ids = new LiveIds([]);
-  const [subscriber, gateway] = [ids.peerOf(passingIdentity().id), passingIdentity()];
+  const [subscriber, gateway] = [ids.peerOf(ephemeralIdentity().id), ephemeralIdentity()];
   const useOf = (id: string, tokens: number, mibHours: number | null = null): Use => {
     const terms = { subscriber, wallUs: at('2026-01-05'), contextTokens: tokens, generatedTokens: 0 };
     const use = {
@@ -34,14 +34,14 @@ describe('a bill that a person works out alone (R2-8)', () => {
     { ...line, id: 'a', tokens: 1_000, micros: 1_000_000 },
     { ...line, id: 'b', tokens: 2_000, micros: 2_000_000 },
   ];
-  const account = (changed: Partial<ToldAccount['bills'][number]> = {}): ToldAccount => ({
+  const account = (changed: Partial<ReportedAccount['bills'][number]> = {}): ReportedAccount => ({
     ...{ node: 'france/one', wallUs: at('2026-02-01'), cluster: 'france', genesis: '', tariffs, subscriber },
     billing: { billingDayUs: 0, billingMonthUs: 0 },
     subscriptions: [subscriptionOf(subscriber, { untilWallUs: NEVER_US })],
     ...{ payments: [], rebates: [], receipts: uses },
     bills: [{ month: JANUARY, fixedMicros: 5_000_000, micros: 8_000_000, lines, ...changed }],
   });
-  const differ = (told: ToldAccount, receipts = uses): string[] =>
+  const differ = (told: ReportedAccount, receipts = uses): string[] =>
     checkBill(ids, told, tariffs, receipts, JANUARY).differences.map(({ what }) => what);
 
   it('is the same as that of the cluster, or names each answer that differs', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { readTrackRule, sayNumber } from '../../live/client/change-text.ts';
+import { readTrackRule, formatNumber } from '../../live/client/change-text.ts';
 
 describe('rules of a track, as operators type them', () => {
   it('are read in the unit of each field, and said as they were typed', () => {
@@ -10,7 +10,7 @@ describe('rules of a track, as operators type them', () => {
       ['policy.endsEarly=yes', 'endsEarly', 1, 'flag'],
     ] as const) {
       expect(readTrackRule(text), text).to.include({ track: 'policy', field, value });
-      expect(text.endsWith(`=${sayNumber(value, unit)}`), text).to.equal(true);
+      expect(text.endsWith(`=${formatNumber(value, unit)}`), text).to.equal(true);
     }
   });
 

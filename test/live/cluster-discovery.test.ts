@@ -9,7 +9,7 @@ import { READY } from '../../core/node/node-state.ts';
 import { discoveryOf, LiveConsole } from '../../live/pilot/cluster-discovery.ts';
 import type { LiveConfig } from '../../live/node/config.ts';
 import { layOut } from '../../live/pilot/layout.ts';
-import { joinContents, readNonce, Speaker } from '../../live/base/frames.ts';
+import { joinContents, readNonce, FrameSender } from '../../live/base/frames.ts';
 import { LiveIds, openIdentity, signFrame, signHash } from '../../live/base/identity.ts';
 import { LiveNode } from '../../live/node/live-node.ts';
 import { manifestFor } from '../../sim/conform/cluster-discovery.ts';
@@ -61,7 +61,12 @@ async function openTown(): Promise<Town> {
 }
 
 /** An operator's console: a program that listens nowhere, and speaks the protocol with a key of its own. */
-function approveFrom(socket: Socket, speaker: Speaker, { folder, nodes }: Town, { ticket }: Pending): void {
+function approveFrom(
+  socket: Socket,
+  speaker: FrameSender,
+  { folder, nodes }: Town,
+  { ticket }: Pending,
+): void {
   const operator = openIdentity(join(folder, 'operators', 'france', '1'));
   const ids = new LiveIds([]);
   const envelope = new Envelope();
@@ -86,7 +91,7 @@ async function setUp(): Promise<DiscoveryStage> {
   const { nodes, consoles, urls } = town;
   const socket = io(urls[0]!, { transports: ['websocket'], forceNew: true });
   const nonce = await new Promise<unknown>((resolve) => socket.once('nonce', resolve));
-  const speaker = new Speaker(readNonce(nonce)!);
+  const speaker = new FrameSender(readNonce(nonce)!);
   const placeOf = (name: (typeof NAMES)[number]): number => NAMES.indexOf(name);
   return {
     discoveryOf: (name, options) => discoveryOf(consoles[placeOf(name)]!, options),

@@ -13,9 +13,9 @@ import { writeEmbeddingModel } from '../../live/devices/embedding-model.ts';
 import { layOut, PUBLISHER_FOLDER } from '../../live/pilot/layout.ts';
 import { createHttp } from '../../live/http/http.ts';
 import { LiveNode } from '../../live/node/live-node.ts';
-import { examine } from '../../sim/conform/conform.ts';
-import { tellReport, type ConformanceReport } from '../../sim/conform/report.ts';
-import type { Guise } from '../../sim/malice/malice.ts';
+import { testConformance } from '../../sim/conform/conform.ts';
+import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
+import type { NetworkFilter } from '../../sim/malice/malice.ts';
 import { ended, ADVERSARIES, type Lair } from '../conformance/adversaries.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import { freePort } from '../free-port.ts';
@@ -26,7 +26,7 @@ const MODEL = 'watershed/hashed-ngrams-v1';
 /** An update has proven itself soon, so that a test need not wait for more. */
 const TRIAL_US = 1_000_000;
 
-type Disguise = (lair: Lair) => Guise;
+type Disguise = (lair: Lair) => NetworkFilter;
 
 interface Town {
   readonly target: LiveNode;
@@ -117,7 +117,7 @@ async function examineAt({ target, folder, close }: Town, hands: Hands): Promise
       operators: hands.operators.map((one) => join(folder, one)),
       publisher: hands.publisher === null ? null : join(folder, hands.publisher),
     });
-    return await examine(wire);
+    return await testConformance(wire);
   } finally {
     await wire?.close();
     await close();
@@ -160,12 +160,12 @@ describe('R9-1: five suites run against any node, live', function () {
 
   it('R9-1: a node that plays all roles conforms where an operator and a publisher take part, and does so again', async () => {
     const report = await exams.get('honest')!;
-    expect(report.verdict, tellReport(report).join('\n')).to.equal('conforms');
+    expect(report.verdict, formatReport(report).join('\n')).to.equal('conforms');
   });
 
   it('R9-1: where no publisher takes part models are not tested, and how to lend its key is told', async () => {
     const report = await exams.get('no publisher')!;
-    const told = tellReport(report).join('\n');
+    const told = formatReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
     expect(ended(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
     expect(report.verdict).to.equal('not fully tested');
@@ -176,7 +176,7 @@ describe('R9-1: five suites run against any node, live', function () {
 
   it('R9-1: a key that is none of a publisher there tests no models, and accuses nobody', async () => {
     const report = await exams.get('unknown publisher')!;
-    const told = tellReport(report).join('\n');
+    const told = formatReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
     expect(ended(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
     expect(told).to.include('check that it trusts this publisher');
@@ -184,7 +184,7 @@ describe('R9-1: five suites run against any node, live', function () {
 
   it('R9-1: where no operator takes part the test node is not admitted, and that is told', async () => {
     const report = await exams.get('no operator')!;
-    const told = tellReport(report).join('\n');
+    const told = formatReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
     expect(told).to.include('the tester has 0 of 1 required operator keys; add them with --operator');
     expect(told).to.include('not tested, because the test node has not been admitted');
@@ -192,14 +192,14 @@ describe('R9-1: five suites run against any node, live', function () {
 
   it('R9-1: a key that is none of an operator there admits nobody, and accuses nobody', async () => {
     const report = await exams.get('unknown operator')!;
-    expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal([]);
+    expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([]);
     expect(report.verdict).to.equal('not fully tested');
   });
 
   for (const [suite, what] of ADVERSARIES)
     it(`R9-1: one that ${what} fails ${suite}, and that alone`, async () => {
       const report = await exams.get(what)!;
-      expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal([suite]);
+      expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([suite]);
     });
 
   it('where nobody listens there is nothing to be tested', async () => {

@@ -37,11 +37,11 @@ import { AcceleratorDevice } from '../../live/devices/accelerator-device.ts';
 import { ContentFiles } from '../../live/devices/content-files.ts';
 import { Contents, isContentOf } from '../../live/devices/contents.ts';
 import type { Device } from '../../live/devices/device.ts';
-import { Disk, takeBoot } from '../../live/devices/disk.ts';
+import { Disk, recordBoot } from '../../live/devices/disk.ts';
 import { writeEmbeddingModel } from '../../live/devices/embedding-model.ts';
 import {
   hashBytes,
-  KeyFault,
+  KeyError,
   LiveIds,
   MAX_PEERS,
   openIdentity,
@@ -242,7 +242,7 @@ describe('the devices of a live node', function () {
   });
 
   it('counts boots, durably', () => {
-    const take = (): number => takeBoot(folder, 5_000_000).count;
+    const take = (): number => recordBoot(folder, 5_000_000).count;
     expect([1, 2, 3].map(take)).to.deep.equal([1, 2, 3]);
     // An old count was put back; the journals are still there.
     writeFileSync(join(folder, 'journal-7.jsonl'), '');
@@ -252,7 +252,7 @@ describe('the devices of a live node', function () {
   });
 
   it('no two boots have one number, though the disk was lost, put back, or is of an older release', () => {
-    const take = (wallMs: number): number => takeBoot(folder, wallMs * 1_000).number;
+    const take = (wallMs: number): number => recordBoot(folder, wallMs * 1_000).number;
     const numbers = [take(9_000), take(9_500), take(9_500), take(8_000)];
     expect(numbers, 'a clock that stands or is set back').to.deep.equal([9_000, 9_500, 9_501, 9_502]);
     const backup = readFileSync(join(folder, 'boot-count.json'));
@@ -262,12 +262,12 @@ describe('the devices of a live node', function () {
     rmSync(join(folder, 'boot-count.json'));
     expect(take(40_000)).to.equal(40_000);
     writeFileSync(join(folder, 'boot-count.json'), '{"format":1,"bootCount":7}');
-    expect(takeBoot(folder, 50_000_000)).to.deep.equal({ count: 8, number: 50_000 });
+    expect(recordBoot(folder, 50_000_000)).to.deep.equal({ count: 8, number: 50_000 });
   });
 
   it('a key that is to be there is not made; what is none is named, in our words', () => {
     const nowhere = join(folder, 'nowhere');
-    expect(() => readIdentity(nowhere)).to.throw(KeyFault, `${nowhere}: there is no key.pem in this folder`);
+    expect(() => readIdentity(nowhere)).to.throw(KeyError, `${nowhere}: there is no key.pem in this folder`);
     expect(existsSync(nowhere)).to.equal(false);
     const { id } = openIdentity(join(folder, 'mine'));
     expect(readIdentity(join(folder, 'mine')).id).to.equal(id);
@@ -276,7 +276,7 @@ describe('the devices of a live node', function () {
     for (const pem of ['garbage', curve.export({ type: 'pkcs8', format: 'pem' })]) {
       writeFileSync(path, pem);
       expect(() => readIdentity(join(folder, 'mine'))).to.throw(
-        KeyFault,
+        KeyError,
         `${path}: a private Ed25519 key is expected, as PEM, without a passphrase`,
       );
     }

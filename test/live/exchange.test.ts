@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { exchange, ExchangeFault } from '../../live/base/exchange.ts';
+import { exchange, ExchangeError } from '../../live/base/exchange.ts';
 
 describe('a request over a slow connection', () => {
   let server: Server;
@@ -44,7 +44,7 @@ describe('a request over a slow connection', () => {
         () => null,
         (error: unknown) => error,
       );
-      expect(thrown, path).to.be.instanceOf(ExchangeFault);
+      expect(thrown, path).to.be.instanceOf(ExchangeError);
       expect((thrown as Error).message).to.match(/^timed out after 1 s without data$/);
     }
   });

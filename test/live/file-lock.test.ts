@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { writeOnceDurably } from '../../live/base/durable-file.ts';
-import { underLock } from '../../live/base/file-lock.ts';
+import { withLock } from '../../live/base/file-lock.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 describe('a file that several processes change', () => {
@@ -12,9 +12,9 @@ describe('a file that several processes change', () => {
   after(() => removeFolder(folder));
 
   it('is locked while it is changed, and free afterwards, however that ends', () => {
-    underLock(lock, () => expect(readFileSync(lock, 'utf8')).to.match(new RegExp(`^${process.pid} `)));
+    withLock(lock, () => expect(readFileSync(lock, 'utf8')).to.match(new RegExp(`^${process.pid} `)));
     expect(() =>
-      underLock(lock, () => {
+      withLock(lock, () => {
         throw new Error('half-way');
       }),
     ).to.throw('half-way');
@@ -24,10 +24,10 @@ describe('a file that several processes change', () => {
   it('is not held up by who died while changing it, or has stopped', () => {
     const { pid } = spawnSync(process.execPath, ['-e', '']);
     writeFileSync(lock, `${pid} dead`);
-    expect(underLock(lock, () => 'done')).to.equal('done');
+    expect(withLock(lock, () => 'done')).to.equal('done');
     writeFileSync(lock, `${process.ppid} stopped`);
     utimesSync(lock, new Date(), new Date(Date.now() - 60_000));
-    expect(underLock(lock, () => 'done')).to.equal('done');
+    expect(withLock(lock, () => 'done')).to.equal('done');
     expect(existsSync(lock)).to.equal(false);
   });
 

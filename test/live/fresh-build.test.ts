@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect } from 'chai';
-import { isFresh, noteSources } from '../../live/base/fresh-build.ts';
+import { isFresh, recordSources } from '../../live/base/fresh-build.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 const COMPILER = fileURLToPath(import.meta.resolve('typescript/lib/tsc.js'));
@@ -23,9 +23,9 @@ describe('a build that live nodes are started from', function () {
     // Without the library it complains, and compiles all the same.
     spawnSync(process.execPath, [COMPILER, ...options, ...plain, 'main.ts'], { cwd: folder });
     expect(isFresh(build), 'it is not said of which sources').to.equal(false);
-    noteSources(build, 0);
+    recordSources(build, 0);
     expect(isFresh(build), 'they were changed after it began').to.equal(false);
-    noteSources(build, Date.now() + 1_000);
+    recordSources(build, Date.now() + 1_000);
     expect(isFresh(build)).to.equal(true);
     writeFileSync(join(folder, 'part.ts'), 'export const part = 2;\n');
     expect(isFresh(build), 'a source was changed').to.equal(false);

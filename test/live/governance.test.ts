@@ -9,7 +9,7 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { openIdentity, readIdentity, signHash, type Identity } from '../../live/base/identity.ts';
 import { Caller, readFrom } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
-import { bringDocument } from '../../live/client/operator.ts';
+import { submitDocument } from '../../live/client/operator.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, readMetric, removeFolder, until } from './pilot.ts';
 import { runLine } from './terminal.ts';
@@ -143,7 +143,7 @@ describe('operators of a live cluster', function () {
     const { ids } = caller;
     const faultOf = (sort: 'proposal' | 'ballot', terms: object, signer: Identity): Promise<string> => {
       const signature = signHash(signer, nameOf(ids, sort, terms as never));
-      return bringDocument(caller, { [sort]: { ...terms, signature } }).then(
+      return submitDocument(caller, { [sort]: { ...terms, signature } }).then(
         () => '',
         ({ message }: Error) => message,
       );
@@ -262,7 +262,7 @@ describe('operators of a live cluster', function () {
           };
           return { ...vote, signature: signHash(keys[i]!, nameOf(ids, 'vote', vote)) };
         });
-        await bringDocument(caller, { decision: { entry, votes } });
+        await submitDocument(caller, { decision: { entry, votes } });
       }
       expect(await type('decisions'), said).to.equal(0);
       expect(said).to.contain('These decisions conflict');

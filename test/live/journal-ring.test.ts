@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { JOURNAL_FORMAT, type JournalHeader } from '../../live/devices/journal.ts';
-import { JournalRing, listJournals, type JournalRoom } from '../../live/devices/journal-ring.ts';
+import { JournalRing, listJournals, type JournalLimits } from '../../live/devices/journal-ring.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 const HEADER: JournalHeader = {
@@ -15,7 +15,7 @@ const HEADER: JournalHeader = {
   roster: [],
   node: null,
 };
-const ROOM: JournalRoom = { bytes: 400_000, parts: 4 };
+const ROOM: JournalLimits = { bytes: 400_000, parts: 4 };
 
 describe('the journals of a live node', () => {
   const folder = makeFolder();

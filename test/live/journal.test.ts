@@ -14,7 +14,7 @@ import { Driver } from '../../live/node/driver.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
 import { LiveIds, openIdentity } from '../../live/base/identity.ts';
 import { Keys } from '../../live/devices/keys.ts';
-import { JournalFault, replayJournal, type ReplayDifference } from '../../live/node/replay.ts';
+import { JournalError, replayJournal, type ReplayDifference } from '../../live/node/replay.ts';
 import { askUntil, journalsOf, makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 
 describe('the journal of a live node', function () {
@@ -156,10 +156,10 @@ describe('the journal of a live node', function () {
     ]) {
       const file = join(folder, 'other');
       writeFileSync(file, content);
-      expect(() => replayJournal(file), content).to.throw(JournalFault, file);
+      expect(() => replayJournal(file), content).to.throw(JournalError, file);
     }
-    expect(() => replayJournal(join(folder, 'nothing'))).to.throw(JournalFault, 'ENOENT');
-    expect(() => replayJournal(folder)).to.throw(JournalFault);
+    expect(() => replayJournal(join(folder, 'nothing'))).to.throw(JournalError, 'ENOENT');
+    expect(() => replayJournal(folder)).to.throw(JournalError);
   });
 
   it('`replay` says which of these it was, to people and by its exit code', async () => {

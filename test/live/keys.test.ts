@@ -24,9 +24,9 @@ import { Keys } from '../../live/devices/keys.ts';
 import {
   createAgreement,
   createKey,
-  nameOfKey,
-  openContent,
-  sealContent,
+  idOfKey,
+  decryptContent,
+  encryptContent,
   unwrapKey,
   wrapKey,
 } from '../../live/devices/encryption.ts';
@@ -218,16 +218,16 @@ describe('laws of sealing', () => {
       mask: fc.integer({ min: 1, max: 255 }),
     }),
     ({ bytes: plain, key: own, pod, bound, at, mask }) => {
-      const sealed = sealContent(own, plain, pod, bound);
+      const sealed = encryptContent(own, plain, pod, bound);
       expect(sealed.length).to.equal(plain.length + 28);
-      expect(openContent(own, sealed, pod, bound)).to.deep.equal(Buffer.from(plain));
-      expect(openContent(createKey(), sealed, pod, bound)).to.equal(null);
-      expect(openContent(own, sealed, `${pod}.`, bound)).to.equal(null);
-      expect(openContent(own, sealed, pod, `${bound}.`)).to.equal(null);
+      expect(decryptContent(own, sealed, pod, bound)).to.deep.equal(Buffer.from(plain));
+      expect(decryptContent(createKey(), sealed, pod, bound)).to.equal(null);
+      expect(decryptContent(own, sealed, `${pod}.`, bound)).to.equal(null);
+      expect(decryptContent(own, sealed, pod, `${bound}.`)).to.equal(null);
       const changed = Buffer.from(sealed);
       changed[at % changed.length] ^= mask;
-      expect(openContent(own, changed, pod, bound)).to.equal(null);
-      expect(openContent(own, sealed.subarray(0, at % sealed.length), pod, bound)).to.equal(null);
+      expect(decryptContent(own, changed, pod, bound)).to.equal(null);
+      expect(decryptContent(own, sealed.subarray(0, at % sealed.length), pod, bound)).to.equal(null);
       return true;
     },
     { seed: 71, runs: 200 },
@@ -241,7 +241,7 @@ describe('laws of sealing', () => {
       const wrapped = wrapKey(own, pod, to.publicKey)!;
       const found = unwrapKey(to, wrapped, pod)!;
       expect(found).to.deep.equal(Buffer.from(own));
-      expect(nameOfKey(found)).to.equal(nameOfKey(own));
+      expect(idOfKey(found)).to.equal(idOfKey(own));
       expect(unwrapKey(createAgreement(), wrapped, pod)).to.equal(null);
       expect(unwrapKey(to, wrapped, `${pod}.`)).to.equal(null);
       const changed = Buffer.from(wrapped);

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { locksOf } from '../../core/consent/agent-proposal.ts';
 import { refOf } from '../../live/http/agent-documents.ts';
 import { hashBytes, openIdentity, signHash } from '../../live/base/identity.ts';
-import { PodAgents, type AgentLook } from '../../live/client/pod-agents.ts';
+import { PodAgents, type AgentDetails } from '../../live/client/pod-agents.ts';
 import { PodOwner } from '../../live/client/pod-owner.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { AT_HOME } from '../pods.ts';
@@ -77,7 +77,7 @@ describe('agents with a language model', function () {
     removeFolder(folder);
   });
 
-  async function ended(agent: string): Promise<AgentLook> {
+  async function ended(agent: string): Promise<AgentDetails> {
     await until(async () => (await agents.look(agent)).state !== 'begun', 60_000);
     return agents.look(agent);
   }

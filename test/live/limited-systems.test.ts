@@ -5,10 +5,10 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { RunPlace } from '../../cli/simulation/run-folder.ts';
+import { RunDestination } from '../../cli/simulation/run-folder.ts';
 import { recordOf } from '../../core/schema/disk-records.ts';
 import { writeDurably, writeOnceDurably } from '../../live/base/durable-file.ts';
-import { underLock } from '../../live/base/file-lock.ts';
+import { withLock } from '../../live/base/file-lock.ts';
 import { lockFolder } from '../../live/base/folder-lock.ts';
 import { LiveIds, openIdentity } from '../../live/base/identity.ts';
 import { KeyFiles } from '../../live/devices/key-files.ts';
@@ -43,14 +43,14 @@ describe('on a system that lacks', () => {
   });
 
   function useEveryKindOfFile() {
-    new RunPlace(join(folder, 'runs', 'one'), true).settle();
+    new RunDestination(join(folder, 'runs', 'one'), true).settle();
     const { id } = openIdentity(join(folder, 'owner'));
     expect(openIdentity(join(folder, 'owner')).id).to.equal(id);
     const keys = new KeyFiles(join(folder, 'keys'));
     keys.add(id, Buffer.alloc(32, 1));
     keys.destroy(id);
     expect(fs.readdirSync(join(folder, 'keys'))).to.deep.equal([]);
-    expect(underLock(lock, () => 'done')).to.equal('done');
+    expect(withLock(lock, () => 'done')).to.equal('done');
   }
 
   describe('fsync of folders', () => {

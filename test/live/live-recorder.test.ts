@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { LiveRecorder } from '../../live/pilot/live-recorder.ts';
 import type { NodeReport } from '../../live/pilot/process-messages.ts';
-import type { NodeView, Opinion } from '../../live/node/node-view.ts';
+import type { NodeView, MemberStatus } from '../../live/node/node-view.ts';
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { until } from './pilot.ts';
 
@@ -15,7 +15,7 @@ const HEADER: FrameHeader = {
   })),
 };
 
-function reportOf(opinions: Opinion[], pods: NodeView['pods'] = null): NodeReport {
+function reportOf(opinions: MemberStatus[], pods: NodeView['pods'] = null): NodeReport {
   const view = { members: [3, 0, 0, 0], directory: null, agents: [], opinions, pods };
   const quiet = { load: 0, open: 0, isDiskFull: false, decisions: null, isPriced: false, traffic: [] };
   return { type: 'report', state: 'up', view, ...quiet };

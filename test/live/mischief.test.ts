@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { INCARNATIONS, MAX_LEAP } from '../../core/membership/incarnation.ts';
+import { INCARNATIONS, MAX_INCARNATION_JUMP } from '../../core/membership/incarnation.ts';
 import { ALIVE, bitOfType, DEAD, type Member } from '../../core/membership/member.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
@@ -233,8 +233,8 @@ describe('a live cluster among misbehaving peers', function () {
     });
     const lies = [
       told({ state: DEAD, incarnation: INCARNATIONS + 7 }),
-      told({ state: ALIVE, incarnation: INCARNATIONS + 2 * MAX_LEAP }),
-      told({ state: DEAD, incarnation: INCARNATIONS + 2 * MAX_LEAP }),
+      told({ state: ALIVE, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
+      told({ state: DEAD, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
     ];
     for (const items of lies.map((lie) => [lie]))
       voice.socket.emit('envelope', ...signed(voice, bytesOf(stolen, front, GOSSIP, { items }), stolen));

@@ -8,7 +8,7 @@ import { Caller } from '../../live/client/caller.ts';
 import { LiveConsole } from '../../live/pilot/cluster-discovery.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../../live/devices/embedding-model.ts';
 import { packModel } from '../../live/models/model-files.ts';
-import { layOut, PUBLISHER_FOLDER, type LaidOut } from '../../live/pilot/layout.ts';
+import { layOut, PUBLISHER_FOLDER, type PreparedNode } from '../../live/pilot/layout.ts';
 import { GatewayUser } from '../../live/http/gateway-user.ts';
 import { createHttp } from '../../live/http/http.ts';
 import { openIdentity, openUser } from '../../live/base/identity.ts';
@@ -126,7 +126,7 @@ export class ModelTown {
   /** Names of whoever a node has noted as a liar. */
   readonly lies: string[];
   /** Nodes of the pilot that a test runs by itself, and where the others listen, by id. */
-  readonly apart: readonly LaidOut[];
+  readonly apart: readonly PreparedNode[];
   readonly addresses: Readonly<Record<string, string>>;
 
   /**
@@ -145,7 +145,7 @@ export class ModelTown {
     const failed: Error[] = [];
     const lies: string[] = [];
     const nodes: TownNode[] = [];
-    const isApart = ({ config }: LaidOut): boolean => apart.includes(config.name);
+    const isApart = ({ config }: PreparedNode): boolean => apart.includes(config.name);
     for (const { folder: own, config } of members.filter((member) => !isApart(member))) {
       const live: LiveNode = await LiveNode.open(own, config, {
         onNoted: (envelope) => {
@@ -184,7 +184,7 @@ export class ModelTown {
     nodes: TownNode[],
     failed: Error[],
     lies: string[],
-    apart: readonly LaidOut[],
+    apart: readonly PreparedNode[],
     addresses: Readonly<Record<string, string>>,
   ) {
     this.apart = apart;

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { balanceOf } from '../../core/economy/billing/bill.ts';
-import { LEDGER_ASKED, LEDGER_PAGE } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_QUERY, LEDGER_PAGE } from '../../core/economy/ledger/ledger.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { LiveIds, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
@@ -140,7 +140,7 @@ describe('money in a live cluster', function () {
     }
     // Nor does a node tell strangers in the protocol, or who asks through its own user.
     const caller = await Caller.open(federation.gatewayUrls[0]!, mallory);
-    const page = await caller.ask<{ documents: Json[] }>(LEDGER_ASKED, { after: '' }, LEDGER_PAGE);
+    const page = await caller.ask<{ documents: Json[] }>(LEDGER_QUERY, { after: '' }, LEDGER_PAGE);
     caller.close();
     expect(page.documents.map(({ tariff }) => tariff !== null)).to.deep.equal([true]);
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Pending } from '../../core/membership/affiliation-bodies.ts';
 import { APPROVE, JOIN, JOINED, PENDING } from '../../core/schema/kinds.ts';
-import { layOut, type LaidOut } from '../../live/pilot/layout.ts';
+import { layOut, type PreparedNode } from '../../live/pilot/layout.ts';
 import { LiveIds, openIdentity, signHash } from '../../live/base/identity.ts';
 import { LiveNode } from '../../live/node/live-node.ts';
 import type { ResolvedNode } from '../../sim/scenario/resolved.ts';
@@ -18,7 +18,7 @@ const WITHIN_MS = 15_000;
 /** Nodes of this process that stop, and start again elsewhere. */
 class Town {
   readonly folder = makeFolder();
-  readonly members: readonly LaidOut[];
+  readonly members: readonly PreparedNode[];
   readonly failed: Error[] = [];
   private readonly running = new Map<string, LiveNode>();
 
@@ -58,7 +58,7 @@ class Town {
     expect(this.failed).to.deep.equal([]);
   }
 
-  find(name: string): LaidOut {
+  find(name: string): PreparedNode {
     return this.members.find(({ spec }) => spec.name === `france/${name}` || spec.name === name)!;
   }
 

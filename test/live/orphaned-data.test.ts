@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { layOut } from '../../live/pilot/layout.ts';
-import { findLeftBehind } from '../../live/pilot/orphaned-data.ts';
+import { findOrphanedData } from '../../live/pilot/orphaned-data.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from './pilot.ts';
 
 describe('a scenario that is edited between two starts', () => {
@@ -10,7 +10,7 @@ describe('a scenario that is edited between two starts', () => {
   const paris = pilotNode('europe/paris', 'eu/fr', ['pod-host']);
   const empty = pilotNode('europe/lyon', 'eu/fr', ['gateway', 'pod-host']);
   const warningsOf = (...nodes: object[]): string =>
-    findLeftBehind(pilotOf(nodes as never), folder).join('\n');
+    findOrphanedData(pilotOf(nodes as never), folder).join('\n');
 
   before(() => {
     const [laidOut] = layOut(pilotOf([paris, empty]), folder, { folder }, new Map());
@@ -26,7 +26,7 @@ describe('a scenario that is edited between two starts', () => {
   it('is warned of if a cluster has other operators than it was founded with', () => {
     const pilot = pilotOf([paris, empty]);
     const clusters = [{ ...pilot.clusters[0]!, operators: { count: 2, threshold: 1 } }];
-    expect(findLeftBehind({ ...pilot, clusters }, folder).join()).to.match(
+    expect(findOrphanedData({ ...pilot, clusters }, folder).join()).to.match(
       /^europe was founded with .*count: 1.* new cluster/,
     );
   });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { hashBytes, passingIdentity } from '../../live/base/identity.ts';
+import { hashBytes, ephemeralIdentity } from '../../live/base/identity.ts';
 import { Contents } from '../../live/devices/contents.ts';
 import * as payloads from '../../live/devices/payloads.ts';
 import { deriveAgreement } from '../../live/devices/encryption.ts';
@@ -53,7 +53,7 @@ describe('prompts, pieces and answers as bytes', () => {
   });
 
   it('encrypts a result for its readers only', () => {
-    const [owner, host, stranger] = [passingIdentity(), passingIdentity(), passingIdentity()];
+    const [owner, host, stranger] = [ephemeralIdentity(), ephemeralIdentity(), ephemeralIdentity()];
     const plain = payloads.encodeAnswer(ANSWER);
     const encrypted = payloads.encryptPayload(
       plain,

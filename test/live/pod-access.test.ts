@@ -11,7 +11,7 @@ import { hashBytes, openIdentity, type Identity } from '../../live/base/identity
 import { PodAgents } from '../../live/client/pod-agents.ts';
 import { PodRecords } from '../../live/client/pod-records.ts';
 import { PodOwner, GatewayRefused } from '../../live/client/pod-owner.ts';
-import { authorize, MAX_CLOCK_ERROR_MS, MAX_GOOD_FOR_MS } from '../../live/base/signed-request.ts';
+import { authorize, MAX_CLOCK_ERROR_MS, MAX_VALIDITY_MS } from '../../live/base/signed-request.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import { AT_HOME } from '../pods.ts';
 import { itLong } from '../long.ts';
@@ -93,7 +93,7 @@ describe('who has access to a pod over HTTP', function () {
     const late = await send(await signed(Date.now() - 1));
     expect(late.status).to.equal(401);
     expect(late.text).to.match(/expired \d+ s ago.*client's clock is behind; the gateway's time is 20/);
-    const early = await send(await signed(Date.now() + MAX_GOOD_FOR_MS + 5_000));
+    const early = await send(await signed(Date.now() + MAX_VALIDITY_MS + 5_000));
     expect(early.status).to.equal(401);
     expect(early.text).to.match(/client's clock may be ahead/);
   });

@@ -3,15 +3,15 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Receipt } from '../../core/schema/pod-records.ts';
-import { passingIdentity } from '../../live/base/identity.ts';
+import { ephemeralIdentity } from '../../live/base/identity.ts';
 import { PodLog } from '../../live/client/pod-log.ts';
 import { PodOwner, type PodDescription } from '../../live/client/pod-owner.ts';
 
 describe('the log of who has used a pod', () => {
   it('R6.2-1: has each use once, also where a host has given one number twice', () => {
-    const owner = new PodOwner(passingIdentity(), []);
+    const owner = new PodOwner(ephemeralIdentity(), []);
     const log = new PodLog(mkdtempSync(join(tmpdir(), 'watershed-log-')), owner);
-    const [host, asker] = [0, 1].map(() => owner.ids.peerOf(passingIdentity().id));
+    const [host, asker] = [0, 1].map(() => owner.ids.peerOf(ephemeralIdentity().id));
     const receipt = (n: number, request: number): Receipt => ({
       ...{ dot: { host: host!, epoch: 1, n }, reader: asker!, asker: asker!, askerBoot: 1, n: request },
       ...{ use: 0, purpose: 'to plan a day', authorisation: 0, proposal: '', pattern: '', versions: [] },

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { startFederation, type Federation, type RunningNode } from '../../live/pilot/federation.ts';
 import { hashBytes, openIdentity } from '../../live/base/identity.ts';
-import { PodOwner, type PodPlace } from '../../live/client/pod-owner.ts';
+import { PodOwner, type ReplicaState } from '../../live/client/pod-owner.ts';
 import {
   expectReplays,
   makeFolder,
@@ -76,7 +76,7 @@ describe('live pods whose hosts are lost', function () {
   /** Asks the hosts what they have until it is as hoped for, or the time is over. */
   async function placesWhen(
     number: number,
-    isHopedFor: (holders: string[], places: PodPlace[]) => boolean,
+    isHopedFor: (holders: string[], places: ReplicaState[]) => boolean,
     withinMs = 20_000,
   ): Promise<string[]> {
     const endMs = performance.now() + withinMs;

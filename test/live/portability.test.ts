@@ -6,7 +6,7 @@ import { startFederation, type Federation } from '../../live/pilot/federation.ts
 import { openIdentity } from '../../live/base/identity.ts';
 import { PodOwner, GatewayRefused } from '../../live/client/pod-owner.ts';
 import { readArchive, writeArchive } from '../../live/portability/archive.ts';
-import { FORM_NAMES } from '../../live/portability/rdf-formats.ts';
+import { RDF_FORMAT_NAMES } from '../../live/portability/rdf-formats.ts';
 import { contentOfTree } from '../../live/portability/pod-content.ts';
 import { exportPod, importPod } from '../../live/portability/pod-migration.ts';
 import { podOfAnn } from './portability/some-pods.ts';
@@ -44,7 +44,7 @@ describe('a pod that its owner carries from one federation to another', function
   const ownerAt = (name: string, cluster: 'france' | 'japan'): PodOwner =>
     new PodOwner(openIdentity(join(folders.france, 'people', name)), urls[cluster]);
 
-  for (const [i, form] of FORM_NAMES.entries())
+  for (const [i, form] of RDF_FORMAT_NAMES.entries())
     it(`R6.2-3: has equal content there, through ${form}`, async () => {
       const [here, there] = [ownerAt('ann', 'france'), ownerAt('ann', 'japan')];
       const content = await contentOfTree(await podOfAnn());

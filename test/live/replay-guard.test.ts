@@ -1,7 +1,7 @@
 import { readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { HeardRequests } from '../../live/http/replay-guard.ts';
+import { ReplayGuard } from '../../live/http/replay-guard.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 /** Hashes that have their place in one row. */
@@ -12,10 +12,10 @@ describe('requests that have counted', () => {
   after(() => removeFolder(folder));
 
   it('are known until their time is over, also to who opens the table next, and make room then', () => {
-    const heard = new HeardRequests(folder);
+    const heard = new ReplayGuard(folder);
     for (let n = 0; n < 8; n++) expect(heard.take(hashOf(n), 100 + n, 50)).to.equal('new');
     expect(heard.take(hashOf(8), 200, 50)).to.equal('full');
-    const next = new HeardRequests(folder);
+    const next = new ReplayGuard(folder);
     for (let n = 0; n < 8; n++) expect(next.take(hashOf(n), 100 + n, 99)).to.equal('heard');
     expect(next.take(hashOf(8), 200, 100)).to.equal('new');
     expect(next.take(hashOf(1), 101, 100)).to.equal('heard');
@@ -23,10 +23,10 @@ describe('requests that have counted', () => {
 
   it('are noted anew where the table is not whole, and in memory where there is no disk', () => {
     truncateSync(join(folder, 'heard-requests'), 1_000);
-    const heard = new HeardRequests(folder);
+    const heard = new ReplayGuard(folder);
     expect([heard.take(hashOf(1), 101, 50), heard.take(hashOf(1), 101, 50)]).to.deep.equal(['new', 'heard']);
     expect(readFileSync(join(folder, 'heard-requests')).length).to.equal(8_192 * 8 * 16);
-    const nowhere = new HeardRequests(join(folder, 'none'));
+    const nowhere = new ReplayGuard(join(folder, 'none'));
     expect([nowhere.take(hashOf(1), 9, 5), nowhere.take(hashOf(1), 9, 5)]).to.deep.equal(['new', 'heard']);
   });
 });

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { DiskRoom, keepReserve, withReserve } from '../../live/devices/reserve.ts';
+import { DiskSpace, keepReserve, withReserve } from '../../live/devices/reserve.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 describe('the reserve for a full disk', () => {
@@ -40,7 +40,7 @@ describe('the reserve for a full disk', () => {
   it('is as before when it was looked whether there is room', () => {
     keepReserve(folder);
     const { size } = statSync(path());
-    const room = new DiskRoom(folder);
+    const room = new DiskSpace(folder);
     room.doubt();
     room.look();
     expect([room.isFull, statSync(path()).size]).to.deep.equal([false, size]);

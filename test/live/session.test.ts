@@ -7,15 +7,15 @@ import { io, type Socket } from 'socket.io-client';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { MANIFEST_WANTED } from '../../core/schema/kinds.ts';
-import { Hearer } from '../../live/base/frames.ts';
-import { LiveIds, passingIdentity, signFrame, signHello, type Identity } from '../../live/base/identity.ts';
+import { FrameReceiver } from '../../live/base/frames.ts';
+import { LiveIds, ephemeralIdentity, signFrame, signHello, type Identity } from '../../live/base/identity.ts';
 import { Contents } from '../../live/devices/contents.ts';
 import { createExchange, Session } from '../../live/net/session.ts';
 import { Transport } from '../../live/net/transport.ts';
 import { until } from './pilot.ts';
 
 describe('session frames', () => {
-  const [receiver, sender, other] = [passingIdentity(), passingIdentity(), passingIdentity()];
+  const [receiver, sender, other] = [ephemeralIdentity(), ephemeralIdentity(), ephemeralIdentity()];
   const ids = new LiveIds([]);
   const cleanUps: (() => unknown)[] = [];
   let transport: Transport;
@@ -149,7 +149,7 @@ describe('session frames', () => {
       cleanUps.push(() => server.close());
       const seen: string[] = [];
       server.on('connection', (socket) => {
-        socket.emit('nonce', new Hearer().nonce, ...offered);
+        socket.emit('nonce', new FrameReceiver().nonce, ...offered);
         socket.on('hello', (challenge, respond) =>
           respond(receiver.publicKey, address, signHello(receiver, challenge, address)),
         );

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import express from 'express';
-import { checkIsNew, spreadPayment, takeBackPayment } from '../../cli/billing/debts.ts';
-import { routeSettlements, type ToldSettlement } from '../../live/http/settlements-http.ts';
+import { checkIsNew, allocatePayment, reversePayment } from '../../cli/billing/debts.ts';
+import { routeSettlements, type SettlementReport } from '../../live/http/settlements-http.ts';
 import { BorderTrade, MONTH_US, REQUEST_MICROS } from '../core/economy/border-trade.ts';
 import { SECOND_US } from '../rig.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
@@ -34,7 +34,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     removeFolder(folder);
   });
 
-  async function readAs(who: string): Promise<{ code?: string; settlements?: ToldSettlement[] }> {
+  async function readAs(who: string): Promise<{ code?: string; settlements?: SettlementReport[] }> {
     person = who;
     const [response] = await once(request(place).end(), 'response');
     return (await json(response)) as object;
@@ -54,8 +54,8 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
       [3 * REQUEST_MICROS, 0],
     ]);
     expect(told!.running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
-    expect(spreadPayment(told!, REQUEST_MICROS)).to.deep.equal([[1, REQUEST_MICROS]]);
-    expect(() => spreadPayment(told!, 4 * REQUEST_MICROS)).to.throw(
+    expect(allocatePayment(told!, REQUEST_MICROS)).to.deep.equal([[1, REQUEST_MICROS]]);
+    expect(() => allocatePayment(told!, 4 * REQUEST_MICROS)).to.throw(
       /owes 0.33 EUR under jointly signed statements/,
     );
   });
@@ -69,8 +69,8 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
         { ...statement, number: 2, givenMicros: 5, paidMicros: 1 },
         { ...statement, number: 3, givenMicros: 5, paidMicros: 0 },
       ],
-    } as unknown as ToldSettlement;
-    expect(spreadPayment(told, 6)).to.deep.equal([
+    } as unknown as SettlementReport;
+    expect(allocatePayment(told, 6)).to.deep.equal([
       [2, 5],
       [3, 2],
     ]);
@@ -82,13 +82,13 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
       { ...paid, number: 1, paidMicros: 5, revision: 2 },
       { ...paid, number: 2, paidMicros: 1 },
     ];
-    const told = { cluster: 'france', currency: 'EUR', statements } as unknown as ToldSettlement;
-    expect(takeBackPayment(told, 3, 'b')).to.deep.equal([
+    const told = { cluster: 'france', currency: 'EUR', statements } as unknown as SettlementReport;
+    expect(reversePayment(told, 3, 'b')).to.deep.equal([
       { number: 2, micros: 0, revision: 1, wallUs: 7, reference: 'reversal b' },
       { number: 1, micros: 3, revision: 3, wallUs: 7, reference: 'reversal b' },
     ]);
-    expect(() => takeBackPayment(told, 3, 'a')).to.throw(/already entered/);
-    expect(() => takeBackPayment(told, 7, 'b')).to.throw(/must be positive and no larger/);
+    expect(() => reversePayment(told, 3, 'a')).to.throw(/already entered/);
+    expect(() => reversePayment(told, 7, 'b')).to.throw(/must be positive and no larger/);
   });
 
   it('takes no payment again that has the reference of the last', () => {

@@ -18,9 +18,9 @@ import { VERSION } from '../../core/node/version.ts';
 import { recordOf, type DiskWrite } from '../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
 import { EMPTY_COPY, metadataKey, podKey } from '../../core/schema/pod-records.ts';
-import { hashBytes, LiveIds, passingIdentity } from '../../live/base/identity.ts';
+import { hashBytes, LiveIds, ephemeralIdentity } from '../../live/base/identity.ts';
 import { Contents } from '../../live/devices/contents.ts';
-import { Disk, takeBoot } from '../../live/devices/disk.ts';
+import { Disk, recordBoot } from '../../live/devices/disk.ts';
 import { listDamagedLogs, RecordLog } from '../../live/devices/record-log.ts';
 import { UnknownFormat } from '../../live/devices/stored-format.ts';
 import { ClusterWatch } from '../../live/pilot/cluster-watch.ts';
@@ -85,12 +85,12 @@ describe('the stored format of a live node', () => {
     it('keeps its boot count, in a file on which 0.1.0 stops', () => {
       const file = join(folder, 'boot-count.json');
       writeFileSync(file, '{"format":1,"bootCount":7,"bootNumber":9000}');
-      expect(takeBoot(folder, 0)).to.deep.equal({ count: 8, number: 9_001 });
+      expect(recordBoot(folder, 0)).to.deep.equal({ count: 8, number: 9_001 });
       const fields = JSON.parse(read(file));
       expect(fields).to.include({ format: 3, version: VERSION, boots: 8 });
       // 0.1.0 requires an integer here before it opens the log, and prints any other value.
       expect(fields.bootCount).to.be.a('string').that.includes('needs Watershed 0.2.0 or later');
-      expect(takeBoot(folder, 0).count).to.equal(9);
+      expect(recordBoot(folder, 0).count).to.equal(9);
     });
   });
 
@@ -106,7 +106,7 @@ describe('the stored format of a live node', () => {
         writeFileSync(join(own, name), text);
         writeFileSync(join(own, 'config.json'), 'written by the later release');
         const before = snapshot();
-        expect(() => takeBoot(own, 0)).to.throw(UnknownFormat, advice);
+        expect(() => recordBoot(own, 0)).to.throw(UnknownFormat, advice);
         if (name === 'records.log') expect(() => new RecordLog(join(own, name), ids)).to.throw(UnknownFormat);
         const refusal = await startFederation(pilot, { folder }).then(
           (federation) => federation.stop(),
@@ -161,7 +161,7 @@ describe('the stored format of a live node', () => {
 
     for (const when of ['while it runs', 'before it starts'])
       it(`erases the kept contents of a pod that is deleted ${when}, and no others`, () => {
-        const owner = ids.peerOf(passingIdentity().id);
+        const owner = ids.peerOf(ephemeralIdentity().id);
         const [deleted, other] = [hashBytes('deleted'), hashBytes('other')];
         const log = new RecordLog(path, ids);
         mkdirSync(join(folder, 'contents'));

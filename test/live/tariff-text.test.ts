@@ -3,7 +3,7 @@ import { NEVER_US } from '../../core/kernel/time.ts';
 import { readTariffFile } from '../../live/client/tariff-file.ts';
 import {
   describeTariff,
-  mergeWanted,
+  mergeTariffOptions,
   readFirstPrices,
   readPrices,
   type Prices,
@@ -73,7 +73,7 @@ describe('tariffs, as operators write them', () => {
         RangeError,
         reason,
       );
-    const overridden = mergeWanted(readTariffFile('fixed: 3', 't.yaml'), { fixed: 'x' });
+    const overridden = mergeTariffOptions(readTariffFile('fixed: 3', 't.yaml'), { fixed: 'x' });
     expect(() => readPrices(overridden, LAST)).to.throw(/^--fixed x/);
   });
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { readDate, sayTime } from '../../live/client/times.ts';
+import { readDate, formatTime } from '../../live/client/times.ts';
 
 const at = (iso: string): number => Date.parse(iso) * 1_000;
 
@@ -30,9 +30,9 @@ describe('times on the command line', () => {
   it('are printed with their zone, and a typed date stays that date', () => {
     process.env['TZ'] = 'America/Los_Angeles';
     const nowUs = at('2026-12-29T17:00Z');
-    expect(sayTime(readDate('2027-02-01'), nowUs)).to.equal('2027-02-01 00:00 UTC');
-    expect(sayTime(at('2027-07-01T00:30Z'), nowUs)).to.equal('2027-06-30 17:30 UTC-07:00');
-    expect(sayTime(at('2026-12-30T01:02:03Z'), nowUs)).to.equal('17:02:03 UTC-08:00');
+    expect(formatTime(readDate('2027-02-01'), nowUs)).to.equal('2027-02-01 00:00 UTC');
+    expect(formatTime(at('2027-07-01T00:30Z'), nowUs)).to.equal('2027-06-30 17:30 UTC-07:00');
+    expect(formatTime(at('2026-12-30T01:02:03Z'), nowUs)).to.equal('17:02:03 UTC-08:00');
   });
 
   it('can be typed back as printed, in any zone', () => {
@@ -46,7 +46,7 @@ describe('times on the command line', () => {
       fc.assert(
         fc.property(seconds, (distance) => {
           const wallUs = nowUs + distance * 1_000_000;
-          expect(readDate(sayTime(wallUs, nowUs), nowUs)).to.equal(wallUs);
+          expect(readDate(formatTime(wallUs, nowUs), nowUs)).to.equal(wallUs);
         }),
         { seed: 1 },
       );

@@ -6,7 +6,7 @@ import { AGENT, BEAT, FIND, INFERRED, REFUSED, RUN, type Refused } from '../../c
 import type { Ref } from '../../core/kernel/shape.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
-import type { Carried } from '../../live/base/frames.ts';
+import type { FrameContent } from '../../live/base/frames.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { hashBytes, LiveIds, openIdentity, type Identity } from '../../live/base/identity.ts';
 import { replayJournal } from '../../live/node/replay.ts';
@@ -166,7 +166,7 @@ describe('the transport between live nodes', function () {
     const foreign = ids.peerOf(hashBytes('somebody else'));
     const changed = (at: number, value: number): Uint8Array =>
       Uint8Array.from(beat()).fill(value, at, at + 1);
-    const sign = (bytes: Uint8Array, signer: Identity, contents?: Carried[]): unknown[] =>
+    const sign = (bytes: Uint8Array, signer: Identity, contents?: FrameContent[]): unknown[] =>
       signed(voice, bytes, signer, contents);
     const forged = sign(beat(), stranger)[3];
     const cases: [string, unknown[]][] = [

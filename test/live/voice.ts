@@ -2,24 +2,30 @@ import { io, type Socket } from 'socket.io-client';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED } from '../../core/schema/kinds.ts';
-import type { Carried } from '../../live/base/frames.ts';
-import { Hearer, joinContents, readNonce, Speaker, type FrameArguments } from '../../live/base/frames.ts';
+import type { FrameContent } from '../../live/base/frames.ts';
+import {
+  FrameReceiver,
+  joinContents,
+  readNonce,
+  FrameSender,
+  type FrameArguments,
+} from '../../live/base/frames.ts';
 import { signFrame, type Identity, type LiveIds } from '../../live/base/identity.ts';
 import { until } from './pilot.ts';
 
 /** A connection to a node, held by a program that speaks the protocol and has no address. */
 export interface Voice {
   readonly socket: Socket;
-  readonly speaker: Speaker;
-  readonly hearer: Hearer;
+  readonly speaker: FrameSender;
+  readonly hearer: FrameReceiver;
 }
 
 export async function openVoice(url: string): Promise<Voice> {
-  const hearer = new Hearer();
+  const hearer = new FrameReceiver();
   const auth = { nonce: Buffer.from(hearer.nonce).toString('hex') };
   const socket = io(url, { transports: ['websocket'], forceNew: true, auth });
   const nonce = await new Promise<unknown>((resolve) => socket.once('nonce', resolve));
-  return { socket, speaker: new Speaker(readNonce(nonce)!), hearer };
+  return { socket, speaker: new FrameSender(readNonce(nonce)!), hearer };
 }
 
 /** A frame as `signer` would say it next over the connection. */
@@ -27,7 +33,7 @@ export function signed(
   voice: Voice,
   bytes: Uint8Array,
   signer: Identity,
-  contents: Carried[] = [],
+  contents: FrameContent[] = [],
 ): FrameArguments {
   const place = voice.speaker.nextPlace();
   const signature = signFrame(signer, place, bytes);

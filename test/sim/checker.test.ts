@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { OK } from '../../core/schema/outcomes.ts';
-import { settleCalm } from '../../sim/explore/generators/recovery-phase.ts';
+import { planRecoveryPhase } from '../../sim/explore/generators/recovery-phase.ts';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
 import { runSeed } from '../../sim/explore/fuzz.ts';
 import { underStorm } from '../../sim/explore/generators/storm.ts';
@@ -332,7 +332,7 @@ describe('the calm after the storm', () => {
       untilUs: 55 * SECOND_US,
     } as ResolvedFault;
     const scenario = stormy([crash(['france/compute', 'us-east/compute']), CUT, cut, late]);
-    const settled = settleCalm(scenario);
+    const settled = planRecoveryPhase(scenario);
     const outside = { from: ['france'], to: ['us-east'] };
     expect(settled.faults).to.deep.equal([
       { ...crash(['france/compute']), untilUs: 30 * SECOND_US },
@@ -342,8 +342,8 @@ describe('the calm after the storm', () => {
       { ...cut, ...outside, untilUs: null },
     ]);
     expect(settled.calm?.settled).to.deep.equal({ core: ['france/front', 'france/compute'], probes: [1] });
-    expect(settleCalm(settled)).to.equal(settled);
-    expect(settleCalm(base)).to.equal(base);
+    expect(planRecoveryPhase(settled)).to.equal(settled);
+    expect(planRecoveryPhase(base)).to.equal(base);
   });
 
   it('draws a majority of clusters, and of each kind of node, by the seed', () => {
@@ -354,7 +354,7 @@ describe('the calm after the storm', () => {
       clusters: [...base.clusters, far],
       calm: { ...calm, clusters: null, fromUs: null },
     });
-    const drawn = Array.from({ length: 40 }, (_, seed) => settleCalm({ ...scenario, seed }).calm!);
+    const drawn = Array.from({ length: 40 }, (_, seed) => planRecoveryPhase({ ...scenario, seed }).calm!);
     for (const { clusters, settled, fromUs } of drawn) {
       expect(clusters).to.have.length(2);
       expect(fromUs).to.be.within(27 * SECOND_US, 36 * SECOND_US);
@@ -363,7 +363,9 @@ describe('the calm after the storm', () => {
       expect(settled!.core.filter((name) => /france\/c/.test(name))).to.have.length(2);
     }
     expect(new Set(drawn.map(({ clusters }) => clusters!.join())).size).to.equal(3);
-    expect(settleCalm({ ...scenario, seed: 5 })).to.deep.equal(settleCalm({ ...scenario, seed: 5 }));
+    expect(planRecoveryPhase({ ...scenario, seed: 5 })).to.deep.equal(
+      planRecoveryPhase({ ...scenario, seed: 5 }),
+    );
   });
 
   it('has no adversary in the core, and no cluster with one while there are enough others', () => {
@@ -377,13 +379,15 @@ describe('the calm after the storm', () => {
       calm: { ...calm, clusters: null },
     });
     for (let seed = 0; seed < 10; seed++)
-      expect(settleCalm({ ...scenario, seed }).calm!.clusters).to.deep.equal(['france', 'japan']);
-    const named = settleCalm({ ...scenario, calm: { ...calm, clusters: ['us-east'] } }).calm!;
+      expect(planRecoveryPhase({ ...scenario, seed }).calm!.clusters).to.deep.equal(['france', 'japan']);
+    const named = planRecoveryPhase({ ...scenario, calm: { ...calm, clusters: ['us-east'] } }).calm!;
     expect(named.settled!.core).to.deep.equal(['us-east/compute']);
     // What only an adversary could bring is not asked for.
     const nodes = base.nodes.filter(({ name }) => name !== 'france/compute');
     const probesOf = (changes: Partial<ResolvedScenario>) =>
-      settleCalm(stormy([], { nodes, calm: { ...calm, clusters: ['france', 'us-east'] }, ...changes }));
+      planRecoveryPhase(
+        stormy([], { nodes, calm: { ...calm, clusters: ['france', 'us-east'] }, ...changes }),
+      );
     const asked = (changes: Partial<ResolvedScenario>): string[] =>
       probesOf(changes)
         .workloads.slice(base.workloads.length)

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { documentOf, type Archive } from '../../core/governance/documents/archive.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { takeDocument } from '../../core/governance/documents/intake.ts';
+import { acceptDocument } from '../../core/governance/documents/intake.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { signResolution } from '../../sim/people/signed-governance.ts';
-import { DecisionStories } from '../../sim/record/proposal-histories.ts';
+import { ProposalHistories } from '../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame } from '../../sim/record/frame.ts';
 import type { World } from '../../sim/world/world.ts';
@@ -83,7 +83,7 @@ describe('what a run records of decisions', () => {
       return { world, archive };
     });
     const { identities } = one!.world;
-    const stories = new DecisionStories({
+    const stories = new ProposalHistories({
       ...{ cluster: 'france', pure: identities, parameters: one!.world.scenario.parameters },
       operatorOf: (peer) => identities.names[peer]!,
       nodeOf: (peer) => identities.names[peer]!,
@@ -104,7 +104,7 @@ describe('what a run records of decisions', () => {
       now: { monoUs: 0, wallUs: WALL_EPOCH_US + 52 * SECOND_US },
     };
     const [decision] = other!.archive.decisions;
-    const take = (document: object): string | null => takeDocument(keeper, documentOf(document));
+    const take = (document: object): string | null => acceptDocument(keeper, documentOf(document));
     expect(take({ decision })).to.equal(null);
     expect(look(52, archive).map(({ stands }) => stands)).to.deep.equal([false, false]);
     expect(stories.told.rules.at(-1)!.settings).to.deep.equal([]);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { chooseJudges, dispatchOf } from '../../sim/checks/dispatch.ts';
+import { selectInvariants, dispatchOf } from '../../sim/checks/dispatch.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { createInvariants } from '../../sim/invariants/all.ts';
@@ -48,7 +48,7 @@ describe('the calls of invariants', () => {
       for (let seed = 1; seed <= 3; seed++) {
         const scenario = underStorm({ ...story, seed }, drawStorm(story, seed));
         const { invariants } = simulate(scenario, { isChecking: true }).checker;
-        const judges = chooseJudges(invariants, scenario, false);
+        const judges = selectInvariants(invariants, scenario, false);
         const resting = invariants.filter((_, i) => judges[i] === null);
         expect(resting).not.to.have.length(0);
         expect(resting.filter((one) => one.checked + one.violated > 0).map((one) => one.name)).to.deep.equal(

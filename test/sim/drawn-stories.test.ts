@@ -3,10 +3,10 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { withCatalogue } from '../../sim/explore/generators/models/catalogues.ts';
-import { drawDeciding } from '../../sim/explore/generators/governance/governance.ts';
-import { drawKeepers } from '../../sim/explore/generators/economy/account-keepers.ts';
+import { drawAllGovernance } from '../../sim/explore/generators/governance/governance.ts';
+import { drawAccountKeepers } from '../../sim/explore/generators/economy/account-keepers.ts';
 import { drawReleases } from '../../sim/explore/generators/models/releases.ts';
-import { drawSettlings } from '../../sim/explore/generators/economy/settlement-faults.ts';
+import { drawSettlementFaults } from '../../sim/explore/generators/economy/settlement-faults.ts';
 import { pricedRow } from './priced-row.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 
@@ -17,8 +17,8 @@ describe('what seeds draw of models, decisions and money', () => {
   it('is nothing where no model moves, and nobody pays', () => {
     for (const seed of SEEDS) {
       expect(drawReleases(tinyScenario(), STORM, seed)).to.deep.equal({ orders: [], faults: [] });
-      expect(drawKeepers(tinyScenario(), seed)).to.deep.equal({ faults: [] });
-      expect(drawSettlings(tinyScenario(), STORM, seed)).to.deep.equal({ faults: [] });
+      expect(drawAccountKeepers(tinyScenario(), seed)).to.deep.equal({ faults: [] });
+      expect(drawSettlementFaults(tinyScenario(), STORM, seed)).to.deep.equal({ faults: [] });
     }
   });
 
@@ -43,12 +43,14 @@ describe('what seeds draw of models, decisions and money', () => {
   it('proposes that an emergency measure be ratified after it has proposed the measure', () => {
     const scenario = loadScenario('scenarios/emergency-ends.yaml');
     const gapsUs = SEEDS.flatMap((seed) =>
-      Object.values(drawDeciding({ ...scenario, seed }, STORM.untilUs).deciding!).flatMap(({ proposals }) => {
-        const [measure, ratification] = [1, 2].map((i) =>
-          proposals.find(({ name }) => name === `storm-measure-${i}`),
-        );
-        return ratification === undefined ? [] : ratification.atUs - measure!.atUs;
-      }),
+      Object.values(drawAllGovernance({ ...scenario, seed }, STORM.untilUs).deciding!).flatMap(
+        ({ proposals }) => {
+          const [measure, ratification] = [1, 2].map((i) =>
+            proposals.find(({ name }) => name === `storm-measure-${i}`),
+          );
+          return ratification === undefined ? [] : ratification.atUs - measure!.atUs;
+        },
+      ),
     );
     expect(gapsUs.length).to.be.above(SEEDS.length / 4);
     expect(Math.min(...gapsUs)).to.be.above(0);
@@ -56,7 +58,9 @@ describe('what seeds draw of models, decisions and money', () => {
 
   it('now and then wipes a gateway that keeps accounts, and runs until it can have all again', () => {
     const scenario = loadScenario('scenarios/billed-once.yaml');
-    const wiping = SEEDS.map((seed) => drawKeepers(scenario, seed)).filter(({ faults }) => faults.length > 0);
+    const wiping = SEEDS.map((seed) => drawAccountKeepers(scenario, seed)).filter(
+      ({ faults }) => faults.length > 0,
+    );
     expect(wiping.length).to.be.within(1, SEEDS.length / 3);
     for (const { faults, durationUs } of wiping)
       expect(durationUs! - faults[0]!.atUs).to.be.above(270 * SECOND_US);
@@ -64,7 +68,7 @@ describe('what seeds draw of models, decisions and money', () => {
 
   it('harms bridges when they settle a month', () => {
     const scenario = pricedRow();
-    const faults = SEEDS.flatMap((seed) => drawSettlings(scenario, STORM, seed).faults);
+    const faults = SEEDS.flatMap((seed) => drawSettlementFaults(scenario, STORM, seed).faults);
     expect(faults.length).to.be.above(SEEDS.length);
     for (const { atUs } of faults)
       expect((WALL_EPOCH_US + atUs) % scenario.parameters.billingMonthUs).to.be.within(4e6, 6e6);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { LEDGER_TAKEN } from '../../core/economy/ledger/ledger.ts';
-import { GOVERNANCE_TAKEN, type Taken } from '../../core/governance/governance.ts';
+import { LEDGER_SUBMITTED } from '../../core/economy/ledger/ledger.ts';
+import { GOVERNANCE_SUBMITTED, type GovernanceSubmitted } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { integer, list, record, text } from '../../core/kernel/shape.ts';
 import { createDice } from '../../sim/engine/seeds.ts';
@@ -54,8 +54,8 @@ describe('forged documents', function () {
     );
     const faults = new Set<string>();
     const onSent = (_: unknown, { kind, to, body }: Envelope) => {
-      if (to === 0 && (kind === GOVERNANCE_TAKEN || kind === LEDGER_TAKEN))
-        faults.add((body as Taken).faults[0]);
+      if (to === 0 && (kind === GOVERNANCE_SUBMITTED || kind === LEDGER_SUBMITTED))
+        faults.add((body as GovernanceSubmitted).faults[0]);
     };
     const simulation = simulate(scenario, { watchers: [{ onSent }] });
     expect([...faults]).to.include.members(['it is no operator', 'a document states one thing']);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findSilent, MembershipViews } from '../../sim/checks/membership-view.ts';
+import { findLostSessions, MembershipViews } from '../../sim/checks/membership-view.ts';
 import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
 import { World } from '../../sim/world/world.ts';
 import { at, COMPUTE, withFaults } from './harmed-world.ts';
@@ -16,7 +16,7 @@ function watch(seconds: number, isChecking: boolean, ...faults: ResolvedFault[])
     seen[second] = {
       regard: new Map(now).get(COMPUTE),
       changes: changes.map(({ node, what }) => `${node} ${what}`),
-      silent: findSilent(world),
+      silent: findLostSessions(world),
     };
   }
   return seen;

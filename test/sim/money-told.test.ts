@@ -3,8 +3,8 @@ import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { PURPOSES, type Purpose } from '../../core/economy/ledger/documents.ts';
 import { NO_CAPABLE_NODE, NOT_READY, OK } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
-import { tellLifelines, type LifelinesTold } from '../../sim/checks/lifelines.ts';
-import { tellFifths, tellMoney, witnessesOfMoney, type MoneyTold } from '../../sim/checks/money.ts';
+import { reportLifelines, type LifelineReport } from '../../sim/checks/lifelines.ts';
+import { reportQuintiles, reportMoney, witnessesOfMoney, type MoneyReport } from '../../sim/checks/money.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
 import { measure } from '../../sim/study/measures.ts';
@@ -31,8 +31,8 @@ expect: { sometimes: [money-arrears, money-overpaid, money-short], never: [money
 describe('what is told of money', () => {
   const simulation = simulate(load(STORY));
   const { world } = simulation;
-  const months = tellMoney(world);
-  const sum = (of: (month: MoneyTold) => number): number => months.reduce((all, one) => all + of(one), 0);
+  const months = reportMoney(world);
+  const sum = (of: (month: MoneyReport) => number): number => months.reduce((all, one) => all + of(one), 0);
   const { payments, spendings } = recordsOf(world.machines[0]!.node);
 
   it('calls no use a second one whose request may have been answered after all', () => {
@@ -86,7 +86,7 @@ describe('what is told of money', () => {
   });
 
   it('by fifths of income, which add up to all', () => {
-    const fifths = tellFifths(world);
+    const fifths = reportQuintiles(world);
     const asked = fifths.reduce((all, one) => all + one.asked, 0);
     expect(fifths.map(({ people }) => people)).to.deep.equal([8, 8, 8, 8, 8]);
     expect(asked).to.equal(world.users.requests.length);
@@ -107,10 +107,11 @@ describe('what is told of money', () => {
     const { world: free } = simulate(load(STORY.replace('lifeline: 0', 'lifeline: 1')), {
       untilUs: 30_000_000,
     });
-    const days = tellLifelines(free);
+    const days = reportLifelines(free);
     // The run begins in the middle of a day.
     expect(days).to.have.length(4);
-    const sumUp = (of: (day: LifelinesTold) => number): number => days.reduce((all, day) => all + of(day), 0);
+    const sumUp = (of: (day: LifelineReport) => number): number =>
+      days.reduce((all, day) => all + of(day), 0);
     const [lifelines, others] = [sumUp((day) => day.lifelines), sumUp((day) => day.others)];
     expect(lifelines + others).to.equal(free.users.requests.filter(({ code }) => code >= 0).length);
     expect(lifelines)

@@ -10,15 +10,15 @@ import {
   type MaliciousRole,
 } from '../../sim/explore/generators/storm.ts';
 import { drawAbsence } from '../../sim/explore/generators/membership/absences.ts';
-import { PURPOSES } from '../../sim/explore/generators/random-streams.ts';
+import { STREAM_KEYS } from '../../sim/explore/generators/random-streams.ts';
 import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import { runSeed, runUnder } from '../../sim/explore/fuzz.ts';
 import { arbitraries, checkProperty } from '../../sim/explore/property.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { tinyScenario, tinyAgents } from './tiny-scenario.ts';
 import { drawHabits } from '../../sim/explore/generators/workload/habits.ts';
-import { drawMorePods } from '../../sim/explore/generators/pods/extra-pods.ts';
-import { drawPodTroubles } from '../../sim/explore/generators/pods/targeted-faults.ts';
+import { drawExtraPods } from '../../sim/explore/generators/pods/extra-pods.ts';
+import { drawTargetedPodFaults } from '../../sim/explore/generators/pods/targeted-faults.ts';
 import { findPolicyFault } from '../../core/schema/location-policy.ts';
 import { podScenario } from './pod-scenario.ts';
 import { itLong } from '../long.ts';
@@ -33,7 +33,7 @@ describe('the nemesis', () => {
   });
 
   it('draws each part of a storm apart from the others', () => {
-    const numbers = Object.values(PURPOSES);
+    const numbers = Object.values(STREAM_KEYS);
     expect(new Set(numbers).size).to.equal(numbers.length);
   });
 
@@ -83,7 +83,7 @@ describe('the nemesis', () => {
 
   it('brings more owners, under policies that can be, and an odd host, where there are pods', () => {
     const beginning = { start: 'cold', durationUs: 60e6 } as const;
-    const drawn = SEEDS.map((seed) => drawMorePods(podScenario(), beginning, seed));
+    const drawn = SEEDS.map((seed) => drawExtraPods(podScenario(), beginning, seed));
     const owners = drawn.flatMap((more) => more.owners ?? []);
     const hosts = drawn.flatMap((more) => more.host ?? []);
     expect(owners.length / SEEDS.length).to.be.within(0.55, 0.8);
@@ -91,12 +91,12 @@ describe('the nemesis', () => {
     for (const { homeRegion, policies } of owners)
       for (const policy of policies) expect(findPolicyFault(homeRegion, policy)).to.equal(null);
     expect(new Set(hosts.map(({ attestedTrust }) => attestedTrust))).to.have.keys([2, 3, 4]);
-    for (const seed of SEEDS) expect(drawMorePods(tinyScenario(), beginning, seed)).to.deep.equal({});
+    for (const seed of SEEDS) expect(drawExtraPods(tinyScenario(), beginning, seed)).to.deep.equal({});
   });
 
   it('aims harm at pods from when people use them, and at nothing where there are none', () => {
     const scenario = podScenario();
-    const drawn = SEEDS.map((seed) => drawPodTroubles(scenario, seed));
+    const drawn = SEEDS.map((seed) => drawTargetedPodFaults(scenario, seed));
     expect(drawn.filter(({ faults }) => faults.length > 0).length / SEEDS.length).to.be.within(0.75, 0.92);
     const all = drawn.flatMap(({ faults, orders }) => [...faults, ...orders]);
     for (const { atUs } of all) expect(atUs).to.be.within(scenario.pods![0].fromUs, scenario.durationUs);
@@ -106,7 +106,7 @@ describe('the nemesis', () => {
       'deletePods',
       'takeReceipts',
     ]);
-    for (const seed of SEEDS) expect(drawPodTroubles(tinyScenario(), seed).faults).to.deep.equal([]);
+    for (const seed of SEEDS) expect(drawTargetedPodFaults(tinyScenario(), seed).faults).to.deep.equal([]);
   });
 
   it('gives agents just the tokens for some of their steps, or one less', () => {

@@ -7,7 +7,7 @@ import { inspect } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import type { SeedResult } from '../../sim/explore/fuzz.ts';
-import type { Exchange } from '../../sim/queue/submit.ts';
+import type { QueueConnection } from '../../sim/queue/submit.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { Study, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
@@ -86,7 +86,7 @@ describe('runs on many machines', function () {
     workers.push(spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'ignore' }));
   }
 
-  function exchange(news: string[] = []): Exchange {
+  function exchange(news: string[] = []): QueueConnection {
     return { place: parseRedisUrl(server.url), tell: (said) => news.push(said) };
   }
 

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ANSWER, NOTE_DEAD, NOTE_EXPIRED, NOTE_SUSPECTED, PING, RUN } from '../../core/schema/kinds.ts';
-import { AdmissionHonoured } from '../../sim/invariants/membership/admission.ts';
+import { MemberAdmissionCheck } from '../../sim/invariants/membership/admission.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../sim/checks/unmet.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
@@ -128,7 +128,7 @@ describe('admissions with a term, simulated', () => {
 describe('the invariant admission-honoured, of dates', () => {
   it('sees members speak to one whose admission has run out, and that one speak and answer', () => {
     const world = new Simulation(withTerm({ isRenewed: false })).world;
-    const invariant = new AdmissionHonoured(new Lineage());
+    const invariant = new MemberAdmissionCheck(new Lineage());
     const say = (kind: number, from: number, to: number): void =>
       invariant.onSent(world, envelopeOf(kind, from, to, {}));
     world.nowUs = TERM_US;

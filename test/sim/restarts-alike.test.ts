@@ -1,15 +1,15 @@
 import { expect } from 'chai';
 import { GONE } from '../../core/membership/affiliation.ts';
-import { RestartsAlike } from '../../sim/checks/restart-determinism.ts';
+import { RestartConsistency } from '../../sim/checks/restart-determinism.ts';
 import { FRANCE_COMPUTE, setStage } from './invariants/stage.ts';
 
 describe('restarts-alike', () => {
   /** Looks at each node of a storm once. */
-  function look(change: (stage: ReturnType<typeof setStage>) => void): RestartsAlike {
+  function look(change: (stage: ReturnType<typeof setStage>) => void): RestartConsistency {
     const stage = setStage();
     const { world, lineage } = stage;
     change(stage);
-    const invariant = new RestartsAlike(lineage);
+    const invariant = new RestartConsistency(lineage);
     for (let tick = 0; tick < 10 * world.machines.length; tick++) invariant.onTick(world);
     return invariant;
   }

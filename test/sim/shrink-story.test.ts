@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { settleCalm } from '../../sim/explore/generators/recovery-phase.ts';
+import { planRecoveryPhase } from '../../sim/explore/generators/recovery-phase.ts';
 import { findFailure } from '../../sim/explore/first-failure.ts';
-import { shrinkStory } from '../../sim/explore/shrinking/shrink-scenario.ts';
+import { shrinkScenario } from '../../sim/explore/shrinking/shrink-scenario.ts';
 import { writeUnderStorm } from '../../sim/explore/shrinking/write-storm.ts';
 import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
-import { formatWritten, moveWritten } from '../../sim/scenario/format-yaml.ts';
+import { formatScenarioYaml, rebaseIncludes } from '../../sim/scenario/format-yaml.ts';
 import { canonicalJson } from '../../sim/scenario/hash.ts';
 import { loadScenario, loadScenarioText, resolveWritten } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { readWritten, type Written } from '../../sim/scenario/raw-scenario.ts';
+import { readRawScenario, type RawScenario } from '../../sim/scenario/raw-scenario.ts';
 import { parseSource } from '../../sim/scenario/source.ts';
 import { FILE, SMALL } from './scenario-text.ts';
 import { shareOf } from '../long.ts';
@@ -95,20 +95,22 @@ describe('a story under a storm', () => {
     it(`is written as it is: ${name}`, () => {
       const file = `scenarios/${name}.yaml`;
       const scenario = loadScenario(file);
-      const written = readWritten(file)!;
+      const written = readRawScenario(file)!;
       for (const seed of SEEDS) {
         const seeded = { ...scenario, seed };
         const storm = drawStorm(scenario, seed);
         const story = resolveWritten(writeUnderStorm(written, seeded, storm), file);
         expect(story, `seed ${seed} can be read`).not.to.equal(null);
-        expect(essence(settleCalm(story!)), `seed ${seed}`).to.deep.equal(essence(underStorm(seeded, storm)));
+        expect(essence(planRecoveryPhase(story!)), `seed ${seed}`).to.deep.equal(
+          essence(underStorm(seeded, storm)),
+        );
       }
     }).timeout(30_000);
 });
 
 describe('shrinking a story', () => {
   const story = parseSource(FILE, SMALL).source!.data;
-  const failing: Written = {
+  const failing: RawScenario = {
     ...story,
     faults: [
       ...(story['faults'] as object[]),
@@ -119,7 +121,7 @@ describe('shrinking a story', () => {
   };
 
   it('leaves what the failure takes, and reads as if a person had written it', () => {
-    const smallest = shrinkStory(failing, FILE)!;
+    const smallest = shrinkScenario(failing, FILE)!;
     const { scenario, written, failure } = smallest;
     expect(failure.failure).to.equal(findFailure(resolveWritten(failing, FILE)!)!.failure);
     expect(scenario.clusters).to.have.length(1);
@@ -127,7 +129,7 @@ describe('shrinking a story', () => {
     expect(scenario.workloads).to.deep.equal([]);
     expect(scenario.faults.map(({ kind }) => kind)).to.deep.equal(['crash']);
     expect(scenario.durationUs).to.be.lessThan(60_000_000);
-    const text = formatWritten(written, 'npx watershed run x.yaml');
+    const text = formatScenarioYaml(written, 'npx watershed run x.yaml');
     expect(text).to.match(/^# npx watershed run x.yaml\n\nscenario: small\n/);
     expect(text).to.match(/^ {2}- \{ at: \d+s, crash: \S+ \}$/m);
     expect(text.split('\n').length).to.be.lessThan(25);
@@ -137,13 +139,13 @@ describe('shrinking a story', () => {
   it('finds what it includes from where it is written, beside it or among what comes with Watershed', () => {
     const written = { include: ['small-world.yaml', 'regions.yaml'] };
     const from = fileURLToPath(new URL('../../scenarios/story.yaml', import.meta.url));
-    expect(moveWritten(written, from, join(dirname(from), 'runs/found.yaml'))).to.deep.equal({
+    expect(rebaseIncludes(written, from, join(dirname(from), 'runs/found.yaml'))).to.deep.equal({
       include: ['../small-world.yaml', '../regions.yaml'],
     });
-    expect(moveWritten(written, '/nowhere/story.yaml', '/nowhere/runs/found.yaml')).to.deep.equal(written);
+    expect(rebaseIncludes(written, '/nowhere/story.yaml', '/nowhere/runs/found.yaml')).to.deep.equal(written);
   });
 
   it('is null for a story that does not fail', () => {
-    expect(shrinkStory(story, FILE)).to.equal(null);
+    expect(shrinkScenario(story, FILE)).to.equal(null);
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
-import { standingOf, type Grounds } from '../../core/trust/standing.ts';
+import { standingOf, type TrustEvidence } from '../../core/trust/standing.ts';
 import type { Fact } from '../../sim/record/frame.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import { loadScenario, loadScenarioText } from '../../sim/explore/load.ts';
@@ -111,7 +111,7 @@ governance:
       inForce: 1,
       isGuilty: false,
     };
-    const wordsFor = (more: Partial<Grounds>): unknown[] => {
+    const wordsFor = (more: Partial<TrustEvidence>): unknown[] => {
       const none = { attested: 1, attestedUntilWallUs: 9, vouches: [], audits: [], isGuilty: false };
       const grounds = { ...none, observedUs: 1e15, uptimePpm: 1_000_000, ...more };
       const why = standingOf(grounds, 1, DEFAULT_PARAMETERS).why.join('; ');

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { FigureBook } from '../../sim/explore/baseline.ts';
+import { MetricsRecorder } from '../../sim/explore/baseline.ts';
 
 /** A campaign whose runs took 100 to 119 ms, times a factor. */
-function campaignOf(runs: number, factor: number): FigureBook {
-  const book = new FigureBook();
+function campaignOf(runs: number, factor: number): MetricsRecorder {
+  const book = new MetricsRecorder();
   for (let seed = 1; seed <= runs; seed++) book.add(seed, { ms: Math.round((100 + (seed % 20)) * factor) });
   return book;
 }

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { DISK } from '../../core/kernel/peers.ts';
 import { indexNodesOf, memberStateOf } from '../../core/membership/members.ts';
-import { INCARNATIONS, MAX_LEAP } from '../../core/membership/incarnation.ts';
+import { INCARNATIONS, MAX_INCARNATION_JUMP } from '../../core/membership/incarnation.ts';
 import { ALIVE, DEAD, LEFT, SUSPECT, type Member } from '../../core/membership/member.ts';
 import { announceLeave, isLeaveSpread } from '../../core/membership/membership.ts';
-import { drawMembers } from '../../core/membership/members.ts';
+import { sampleMembers } from '../../core/membership/members.ts';
 import type { GossipUpdates } from '../../core/membership/member-messages.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
@@ -68,7 +68,7 @@ describe('§5.1 and §5.2 Membership', () => {
     rig.advance(180 * SECOND_US);
     const node = rig.node('m0');
     for (let i = 0; i < 50; i++)
-      expect(drawMembers(node, 3)).to.have.members(['m1', 'm2', 'm3'].map((name) => rig.peer(name)));
+      expect(sampleMembers(node, 3)).to.have.members(['m1', 'm2', 'm3'].map((name) => rig.peer(name)));
   });
 
   it('R5.1-3: who has missed that a member left, and suspects it, hears so from those who know', () => {
@@ -215,18 +215,18 @@ describe('§5.1 and §5.2 Membership', () => {
   it('R5.2-2: no lie about an incarnation is too high to be denied, and none leads others beyond a leap', () => {
     const rig = new Rig(FIVE).start();
     const before = incarnationOf(rig, 'b', 'c');
-    const leaps = [1, 2, 3].map((i) => sayingOf(rig, 'c', DEAD, before + i * MAX_LEAP, 'd'));
-    tell(rig, 'd', 'b', ...leaps, sayingOf(rig, 'c', DEAD, before + 5 * MAX_LEAP, 'd'));
+    const leaps = [1, 2, 3].map((i) => sayingOf(rig, 'c', DEAD, before + i * MAX_INCARNATION_JUMP, 'd'));
+    tell(rig, 'd', 'b', ...leaps, sayingOf(rig, 'c', DEAD, before + 5 * MAX_INCARNATION_JUMP, 'd'));
     expect([stateOf(rig, 'b', 'c'), incarnationOf(rig, 'b', 'c')]).to.deep.equal([
       SUSPECT,
-      before + 3 * MAX_LEAP,
+      before + 3 * MAX_INCARNATION_JUMP,
     ]);
     expect(countRefusals(rig.node('b'), 'malformed')).to.equal(1);
     rig.advance(2 * SECOND_US);
     for (const name of ['a', 'b', 'd', 'e'])
       expect([stateOf(rig, name, 'c'), incarnationOf(rig, name, 'c')], name).to.deep.equal([
         ALIVE,
-        before + 3 * MAX_LEAP + 1,
+        before + 3 * MAX_INCARNATION_JUMP + 1,
       ]);
   });
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import { freeOf, KINDS, nameOfKind } from '../../core/node/protocol.ts';
+import { freeOperationsOf, KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { foldNode } from '../../core/node/node-state.ts';
 import { refusal } from '../../core/base/request-outcome.ts';
 import * as outcomes from '../../core/schema/outcomes.ts';
@@ -45,7 +45,12 @@ describe('§5.2 Messages', () => {
         const ignored = countRefusals(node, 'unknown operation');
         expect(
           rig.deliver(
-            envelopeOf(type * 32 + freeOf(KINDS, type).at(-1)!, rig.peer('compute-1'), node.self, {}),
+            envelopeOf(
+              type * 32 + freeOperationsOf(KINDS, type).at(-1)!,
+              rig.peer('compute-1'),
+              node.self,
+              {},
+            ),
           ),
         ).to.deep.equal([]);
         expect(countRefusals(node, 'unknown operation')).to.equal(ignored + 1);
@@ -65,7 +70,7 @@ describe('§5.2 Messages', () => {
         );
       expect(withKind(kinds.MANIFEST_WANTED)).to.equal(null);
       for (const type of [0, 1, 2, 3])
-        expect(withKind(type * 32 + freeOf(KINDS, type).at(-1)!)).to.equal('unknown-operation');
+        expect(withKind(type * 32 + freeOperationsOf(KINDS, type).at(-1)!)).to.equal('unknown-operation');
       const far = Uint8Array.of(...good.subarray(0, 2), 0xe0, 1, ...good.subarray(3));
       expect(decodeEnvelope(far, rig.cast, new Envelope())).to.equal('unknown-type');
     });

@@ -13,7 +13,7 @@ import {
   type Proposal,
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
-import { takenWith } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
 import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
   KEPT,
@@ -435,7 +435,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(others?.kind, 'who has not read it finds room').to.equal(kinds.POD_FOUND);
     const { receipts, taken } = bodyOf<PodConsented>(ann.consent());
     expect(receipts).to.have.length(most + 1);
-    ann.consent({}, ann.peer, { taken: takenWith(rig.cast, taken, receipts) });
+    ann.consent({}, ann.peer, { taken: acknowledgeReceipts(rig.cast, taken, receipts) });
     expect(receiptsOf(ann.consent())).to.deep.equal([]);
     expect(ben.read(ann.peer, consent)?.kind).to.equal(kinds.POD_FOUND);
     expect(receiptsOf(ann.consent()).map(({ dot }) => dot.n)).to.deep.equal([most + 2]);

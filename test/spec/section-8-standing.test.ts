@@ -6,7 +6,7 @@ import { REFUSAL_FORGED } from '../../core/base/refusals.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { ownTrust } from '../../core/trust/attestation.ts';
-import { standingOf, type Backed, type Grounds } from '../../core/trust/standing.ts';
+import { standingOf, type BackedVouch, type TrustEvidence } from '../../core/trust/standing.ts';
 import { type Audit } from '../../core/schema/standing-documents.ts';
 import { hashAudit } from '../../core/trust/standing-hashes.ts';
 import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, type NodeSpec } from '../rig.ts';
@@ -16,7 +16,7 @@ const DAY_US = 86_400 * SECOND_US;
 const WALL_US = 1_000_000;
 
 /** A vouch by one of the stewards, numbered, with all that must stand behind it. */
-function backed(voucher: number, changes: Partial<Backed> = {}, level = 3): Backed {
+function backed(voucher: number, changes: Partial<BackedVouch> = {}, level = 3): BackedVouch {
   const dates = { fromWallUs: 0, untilWallUs: 2 * WALL_US };
   return {
     vouch: { voucher, subject: 99, version: 1, level, ...dates, signature: '' },
@@ -39,7 +39,7 @@ const audit: Audit = {
   signature: '',
 };
 
-const all: Grounds = {
+const all: TrustEvidence = {
   attested: 1,
   attestedUntilWallUs: 0,
   vouches: [backed(1), backed(2), backed(3)],
@@ -48,11 +48,11 @@ const all: Grounds = {
   uptimePpm: 990_000,
   isGuilty: false,
 };
-const levelOf = (changes: Partial<Grounds>, wallUs = WALL_US): number =>
+const levelOf = (changes: Partial<TrustEvidence>, wallUs = WALL_US): number =>
   standingOf({ ...all, ...changes }, wallUs, DEFAULT_PARAMETERS).level;
 
 describe('§8.1 Earned trust', () => {
-  const cases: [string, Partial<Grounds>, number][] = [
+  const cases: [string, Partial<TrustEvidence>, number][] = [
     ['with everything', {}, 4],
     ['with nothing', { vouches: [], audits: [] }, 1],
     [

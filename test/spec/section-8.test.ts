@@ -11,7 +11,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES, REJECTED_RATE_LIMIT } from '../../core/schema/outcomes.ts';
-import { bringingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/permissions.ts';
+import { forwardingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/permissions.ts';
 import { attest, envelopeOf, FEDERATION, manifestOf, OpenRig as Rig } from '../rig.ts';
 import { LIFELINE, NO_ACCOUNT } from '../../core/schema/priority.ts';
 
@@ -76,7 +76,7 @@ describe('§8 Trust and governance', () => {
         'process-personal',
         'process-personal',
       ]);
-      expect([1, 2, 3, 4].map(bringingOf)).to.deep.equal([
+      expect([1, 2, 3, 4].map(forwardingOf)).to.deep.equal([
         'bring-test',
         'bring-request',
         'bring-request',

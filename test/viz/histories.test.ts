@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { printStanding, standingFrom } from '../../cli/simulation/outcomes.ts';
+import { printFinalState, finalStateOf } from '../../cli/simulation/outcomes.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import type { Summary } from '../../sim/record/summary.ts';
@@ -66,7 +66,7 @@ describe('pods, models and trust, as they are shown', function () {
       expect(missing).to.deep.equal(['france/host-1']);
       expect(hosts.some(({ isWanted }) => isWanted)).to.equal(false);
     }
-    const { pods: told } = standingFrom(late);
+    const { pods: told } = finalStateOf(late);
     expect(told.underReplicated).to.deep.equal(short.map(({ name }) => name));
     expect(Object.values(told.deletionsPending)).to.deep.equal(waiting.map(() => ['france/host-1']));
     expect([told.misplaced, Object.keys(told.copiesByRegion)]).to.deep.equal([0, ['eu/fr']]);
@@ -102,7 +102,7 @@ describe('pods, models and trust, as they are shown', function () {
     const status = viewStatus(histories, header);
     expect(status.pods[0].state).to.equal('lost');
     const lines: string[] = [];
-    printStanding(standingFrom(status), (line = '') => lines.push(line));
+    printFinalState(finalStateOf(status), (line = '') => lines.push(line));
     expect(lines).to.include(`  no replica left: ${name}`);
   });
 
@@ -119,9 +119,9 @@ describe('pods, models and trust, as they are shown', function () {
   });
 
   it('models are told by cluster and version', async () => {
-    const tried = standingFrom(await fetchView(models, 60 * SECOND_US));
+    const tried = finalStateOf(await fetchView(models, 60 * SECOND_US));
     expect(tried.models).to.deep.equal({ 'lifeos/memory-retriever-v1': { france: { 1: 5, 2: 1 } } });
-    const back = standingFrom(await fetchView(models, 80 * SECOND_US));
+    const back = finalStateOf(await fetchView(models, 80 * SECOND_US));
     expect(back.models).to.deep.equal({ 'lifeos/memory-retriever-v1': { france: { 1: 6 } } });
   });
 

@@ -1,32 +1,32 @@
 import { expect } from 'chai';
 import type {
   Decisions,
-  ProposalStory,
-  ToldEntry,
-  ToldSetting,
-  ToldTally,
+  ProposalHistory,
+  EntryRecord,
+  SettingRecord,
+  TallyRecord,
 } from '../../sim/record/decisions.ts';
-import { findStanding } from '../../viz/page/proposal-status.ts';
-import { sayChange, tellStanding, tellVoters } from '../../viz/page/decision-text.ts';
-import { findGuidance } from '../../viz/page/guidance.ts';
-import { tellWaiting } from '../../viz/page/protocol-changes.ts';
+import { findStatus } from '../../viz/page/proposal-status.ts';
+import { describeChange, explainStatus, describeVoters } from '../../viz/page/decision-text.ts';
+import { findCouncilSettings } from '../../viz/page/guidance.ts';
+import { describeConditions } from '../../viz/page/protocol-changes.ts';
 
 const SECOND_US = 1_000_000;
 
-const tallyOf = (second: number, yes: number, no: number): ToldTally => ({
+const tallyOf = (second: number, yes: number, no: number): TallyRecord => ({
   ...{ atUs: second * SECOND_US, yes, no, abstained: 0, electorate: 4, votesNeeded: 2, yesNeeded: 2 },
 });
 const entryOf = (
   second: number,
-  outcome: ToldEntry['outcome'],
-  more: Partial<ToldEntry> = {},
-): ToldEntry => ({
+  outcome: EntryRecord['outcome'],
+  more: Partial<EntryRecord> = {},
+): EntryRecord => ({
   ...tallyOf(second, 2, 1),
   ...{ height: 1, outcome, contestedUs: null, settledUs: null, stands: true, ...more },
 });
 
 /** Discussed from 10 s on, voted on from 20 to 40 s. */
-const proposalOf = (more: Partial<ProposalStory> = {}): ProposalStory => ({
+const proposalOf = (more: Partial<ProposalHistory> = {}): ProposalHistory => ({
   ...{ id: 'a1', cluster: 'france', title: 'patience', author: 'operator 1', track: 'policy' },
   changes: [{ what: 'parameter', name: 'heartbeatUs', value: 2_000_000, before: 1_000_000, operator: null }],
   ...{ proposedUs: 10 * SECOND_US, opensUs: 20 * SECOND_US, closesUs: 40 * SECOND_US },
@@ -34,7 +34,7 @@ const proposalOf = (more: Partial<ProposalStory> = {}): ProposalStory => ({
   tallies: [tallyOf(10, 0, 0), tallyOf(25, 1, 0), tallyOf(30, 2, 1)],
   ...more,
 });
-const decisionsOf = (proposal: ProposalStory): Decisions => ({
+const decisionsOf = (proposal: ProposalHistory): Decisions => ({
   proposals: [proposal],
   rules: [
     {
@@ -47,10 +47,10 @@ const decisionsOf = (proposal: ProposalStory): Decisions => ({
     },
   ],
 });
-const standings = (proposal: ProposalStory, ...seconds: number[]): string[] =>
-  seconds.map((second) => findStanding(proposal, second * SECOND_US));
-const tell = (proposal: ProposalStory, second: number): string =>
-  tellStanding(decisionsOf(proposal), proposal, second * SECOND_US).join(' ');
+const standings = (proposal: ProposalHistory, ...seconds: number[]): string[] =>
+  seconds.map((second) => findStatus(proposal, second * SECOND_US));
+const tell = (proposal: ProposalHistory, second: number): string =>
+  explainStatus(decisionsOf(proposal), proposal, second * SECOND_US).join(' ');
 
 describe('how a proposal stands at a moment', () => {
   it('follows its times, and the entry that counts it', () => {
@@ -96,7 +96,7 @@ describe('how a proposal stands at a moment', () => {
     ];
     const proposal = proposalOf({ said });
     const voters = (second: number): string[] =>
-      tellVoters(decisionsOf(proposal), proposal, second * SECOND_US);
+      describeVoters(decisionsOf(proposal), proposal, second * SECOND_US);
     expect(voters(28)).to.deep.equal([
       ...[
         'yes: operator 1',
@@ -109,7 +109,7 @@ describe('how a proposal stands at a moment', () => {
   });
 
   it('says what a change of the protocol waits for, once it is voted for', () => {
-    const noted = (second: number, what: string, name: string, value = 1): ProposalStory =>
+    const noted = (second: number, what: string, name: string, value = 1): ProposalHistory =>
       proposalOf({
         ...{ id: `${second}`, author: 'operator 2' },
         changes: [{ what, name, value, before: null, operator: null }],
@@ -124,7 +124,7 @@ describe('how a proposal stands at a moment', () => {
       ...[noted(70, 'ready', 'overflow france'), noted(75, 'ready', 'overflow japan')],
     ];
     const tellAt = (second: number): string[] =>
-      tellWaiting({ ...decisionsOf(change), proposals }, change, second * SECOND_US);
+      describeConditions({ ...decisionsOf(change), proposals }, change, second * SECOND_US);
     const unready = (count: number): string =>
       `It is waiting for more clusters to be ready (${count} of 2 so far).`;
     const programs = (count: number): string => `It is waiting for 2 implementations (${count} so far).`;
@@ -139,7 +139,7 @@ describe('how a proposal stands at a moment', () => {
   });
 
   it('adds what a council has decided for a cluster, unless that has decided otherwise', () => {
-    const settingOf = (what: string, name: string, value: number): ToldSetting => ({
+    const settingOf = (what: string, name: string, value: number): SettingRecord => ({
       ...{ what, name, value, before: null, operator: null },
       ...{ proposal: 'a1', fromUs: 0, untilUs: null },
     });
@@ -149,8 +149,12 @@ describe('how a proposal stands at a moment', () => {
       settingOf('limit', 'retries.most', 3),
     ];
     const council = { ...rules!, cluster: 'council', settings: wanted };
-    const find = (...settings: ToldSetting[]): string[][] => {
-      const { held, refused } = findGuidance({ proposals: [], rules: [council] }, { ...rules!, settings }, 1);
+    const find = (...settings: SettingRecord[]): string[][] => {
+      const { held, refused } = findCouncilSettings(
+        { proposals: [], rules: [council] },
+        { ...rules!, settings },
+        1,
+      );
       return [held, refused].map((all) => all.map(({ name }) => name));
     };
     const joined = settingOf('join', 'council eu americas asia@c1', 1);
@@ -164,8 +168,10 @@ describe('how a proposal stands at a moment', () => {
   it('says what would change, in units', () => {
     const proposal = proposalOf();
     const told = (what: string, name: string, value: number | null, before: number | null): string =>
-      sayChange({ what, name, value, before, operator: null }, decisionsOf(proposal));
-    expect(sayChange(proposal.changes[0]!, decisionsOf(proposal))).to.equal('heartbeat: 2 s instead of 1 s');
+      describeChange({ what, name, value, before, operator: null }, decisionsOf(proposal));
+    expect(describeChange(proposal.changes[0]!, decisionsOf(proposal))).to.equal(
+      'heartbeat: 2 s instead of 1 s',
+    );
     expect(told('track', 'policy.quorumPpm', 500_000, 333_333)).to.equal(
       'quorum, track policy: 50 % instead of a third',
     );

@@ -1,7 +1,13 @@
 import { expect } from 'chai';
 import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { formatClock, formatSpan } from '../../viz/words/clock.ts';
-import { hopsOf, tellOutcome, tellQuestion, tellSteps, type Naming } from '../../viz/words/sentences.ts';
+import {
+  hopsOf,
+  describeOutcome,
+  describeRequest,
+  describeSteps,
+  type Naming,
+} from '../../viz/words/sentences.ts';
 
 const naming: Naming = {
   labelOf: (cluster) => ({ france: 'France', korea: 'Korea' })[cluster] ?? cluster,
@@ -51,7 +57,7 @@ const answered: RequestStory = {
 
 describe('the story of a request', () => {
   it('is told in sentences, each candidate that was passed over once', () => {
-    const told = tellSteps(answered, naming);
+    const told = describeSteps(answered, naming);
     expect(told.map(({ text }) => text)).to.deep.equal([
       'gateway-1 accepts the request.',
       'No candidate is left in France: gateway-1 tries the federation, through bridge-1.',
@@ -70,15 +76,15 @@ describe('the story of a request', () => {
       [],
       [],
     ]);
-    expect(tellQuestion(answered, naming)).to.equal('A user of France asked gateway-1 for m.');
-    expect(tellOutcome(answered, naming)).to.equal('Answered after 2.34 s by compute-2 in Korea.');
+    expect(describeRequest(answered, naming)).to.equal('A user of France asked gateway-1 for m.');
+    expect(describeOutcome(answered, naming)).to.equal('Answered after 2.34 s by compute-2 in Korea.');
   });
 
   it('says when nobody at home offers the model, and why a request was refused', () => {
     const steps = answered.steps.map((noted) => ({ ...noted, struck: [] }));
     const refused = { ...answered, outcome: 'CLUSTER_UNREACHABLE', servedBy: null, server: null, steps };
-    expect(tellSteps(refused, naming)[1].text).to.match(/^No node in France offers the model: /);
-    expect(tellOutcome(refused, naming)).to.match(/^Failed after 2\.34 s: .* could not be reached\.$/);
+    expect(describeSteps(refused, naming)[1].text).to.match(/^No node in France offers the model: /);
+    expect(describeOutcome(refused, naming)).to.match(/^Failed after 2\.34 s: .* could not be reached\.$/);
     expect(hopsOf(refused).map(({ fate }) => fate)).to.deep.equal(['vain', 'vain', 'vain', 'vain']);
   });
 
@@ -87,7 +93,7 @@ describe('the story of a request', () => {
       const steps = answered.steps.map((noted) =>
         noted.what === 'struck' ? { ...noted, ...changes } : noted,
       );
-      return tellSteps({ ...answered, steps }, naming)[3].text;
+      return describeSteps({ ...answered, steps }, naming)[3].text;
     };
     expect(refuses({ refusal: 'OVERLOADED' })).to.equal(
       'bridge-1 is refused by bridge-1 in Korea: every node that could have answered was full.',
@@ -99,11 +105,11 @@ describe('the story of a request', () => {
   it('says what whoever is asked was then in the eyes of its cluster', () => {
     const membershipOf = (node: string, timeUs: number): string | null =>
       node === 'korea/bridge-1' && timeUs > 5_000 ? 'suspected by its cluster' : null;
-    const asides = tellSteps(answered, { ...naming, membershipOf }).map(({ aside }) => aside);
+    const asides = describeSteps(answered, { ...naming, membershipOf }).map(({ aside }) => aside);
     expect(asides.filter((aside) => aside !== null)).to.deep.equal([
       'bridge-1 at that time: suspected by its cluster.',
     ]);
-    expect(tellSteps(answered, naming).every(({ aside }) => aside === null)).to.equal(true);
+    expect(describeSteps(answered, naming).every(({ aside }) => aside === null)).to.equal(true);
   });
 
   it('is drawn with the way of the answer apart from what was tried in vain', () => {
@@ -136,7 +142,7 @@ describe('times on the page', () => {
 describe('a gateway that is its own bridge', () => {
   it('turns to the federation, and is not said to answer the request', () => {
     const steps = [step(3_000, 'france/door-1', 'asked', { stage: 'federation' })];
-    expect(tellSteps({ ...answered, outcome: 'NO_ELIGIBLE_NODE', steps }, naming)[0]!.text).to.equal(
+    expect(describeSteps({ ...answered, outcome: 'NO_ELIGIBLE_NODE', steps }, naming)[0]!.text).to.equal(
       'No node in France offers the model: door-1 tries the federation, as its own bridge.',
     );
   });

@@ -10,7 +10,7 @@ import { headerOf } from '../../sim/record/recorder.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { mergeFrames } from '../../viz/data/frame-merge.ts';
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
-import type { LatencyPart } from '../../viz/data/latencies.ts';
+import type { LatencyBucket } from '../../viz/data/latencies.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError, type RequestRow } from '../../viz/data/view.ts';
 import { tinyScenario } from '../sim/tiny-scenario.ts';
@@ -137,8 +137,9 @@ describe('the server of the page', () => {
 
   it('tells how long answers took in each part of a span, and which took longest', async () => {
     const [from, until, parts] = [10 * SECOND_US, 30 * SECOND_US, 4];
-    const told = (await get<LatencyPart[]>(`api/latencies/parts?from=${from}&until=${until}&parts=${parts}`))
-      .body;
+    const told = (
+      await get<LatencyBucket[]>(`api/latencies/parts?from=${from}&until=${until}&parts=${parts}`)
+    ).body;
     const answered = stories.filter(({ outcome }) => outcome === 'OK');
     told.forEach(({ count, p50Us, slowest }, i) => {
       const [fromUs, untilUs] = [i, i + 1].map((part) => from + (part * (until - from)) / parts);

@@ -4,7 +4,7 @@ import type { Money } from './money.ts';
 import { thinFrames } from './frame-merge.ts';
 
 export type OnFrame = (frame: Frame) => void;
-export type OnStory = (story: RequestStory) => void;
+export type OnTrace = (story: RequestStory) => void;
 
 /** The dashboard's data source for a live federation: recent history, plus a subscription for updates. */
 export interface FrameSource {
@@ -16,7 +16,7 @@ export interface FrameSource {
   readonly decisions: Decisions;
   readMoney(): Promise<Money>;
   /** Subscribes to new frames and request traces. Returns a function that unsubscribes. */
-  subscribe(onFrame: OnFrame, onStory: OnStory): () => void;
+  subscribe(onFrame: OnFrame, onStory: OnTrace): () => void;
 }
 
 export interface MemoryBounds {
@@ -36,7 +36,7 @@ export class MemoryFrameSource implements FrameSource {
   private readonly bounds: MemoryBounds;
   private heldFrames: Frame[] = [];
   private readonly heldStories: RequestStory[] = [];
-  private readonly subscribers = new Set<readonly [OnFrame, OnStory]>();
+  private readonly subscribers = new Set<readonly [OnFrame, OnTrace]>();
 
   constructor(header: FrameHeader, bounds: MemoryBounds = DEFAULT_BOUNDS) {
     this.header = header;
@@ -72,7 +72,7 @@ export class MemoryFrameSource implements FrameSource {
     for (const [, onStory] of this.subscribers) onStory(story);
   }
 
-  subscribe(onFrame: OnFrame, onStory: OnStory): () => void {
+  subscribe(onFrame: OnFrame, onStory: OnTrace): () => void {
     const subscriber = [onFrame, onStory] as const;
     this.subscribers.add(subscriber);
     return () => {

@@ -144,7 +144,7 @@ function versionIn(text: string): string | null {
 }
 
 /** Returns a pod's assigned hosts, those still lacking a replica, and whether the pod is under-replicated. */
-export function standingOf(
+export function replicationOf(
   pod: PodHistory,
   most: number,
 ): { readonly wanted: readonly string[]; readonly lacking: readonly string[]; readonly isShort: boolean } {

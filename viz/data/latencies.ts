@@ -7,7 +7,7 @@ export interface Latencies {
 }
 
 /** Latencies of the requests answered in one time bucket. */
-export interface LatencyPart extends Latencies {
+export interface LatencyBucket extends Latencies {
   readonly count: number;
   readonly slowest: { readonly id: string; readonly endedUs: number; readonly spanUs: number } | null;
 }
@@ -24,10 +24,10 @@ export interface LatencyQuery {
 }
 
 /** Computes latency percentiles per time bucket. Requests may be added in any order. */
-export class LatencyParts {
+export class LatencyBuckets {
   private readonly query: LatencyQuery;
   private readonly spansUs: number[][];
-  private readonly slowest: LatencyPart['slowest'][];
+  private readonly slowest: LatencyBucket['slowest'][];
 
   constructor(query: LatencyQuery) {
     this.query = query;
@@ -47,7 +47,7 @@ export class LatencyParts {
     if (spanUs > (this.slowest[part]?.spanUs ?? -1)) this.slowest[part] = { id, endedUs, spanUs };
   }
 
-  all(): LatencyPart[] {
+  all(): LatencyBucket[] {
     return this.spansUs.map((spansUs, i) => {
       const sorted = Float64Array.from(spansUs).sort();
       const at = (percent: number): number | null =>

@@ -3,9 +3,16 @@ import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import { mergeFrames } from './frame-merge.ts';
 import type { FrameSource } from './frame-source.ts';
-import { LatencyParts, type LatencyPart, type LatencyQuery } from './latencies.ts';
+import { LatencyBuckets, type LatencyBucket, type LatencyQuery } from './latencies.ts';
 import type { Money } from './money.ts';
-import { isWanted, rowOf, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
+import {
+  matchesQuery,
+  rowOf,
+  type FrameQuery,
+  type RequestQuery,
+  type RequestRow,
+  type View,
+} from './view.ts';
 
 /** Answers dashboard queries from a live federation's `FrameSource`. */
 export class LiveView implements View {
@@ -31,14 +38,14 @@ export class LiveView implements View {
   }
 
   async requests(query: RequestQuery): Promise<readonly RequestRow[]> {
-    const wanted = this.source.stories.filter((story) => isWanted(story, query)).reverse();
+    const wanted = this.source.stories.filter((story) => matchesQuery(story, query)).reverse();
     const spanOf = ({ askedUs, endedUs }: RequestStory): number => endedUs - askedUs;
     if (query.isSlowestFirst) wanted.sort((left, right) => spanOf(right) - spanOf(left));
     return wanted.slice(0, query.limit).map(rowOf);
   }
 
-  latencies(query: LatencyQuery): readonly LatencyPart[] {
-    const parts = new LatencyParts(query);
+  latencies(query: LatencyQuery): readonly LatencyBucket[] {
+    const parts = new LatencyBuckets(query);
     for (const story of this.source.stories) parts.take(story.id, story);
     return parts.all();
   }

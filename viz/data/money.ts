@@ -1,8 +1,8 @@
-import type { LifelinesTold } from '../../sim/checks/lifelines.ts';
-import type { FifthTold, MoneyTold, TariffTold } from '../../sim/checks/money.ts';
+import type { LifelineReport } from '../../sim/checks/lifelines.ts';
+import type { QuintileReport, MoneyReport, TariffReport } from '../../sim/checks/money.ts';
 
 /** Fields that may be missing: live nodes do not publish them, and older runs did not record them. */
-type Untold =
+type OptionalField =
   | 'fromOthersMicros'
   | 'toOthersMicros'
   | 'leakageMicros'
@@ -17,15 +17,17 @@ interface Named {
   readonly name?: string;
 }
 
-export type MonthOfMoney = Omit<MoneyTold, Untold> & Partial<Pick<MoneyTold, Untold>> & Named;
-export type DayOfLifelines = LifelinesTold & Named;
+export type BillingMonth = Omit<MoneyReport, OptionalField> &
+  Partial<Pick<MoneyReport, OptionalField>> &
+  Named;
+export type LifelineDay = LifelineReport & Named;
 
 /** Billing data per cluster. It contains only public aggregates. */
 export interface Money {
-  readonly money: readonly MonthOfMoney[];
-  readonly lifelines: readonly DayOfLifelines[];
+  readonly money: readonly BillingMonth[];
+  readonly lifelines: readonly LifelineDay[];
   /** In time order. Live data also includes announced tariffs. Absent in older runs. */
-  readonly tariffs?: readonly TariffTold[];
+  readonly tariffs?: readonly TariffReport[];
   /** Income quintiles. Absent in live mode, where incomes are unknown. */
-  readonly fifths?: readonly FifthTold[];
+  readonly fifths?: readonly QuintileReport[];
 }

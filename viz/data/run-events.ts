@@ -1,6 +1,6 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
-import type { ToldBreach } from '../../sim/checks/checker.ts';
+import type { NamedViolation } from '../../sim/checks/checker.ts';
 import { Histories } from './histories.ts';
 import { labelOfCluster } from '../words/sentences.ts';
 
@@ -30,10 +30,10 @@ const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
 /** Returns a run's invariant violations and notable state changes, in time order. */
 export function findEvents(
   facts: readonly Fact[],
-  breaches: readonly ToldBreach[],
+  breaches: readonly NamedViolation[],
   header: FrameHeader,
 ): RunEvent[] {
-  const teller = new Teller(header);
+  const teller = new EventFinder(header);
   const told = facts.flatMap((fact) => teller.take(fact) ?? []);
   const violations = breaches.map(({ atUs, invariant, tier, what, request }): RunEvent => {
     const subject = request === undefined ? null : { kind: 'request' as const, name: request };
@@ -57,7 +57,7 @@ export function findDecisions({ proposals }: Decisions, header: FrameHeader): Ru
   });
 }
 
-class Teller {
+class EventFinder {
   private readonly histories = new Histories();
   private readonly levels: Map<string, number>;
   private readonly versions = new Set<string>();
@@ -68,7 +68,7 @@ class Teller {
 
   /** Returns the event for a fact, or null if the fact is not notable. */
   take(fact: Fact): RunEvent | null {
-    const isAsked = this.isToBeDeleted(fact);
+    const isAsked = this.isDeletionRequested(fact);
     this.histories.take(fact);
     const { what, subject: name, node, timeUs: atUs, why } = fact;
     const tell = (kind: EventKind, text: string): RunEvent => {
@@ -87,7 +87,7 @@ class Teller {
     return null;
   }
 
-  private isToBeDeleted({ subject }: Fact): boolean {
+  private isDeletionRequested({ subject }: Fact): boolean {
     return (this.histories.pods.get(subject)?.deletionSinceUs ?? null) !== null;
   }
 

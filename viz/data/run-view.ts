@@ -2,27 +2,27 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Decisions, ProposalStory, RulesStory } from '../../sim/record/decisions.ts';
+import type { Decisions, ProposalHistory, RulesSnapshot } from '../../sim/record/decisions.ts';
 import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from '../../sim/record/frame.ts';
 import type { Written } from '../../sim/record/files.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { Histories } from './histories.ts';
 import { mergeFrames } from './frame-merge.ts';
-import type { LatencyPart, LatencyQuery } from './latencies.ts';
+import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { findDecisions, findEvents, type RunEvent } from './run-events.ts';
 import { parseLine, readLines } from './line-file.ts';
-import { StoryFile } from './trace-file.ts';
+import { TraceFile } from './trace-file.ts';
 import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
 
 /** Files that are read lazily. They are held open because rerunning the scenario replaces them. */
-const HELD = ['frames.jsonl', 'facts.jsonl', 'pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
+const LAZY_FILES = ['frames.jsonl', 'facts.jsonl', 'pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
 
 /** Answers dashboard queries from a run folder. Frames and request traces are indexed, and read on demand. */
 export class RunView implements View {
   readonly header: FrameHeader;
   readonly summary: unknown;
   private readonly files: ReadonlyMap<string, FileHandle>;
-  private readonly storyFile: StoryFile;
+  private readonly storyFile: TraceFile;
   private readonly frameTimesUs: readonly number[];
   private readonly frameOffsets: readonly number[];
   private readonly folder: string;
@@ -35,7 +35,7 @@ export class RunView implements View {
     header: FrameHeader;
     summary: unknown;
     files: ReadonlyMap<string, FileHandle>;
-    storyFile: StoryFile;
+    storyFile: TraceFile;
     frameTimesUs: readonly number[];
     frameOffsets: readonly number[];
     folder: string;
@@ -59,8 +59,8 @@ export class RunView implements View {
     return new RunView({
       header,
       summary: readSummary(join(folder, 'summary.json')),
-      storyFile: await StoryFile.open(join(folder, 'requests.jsonl')),
-      files: await holdFiles(folder),
+      storyFile: await TraceFile.open(join(folder, 'requests.jsonl')),
+      files: await openLazyFiles(folder),
       frameTimesUs: timesUs,
       frameOffsets: offsets,
       folder,
@@ -99,7 +99,7 @@ export class RunView implements View {
     return await this.storyFile.requests(query);
   }
 
-  latencies(query: LatencyQuery): readonly LatencyPart[] {
+  latencies(query: LatencyQuery): readonly LatencyBucket[] {
     return this.storyFile.latencies(query);
   }
 
@@ -153,8 +153,8 @@ export class RunView implements View {
 
   private async readDecisions(): Promise<Decisions> {
     return {
-      proposals: await this.readIfThere<ProposalStory>('proposals.jsonl'),
-      rules: await this.readIfThere<RulesStory>('rules.jsonl'),
+      proposals: await this.readIfThere<ProposalHistory>('proposals.jsonl'),
+      rules: await this.readIfThere<RulesSnapshot>('rules.jsonl'),
     };
   }
 
@@ -208,9 +208,9 @@ export class RunView implements View {
   }
 }
 
-async function holdFiles(folder: string): Promise<Map<string, FileHandle>> {
+async function openLazyFiles(folder: string): Promise<Map<string, FileHandle>> {
   const files = new Map<string, FileHandle>();
-  for (const name of HELD) {
+  for (const name of LAZY_FILES) {
     const path = join(folder, name);
     if (existsSync(path)) files.set(name, await open(path));
   }

@@ -1,5 +1,11 @@
 import type { FrameHeader } from '../../sim/record/frame.ts';
-import { placementOf, standingOf, type Histories, type ModelHistory, type PodHistory } from './histories.ts';
+import {
+  placementOf,
+  replicationOf,
+  type Histories,
+  type ModelHistory,
+  type PodHistory,
+} from './histories.ts';
 
 /** The status of pods, models and trust at one time, for the dashboard and run summaries. */
 export interface StatusView {
@@ -57,7 +63,7 @@ export function viewStatus(histories: Histories, header: FrameHeader): StatusVie
 function podRow(name: string, pod: PodHistory | undefined, { copiesOfPods = 3, nodes }: FrameHeader): PodRow {
   if (pod === undefined)
     return { name, state: 'unwritten', hosts: [], copies: [0, copiesOfPods], missing: [], rule: '' };
-  const { wanted, lacking, isShort } = standingOf(pod, copiesOfPods);
+  const { wanted, lacking, isShort } = replicationOf(pod, copiesOfPods);
   const placed = (pod.placed?.others ?? []).map((other) => ({
     node: other.node,
     region: other.region,

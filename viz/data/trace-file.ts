@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import type { RequestStory } from '../../sim/record/frame.ts';
-import { LatencyParts, type LatencyPart, type LatencyQuery } from './latencies.ts';
+import { LatencyBuckets, type LatencyBucket, type LatencyQuery } from './latencies.ts';
 import { parseLine, readLines } from './line-file.ts';
-import { isWanted, rowOf, ViewError, type RequestQuery, type RequestRow } from './view.ts';
+import { matchesQuery, rowOf, ViewError, type RequestQuery, type RequestRow } from './view.ts';
 
 /** Columns for filtering requests without reading their traces. Rows are in file order, which is by end time. */
-interface StoryIndex {
+interface TraceIndex {
   readonly ids: string[];
   readonly askedUs: number[];
   readonly endedUs: number[];
@@ -18,13 +18,13 @@ interface StoryIndex {
 }
 
 /** An index over requests.jsonl that reads request traces on demand. */
-export class StoryFile {
+export class TraceFile {
   private readonly file: FileHandle | null;
-  private readonly index: StoryIndex;
+  private readonly index: TraceIndex;
   private readonly rowOfId: ReadonlyMap<string, number>;
   private readonly longestUs: number;
 
-  private constructor(file: FileHandle | null, index: StoryIndex) {
+  private constructor(file: FileHandle | null, index: TraceIndex) {
     this.file = file;
     this.index = index;
     this.rowOfId = new Map(index.ids.map((id, row) => [id, row]));
@@ -35,9 +35,9 @@ export class StoryFile {
    * Opens and indexes the file. A missing file counts as empty.
    * @throws ViewError if it has a malformed line other than a truncated last one
    */
-  static async open(path: string): Promise<StoryFile> {
-    const index = await indexStories(path);
-    return new StoryFile(existsSync(path) ? await open(path) : null, index);
+  static async open(path: string): Promise<TraceFile> {
+    const index = await indexTraces(path);
+    return new TraceFile(existsSync(path) ? await open(path) : null, index);
   }
 
   /** Request ids, sorted by end time. */
@@ -53,7 +53,7 @@ export class StoryFile {
     const firstUs = query.isOpen ? query.untilUs : query.fromUs;
     for (let row = countUpTo(endedUs, lastUs) - 1; row >= 0 && endedUs[row] >= firstUs; row--) {
       if (!query.isSlowestFirst && wanted.length >= query.limit) break;
-      if (isWanted(this.headOf(row), query)) wanted.push(row);
+      if (matchesQuery(this.headOf(row), query)) wanted.push(row);
     }
     const spanOf = (row: number): number => endedUs[row] - askedUs[row];
     if (query.isSlowestFirst) wanted.sort((left, right) => spanOf(right) - spanOf(left));
@@ -62,9 +62,9 @@ export class StoryFile {
     return rows;
   }
 
-  latencies(query: LatencyQuery): readonly LatencyPart[] {
+  latencies(query: LatencyQuery): readonly LatencyBucket[] {
     const { ids, endedUs } = this.index;
-    const parts = new LatencyParts(query);
+    const parts = new LatencyBuckets(query);
     for (let row = countUpTo(endedUs, query.untilUs) - 1; row >= 0 && endedUs[row] >= query.fromUs; row--)
       parts.take(ids[row], this.headOf(row));
     return parts.all();
@@ -113,8 +113,8 @@ function countUpTo(values: readonly number[], limit: number): number {
   return low;
 }
 
-async function indexStories(path: string): Promise<StoryIndex> {
-  const index: StoryIndex = {
+async function indexTraces(path: string): Promise<TraceIndex> {
+  const index: TraceIndex = {
     ids: [],
     askedUs: [],
     endedUs: [],

@@ -1,6 +1,6 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
-import type { LatencyPart, LatencyQuery } from './latencies.ts';
+import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { OPEN } from '../words/outcomes.ts';
 
 /** A request without its steps. */
@@ -11,11 +11,11 @@ export interface Explanation {
   /** A title, followed by sentences. */
   readonly lines: readonly string[];
   /** For a pod, its most recent requests. */
-  readonly asked?: readonly AskedOfPod[];
+  readonly asked?: readonly PodRequestSummary[];
 }
 
 /** A one-line summary of a pod request, with the id of its trace. */
-export interface AskedOfPod {
+export interface PodRequestSummary {
   readonly id: string;
   readonly text: string;
 }
@@ -55,7 +55,7 @@ export interface View {
   readonly frameCount: number;
   frames(query: FrameQuery): AsyncIterable<Frame>;
   requests(query: RequestQuery): Promise<readonly RequestRow[]>;
-  latencies(query: LatencyQuery): readonly LatencyPart[];
+  latencies(query: LatencyQuery): readonly LatencyBucket[];
   story(id: string): Promise<RequestStory | null>;
   decisions(): Promise<Decisions>;
 }
@@ -65,7 +65,7 @@ export class ViewError extends Error {
   override readonly name = 'ViewError';
 }
 
-export function isWanted(
+export function matchesQuery(
   request: Pick<RequestRow, 'askedUs' | 'endedUs' | 'outcome' | 'cluster' | 'model'>,
   query: RequestQuery,
 ): boolean {

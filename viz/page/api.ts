@@ -2,34 +2,34 @@ import { io } from 'socket.io-client';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import type { StatusView } from '../data/status-view.ts';
-import type { Latencies, LatencyPart } from '../data/latencies.ts';
+import type { Latencies, LatencyBucket } from '../data/latencies.ts';
 import type { Money } from '../data/money.ts';
 import type { RunEvent } from '../data/run-events.ts';
 import type { Explanation, RequestRow } from '../data/view.ts';
 import type { RunSummary } from './store.ts';
 
 /** The server merges frames so that a long run fits within this limit. */
-const MOST_FRAMES = 7_200;
+const MAX_FRAMES = 7_200;
 
 /** The id of the run or live federation that was being served when the dashboard loaded. */
 export let runId = '';
 
 /** The server is unreachable, or now serves another run. Callers keep showing the last data received. */
-export class NotHeard extends Error {
+export class ServerUnreachable extends Error {
   override readonly name = 'NotHeard';
 }
 
 let onHeard: (isHeard: boolean) => void = () => undefined;
 
 /** Registers a listener that is told after each fetch whether the server responded. */
-export function watchLine(listener: (isHeard: boolean) => void): void {
+export function watchConnection(listener: (isHeard: boolean) => void): void {
   onHeard = listener;
 }
 
 async function ask(path: string): Promise<Response> {
   const response = await fetch(path).catch(() => null);
   onHeard(response !== null);
-  if (response === null) throw new NotHeard('The server is not responding.');
+  if (response === null) throw new ServerUnreachable('The server is not responding.');
   checkRun(response);
   return response;
 }
@@ -42,7 +42,7 @@ function checkRun(response: Response): void {
   // The URL fragment refers to the previous run.
   history.replaceState(null, '', location.pathname);
   location.reload();
-  throw new NotHeard('The server is now serving a different run.');
+  throw new ServerUnreachable('The server is now serving a different run.');
 }
 
 export async function fetchHeader(): Promise<FrameHeader & { readonly frameCount: number }> {
@@ -50,7 +50,7 @@ export async function fetchHeader(): Promise<FrameHeader & { readonly frameCount
 }
 
 export async function fetchFrames(frameCount: number): Promise<Frame[]> {
-  const every = Math.max(1, Math.ceil(frameCount / MOST_FRAMES));
+  const every = Math.max(1, Math.ceil(frameCount / MAX_FRAMES));
   return (await fetchJson(`api/frames?every=${every}`)) as Frame[];
 }
 
@@ -63,7 +63,7 @@ export async function fetchSummary(): Promise<RunSummary | null> {
 /** A pseudo-outcome that selects requests still in progress. */
 export const WAITING = 'waiting';
 
-export interface RowsWanted {
+export interface RowQuery {
   /** The range of end times. For `WAITING`, `untilUs` is the time at which the requests are in progress. */
   readonly fromUs?: number;
   readonly untilUs: number;
@@ -74,7 +74,7 @@ export interface RowsWanted {
   readonly order: 'last' | 'slowest';
 }
 
-export async function fetchRows(wanted: RowsWanted, limit: number): Promise<RequestRow[]> {
+export async function fetchRows(wanted: RowQuery, limit: number): Promise<RequestRow[]> {
   const { fromUs = 0, untilUs, outcome, from, model, order } = wanted;
   const query = queryOf({ from: fromUs, until: untilUs, cluster: from, model, order, limit });
   if (outcome === WAITING) query.set('open', 'true');
@@ -86,10 +86,10 @@ export async function fetchRows(wanted: RowsWanted, limit: number): Promise<Requ
 export async function fetchLatencyParts(
   [fromUs, untilUs]: readonly [number, number],
   parts: number,
-  { from, model }: Pick<RowsWanted, 'from' | 'model'>,
-): Promise<LatencyPart[]> {
+  { from, model }: Pick<RowQuery, 'from' | 'model'>,
+): Promise<LatencyBucket[]> {
   const query = queryOf({ from: fromUs, until: untilUs, parts, cluster: from, model });
-  return (await fetchJson(`api/latencies/parts?${query}`)) as LatencyPart[];
+  return (await fetchJson(`api/latencies/parts?${query}`)) as LatencyBucket[];
 }
 
 /** Builds a query string. Numbers are rounded down, and undefined values are omitted. */
@@ -118,7 +118,7 @@ export async function fetchEvents(): Promise<RunEvent[]> {
   return (await fetchJson('api/events')) as RunEvent[];
 }
 
-export async function fetchStory(id: string): Promise<RequestStory> {
+export async function fetchTrace(id: string): Promise<RequestStory> {
   return (await fetchJson(`api/requests/${encodeURIComponent(id)}`)) as RequestStory;
 }
 
@@ -127,12 +127,12 @@ export async function fetchStatus(untilUs: number): Promise<StatusView> {
 }
 
 /** Fetches the `watershed why` explanation of a subject. */
-export async function fetchReasons(subject: string, name: string, untilUs: number): Promise<Explanation> {
+export async function fetchExplanation(subject: string, name: string, untilUs: number): Promise<Explanation> {
   const query = new URLSearchParams({ subject, name, until: String(Math.floor(untilUs)) });
   return (await fetchJson(`api/why?${query}`)) as Explanation;
 }
 
-export interface News {
+export interface LiveHandlers {
   frame(frame: Frame): void;
   /** Called when requests have completed. */
   requests(): void;
@@ -140,7 +140,7 @@ export interface News {
   line(isUp: boolean): void;
 }
 
-export function listen(news: News): void {
+export function listen(news: LiveHandlers): void {
   const socket = io({ transports: ['websocket'] });
   socket.on('frame', (frame: Frame) => news.frame(frame));
   socket.on('requests', () => news.requests());

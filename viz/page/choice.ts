@@ -1,7 +1,7 @@
 import type { Store } from './store.ts';
 
 /** Creates a dropdown bound to a URL option. The first entry is the default, and entries may be added later. */
-export function drawChoice(
+export function drawDropdown(
   { store, signal }: { readonly store: Store; readonly signal: AbortSignal },
   option: string,
   label: string,

@@ -1,23 +1,23 @@
 /** Describes proposals, their changes and their outcomes in English. */
 import type {
   Decisions,
-  ProposalStory,
-  ToldChange,
-  ToldEntry,
-  ToldTally,
+  ProposalHistory,
+  ChangeRecord,
+  EntryRecord,
+  TallyRecord,
 } from '../../sim/record/decisions.ts';
 import { formatClock } from '../words/clock.ts';
 import { describePrices } from '../words/money.ts';
 import { SHARE_NAMES } from '../words/shares.ts';
 import {
-  endOf,
-  findCount,
+  votingDeadline,
+  findDecidingEntry,
   findRules,
-  findStanding,
+  findStatus,
   findTally,
   findVoters,
   isContested,
-  type Standing,
+  type ProposalStatus,
 } from './proposal-status.ts';
 import { countOf } from '../words/sentences.ts';
 
@@ -30,7 +30,7 @@ const UNITS = [
 ] as const;
 
 /** Formats a duration, e.g. `20 s` or `7 d`. Durations of 10 s or more are rounded to whole seconds. */
-export function sayDuration(us: number | null): string {
+export function formatDuration(us: number | null): string {
   if (us === null || us === Number.MAX_SAFE_INTEGER) return 'permanent';
   if (us === 0) return '0 s';
   const rounded = us >= 10_000_000 ? Math.round(us / 1_000_000) * 1_000_000 : us;
@@ -38,19 +38,19 @@ export function sayDuration(us: number | null): string {
   return `${Math.round(rounded / size)} ${unit}`;
 }
 
-export function sayShare(ppm: number): string {
+export function formatShare(ppm: number): string {
   return SHARE_NAMES[ppm] ?? `${Math.round(ppm / 100) / 100} %`;
 }
 
 /** Formats a setting's value. The suffix of the setting's name (`Us`, `Ppm`) gives the unit. */
-export function sayValue({ what, name }: ToldChange, value: number | null): string {
+export function formatValue({ what, name }: ChangeRecord, value: number | null): string {
   if (value === null) return 'as configured';
   const [off, on] = SWITCHES[what] ?? [];
   if (on !== undefined) return value === 1 ? on : off;
   if (name.endsWith('.endsEarly')) return value === 1 ? 'yes' : 'no';
   const ofWhat = name.replace(/\.(least|most)$/, '');
-  if (ofWhat.endsWith('Us')) return sayDuration(value);
-  return ofWhat.endsWith('Ppm') ? sayShare(value) : String(value);
+  if (ofWhat.endsWith('Us')) return formatDuration(value);
+  return ofWhat.endsWith('Ppm') ? formatShare(value) : String(value);
 }
 
 /** Labels for the values 0 and 1 of each on/off setting. */
@@ -69,7 +69,7 @@ const SWITCHES: Readonly<Record<string, readonly [off: string, on: string]>> = {
 };
 
 /** Names the setting or operator that a change affects. */
-export function sayThing({ what, name, operator }: ToldChange): string {
+export function describeTarget({ what, name, operator }: ChangeRecord): string {
   if (operator !== null) return operator;
   switch (what) {
     case 'track': {
@@ -108,9 +108,9 @@ function wordsOf(name: string): string {
   return name.replace(/(Us|Ppm|Bytes)$/, '').replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
 
-export function sayChange(change: ToldChange, { proposals }: Decisions): string {
+export function describeChange(change: ChangeRecord, { proposals }: Decisions): string {
   const { what, name, value, before, prices } = change;
-  if (prices !== undefined) return `${sayThing(change)}: ${describePrices(prices, prices.currency)}`;
+  if (prices !== undefined) return `${describeTarget(change)}: ${describePrices(prices, prices.currency)}`;
   if (what === 'admit-operator') return `${change.operator} becomes an operator`;
   if (what === 'remove-operator') return `${change.operator} is removed as an operator`;
   if (what === 'stand') return `${change.operator} is a candidate for the council`;
@@ -122,11 +122,11 @@ export function sayChange(change: ToldChange, { proposals }: Decisions): string 
   }
   if (what === 'confirm')
     return `the decision “${proposals.find(({ id }) => id === name)?.title ?? name}” becomes permanent`;
-  const instead = before === null || before === value ? '' : ` instead of ${sayValue(change, before)}`;
-  return `${sayThing(change)}: ${sayValue(change, value)}${instead}`;
+  const instead = before === null || before === value ? '' : ` instead of ${formatValue(change, before)}`;
+  return `${describeTarget(change)}: ${formatValue(change, value)}${instead}`;
 }
 
-export const STANDING_LABELS: Readonly<Record<Standing, string>> = {
+export const STATUS_LABELS: Readonly<Record<ProposalStatus, string>> = {
   later: 'not proposed yet',
   discussed: 'in discussion',
   voting: 'voting',
@@ -140,17 +140,17 @@ export const STANDING_LABELS: Readonly<Record<Standing, string>> = {
 };
 
 /** Returns the heading above the explanation of a proposal's status. */
-export function askWhy(standing: Standing): string {
+export function statusHeading(standing: ProposalStatus): string {
   if (standing === 'passed') return 'Why did it pass?';
   return standing === 'rejected' || standing === 'no quorum' ? 'Why did it fail?' : 'Current status';
 }
 
 /** Explains a proposal's status at the given time. */
-export function tellStanding(decisions: Decisions, proposal: ProposalStory, atUs: number): string[] {
+export function explainStatus(decisions: Decisions, proposal: ProposalHistory, atUs: number): string[] {
   const { opensUs, closesUs, droppedUs, proposedUs } = proposal;
-  const standing = findStanding(proposal, atUs);
+  const standing = findStatus(proposal, atUs);
   const tally = findTally(proposal, atUs);
-  const untilUs = endOf(proposal, atUs);
+  const untilUs = votingDeadline(proposal, atUs);
   const extended =
     untilUs === closesUs
       ? []
@@ -171,19 +171,23 @@ export function tellStanding(decisions: Decisions, proposal: ProposalStory, atUs
     case 'overruled':
       return ['Validators signed a conflicting decision, and the operators chose that one.'];
     case 'voting':
-      return [...extended, `Voting closes at ${formatClock(untilUs)}.`, ...tellForecast(tally)];
+      return [...extended, `Voting closes at ${formatClock(untilUs)}.`, ...describeForecast(tally)];
     case 'counting':
-      return [...extended, `Voting closed at ${formatClock(untilUs)}.`, tellPolls(decisions, proposal, atUs)];
+      return [
+        ...extended,
+        `Voting closed at ${formatClock(untilUs)}.`,
+        describePolls(decisions, proposal, atUs),
+      ];
     default:
-      return [...extended, ...tellCount(decisions, proposal, findCount(proposal, atUs)!, atUs)];
+      return [...extended, ...explainResult(decisions, proposal, findDecidingEntry(proposal, atUs)!, atUs)];
   }
 }
 
-function tellForecast(tally: ToldTally | null): string[] {
+function describeForecast(tally: TallyRecord | null): string[] {
   if (tally === null) return [];
   const { yes, no, abstained, votesNeeded, yesNeeded } = tally;
   const missing = votesNeeded - (yes + no + abstained);
-  const soFar = `So far ${tellVotes(tally)}.`;
+  const soFar = `So far ${describeTally(tally)}.`;
   if (missing > 0)
     return [soFar, `It needs ${countOf(missing, 'more vote')} to reach the quorum of ${votesNeeded}.`];
   return [
@@ -194,12 +198,12 @@ function tellForecast(tally: ToldTally | null): string[] {
   ];
 }
 
-function tellVotes({ yes, no, abstained, electorate }: ToldTally): string {
+function describeTally({ yes, no, abstained, electorate }: TallyRecord): string {
   const abstentions = abstained === 0 ? '' : `, ${abstained} abstained`;
   return `${yes + no + abstained} of ${electorate} operators voted: ${yes} yes, ${no} no${abstentions}`;
 }
 
-function tellPolls(decisions: Decisions, { cluster, polls }: ProposalStory, atUs: number): string {
+function describePolls(decisions: Decisions, { cluster, polls }: ProposalHistory, atUs: number): string {
   const { quorum = 0, operators = [] } = findRules(decisions, cluster, atUs) ?? {};
   const heard = new Set(polls.filter((poll) => poll.atUs <= atUs).map(({ operator }) => operator));
   if (heard.size >= quorum)
@@ -208,10 +212,15 @@ function tellPolls(decisions: Decisions, { cluster, polls }: ProposalStory, atUs
   return `${heard.size} of the ${quorum} required validators have reported their ballots. Waiting for ${silent.join(', ')}.`;
 }
 
-function tellCount(decisions: Decisions, proposal: ProposalStory, count: ToldEntry, atUs: number): string[] {
+function explainResult(
+  decisions: Decisions,
+  proposal: ProposalHistory,
+  count: EntryRecord,
+  atUs: number,
+): string[] {
   const { yes, no, abstained, votesNeeded, yesNeeded, outcome, height, contestedUs } = count;
   const when = `Decision ${height}, at ${formatClock(count.atUs)}.`;
-  const votes = `${tellVotes(count)}.`;
+  const votes = `${describeTally(count)}.`;
   const hasQuorum = yes + no + abstained >= votesNeeded;
   const whys = [
     when,
@@ -231,11 +240,15 @@ function tellCount(decisions: Decisions, proposal: ProposalStory, count: ToldEnt
     ];
   if (contestedUs !== null && contestedUs <= atUs)
     whys.push('There was a conflicting entry, and the operators chose this one.');
-  return outcome === 'passed' ? [...whys, tellEffect(decisions, proposal, atUs)] : whys;
+  return outcome === 'passed' ? [...whys, describeEffect(decisions, proposal, atUs)] : whys;
 }
 
 /** Describes whether a passed proposal is in force at the given time. */
-function tellEffect(decisions: Decisions, { id, cluster, changes }: ProposalStory, atUs: number): string {
+function describeEffect(
+  decisions: Decisions,
+  { id, cluster, changes }: ProposalHistory,
+  atUs: number,
+): string {
   if (changes.every(({ what }) => what === 'confirm')) return 'The confirmed decision stays in force.';
   const settings = findRules(decisions, cluster, atUs)?.settings ?? [];
   const own = settings.filter((setting) => setting.proposal === id);
@@ -254,16 +267,16 @@ function tellEffect(decisions: Decisions, { id, cluster, changes }: ProposalStor
 }
 
 /** Lists the voters, with one line per choice. */
-export function tellVoters(decisions: Decisions, proposal: ProposalStory, atUs: number): string[] {
+export function describeVoters(decisions: Decisions, proposal: ProposalHistory, atUs: number): string[] {
   const lines = new Map<string, string[]>();
   for (const { name, said, to } of findVoters(decisions, proposal, atUs)) {
-    const label = said === 'delegates' ? `delegated to ${to}` : SAID_LABELS[said];
+    const label = said === 'delegates' ? `delegated to ${to}` : VOTE_LABELS[said];
     lines.set(label, [...(lines.get(label) ?? []), name]);
   }
   return [...lines].map(([label, names]) => `${label}: ${names.join(', ')}`);
 }
 
-export const SAID_LABELS = {
+export const VOTE_LABELS = {
   yes: 'yes',
   no: 'no',
   abstains: 'abstains',

@@ -1,15 +1,15 @@
 import { type ScaleLinear, type Selection } from 'd3';
 import { formatClock } from '../words/clock.ts';
-import type { Happening } from './store.ts';
+import type { TimelineEvent } from './store.ts';
 
 /** A timeline marker for nearby events of the same kind. */
 export interface EventMark {
   readonly x: number;
-  readonly kind: Happening['kind'];
-  readonly events: readonly Happening[];
+  readonly kind: TimelineEvent['kind'];
+  readonly events: readonly TimelineEvent[];
 }
 
-export const EVENT_LABELS: Readonly<Record<Happening['kind'], string>> = {
+export const EVENT_LABELS: Readonly<Record<TimelineEvent['kind'], string>> = {
   violation: 'invariant violated',
   release: 'release',
   rollback: 'rolled back',
@@ -26,7 +26,7 @@ export const EVENT_LABELS: Readonly<Record<Happening['kind'], string>> = {
   up: 'came back up',
 };
 /** Shapes distinguish the kinds without relying on colour. Departures point down, and arrivals point up. */
-const SHAPES: Readonly<Record<Happening['kind'], string>> = {
+const SHAPES: Readonly<Record<TimelineEvent['kind'], string>> = {
   violation: 'M-4.5,-3L-3,-4.5L0,-1.5L3,-4.5L4.5,-3L1.5,0L4.5,3L3,4.5L0,1.5L-3,4.5L-4.5,3L-1.5,0Z',
   release: 'M0,-5L5,0L0,5L-5,0Z',
   rollback: 'M4,-4.5V4.5L-4,0Z',
@@ -42,15 +42,15 @@ const SHAPES: Readonly<Record<Happening['kind'], string>> = {
   down: 'M0,4L4,-3H-4Z',
   up: 'M0,-4L4,3H-4Z',
 };
-const MEMBERS: readonly Happening['kind'][] = ['joined', 'dead', 'left', 'back', 'down', 'up'];
+const MEMBERS: readonly TimelineEvent['kind'][] = ['joined', 'dead', 'left', 'back', 'down', 'up'];
 /** Markers of the same kind are merged if they are closer than this, in px. */
 const PITCH = 10;
 /** Maximum number of events in a tooltip. */
-const MOST_TOLD = 8;
+const MAX_TOOLTIP_EVENTS = 8;
 
-function gatherEvents(events: readonly Happening[], x: (timeUs: number) => number): EventMark[] {
-  const marks: { x: number; kind: Happening['kind']; events: Happening[] }[] = [];
-  const last = new Map<Happening['kind'], (typeof marks)[number]>();
+function gatherEvents(events: readonly TimelineEvent[], x: (timeUs: number) => number): EventMark[] {
+  const marks: { x: number; kind: TimelineEvent['kind']; events: TimelineEvent[] }[] = [];
+  const last = new Map<TimelineEvent['kind'], (typeof marks)[number]>();
   for (const event of events) {
     const at = x(event.atUs);
     const near = last.get(event.kind);
@@ -67,7 +67,7 @@ function gatherEvents(events: readonly Happening[], x: (timeUs: number) => numbe
 
 export function drawEventMarks(
   parent: Selection<SVGGElement, unknown, null, undefined>,
-  events: readonly Happening[],
+  events: readonly TimelineEvent[],
   x: ScaleLinear<number, number>,
   y: number,
 ): void {
@@ -84,7 +84,7 @@ export function drawEventMarks(
 }
 
 export function describeEvents({ kind, events }: EventMark): string[] {
-  const told = events.slice(0, MOST_TOLD).map(({ text }) => text);
+  const told = events.slice(0, MAX_TOOLTIP_EVENTS).map(({ text }) => text);
   const rest = events.length - told.length;
   const heading = `${formatClock(events[0].atUs)}: ${EVENT_LABELS[kind]}`;
   return [heading, ...told, ...(rest > 0 ? [`and ${rest} more`] : [])];

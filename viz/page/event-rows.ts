@@ -1,12 +1,12 @@
 import { formatClock } from '../words/clock.ts';
 import { textOf } from './elements.ts';
 import { EVENT_LABELS } from './event-marks.ts';
-import type { Happening, ShownFault, Subject } from './store.ts';
+import type { TimelineEvent, ShownFault, Subject } from './store.ts';
 
 /** An event or an injected fault in the event list. */
 export interface EventRow {
   readonly atUs: number;
-  readonly kind: Happening['kind'] | 'fault';
+  readonly kind: TimelineEvent['kind'] | 'fault';
   readonly text: string;
   readonly subject: Subject | null;
 }

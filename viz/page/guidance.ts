@@ -1,21 +1,21 @@
 /** A council's decisions apply in the clusters that follow it, unless a cluster overrides them (R8.2-4). */
-import type { Decisions, RulesStory, ToldSetting } from '../../sim/record/decisions.ts';
+import type { Decisions, RulesSnapshot, SettingRecord } from '../../sim/record/decisions.ts';
 import { findRules } from './proposal-status.ts';
 
 /** The kinds of council decision that affect clusters. Other kinds concern only the council. */
 const ACTING = ['parameter', 'limit', 'export', 'peering', 'model', 'release', 'protocol'];
 
-export interface Guidance {
-  readonly held: readonly ToldSetting[];
+export interface CouncilSettings {
+  readonly held: readonly SettingRecord[];
   /** Council decisions that the cluster has overridden. */
-  readonly refused: readonly ToldSetting[];
+  readonly refused: readonly SettingRecord[];
 }
 
-export function findGuidance(
+export function findCouncilSettings(
   decisions: Decisions,
-  { cluster, settings }: RulesStory,
+  { cluster, settings }: RulesSnapshot,
   atUs: number,
-): Guidance {
+): CouncilSettings {
   const isFollowing = settings.some(
     ({ what, name, value }) => what === 'join' && value === 1 && name.startsWith('council '),
   );
@@ -24,7 +24,7 @@ export function findGuidance(
     ({ what, name, value }) =>
       ACTING.includes(what) && value !== null && !(what === 'peering' && name === cluster),
   );
-  const ownOf = (one: ToldSetting): ToldSetting[] =>
+  const ownOf = (one: SettingRecord): SettingRecord[] =>
     settings.filter((own) => own.value !== null && (isSame(own, one) || isBeyond(own, one)));
   return {
     held: acting.filter((one) => ownOf(one).length === 0),
@@ -32,11 +32,11 @@ export function findGuidance(
   };
 }
 
-function isSame(one: ToldSetting, other: ToldSetting): boolean {
+function isSame(one: SettingRecord, other: SettingRecord): boolean {
   return one.what === other.what && one.name === other.name;
 }
 
-function isBeyond({ what, name, value }: ToldSetting, limit: ToldSetting): boolean {
+function isBeyond({ what, name, value }: SettingRecord, limit: SettingRecord): boolean {
   if (what !== 'parameter' || limit.what !== 'limit') return false;
   return limit.name === `${name}.most`
     ? value! > limit.value!

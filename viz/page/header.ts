@@ -6,7 +6,7 @@ import type { Store } from './store.ts';
 const SIGNS: Readonly<Record<string, string>> = { pass: '✓', violated: '✕', stalled: '‖', live: '●' };
 
 /** Draws the header: the scenario name, the data source and the verdict. */
-export function drawMasthead(store: Store): void {
+export function drawHeader(store: Store): void {
   const { header, summary } = store;
   document.title = `${header.name} – Watershed`;
   document.querySelector('.bar h1')!.textContent = header.name;
@@ -54,7 +54,7 @@ function factOf(name: string, value: string): HTMLElement {
 }
 
 /** Shows the state of the connection to a live federation's server. */
-export function showLine(isUp: boolean): void {
+export function showConnection(isUp: boolean): void {
   const verdict = document.querySelector<HTMLElement>('.verdict')!;
   verdict.className = `verdict ${isUp ? 'live' : 'interrupted'}`;
   verdict.dataset['value'] = isUp ? 'live' : 'interrupted';
@@ -62,12 +62,12 @@ export function showLine(isUp: boolean): void {
   showNotice(isUp ? null : 'Connection to the server lost; reconnecting. Showing the last data received.');
 }
 
-const SILENCE = 'The server is not responding. Showing the last data received.';
+const UNREACHABLE = 'The server is not responding. Showing the last data received.';
 
 /** Shows or clears the warning that a recorded run's server is not responding. */
-export function showSilence(isSilent: boolean): void {
-  const isShown = document.querySelector('.notice')!.textContent === SILENCE;
-  if (isSilent !== isShown) showNotice(isSilent ? SILENCE : null);
+export function showUnreachable(isSilent: boolean): void {
+  const isShown = document.querySelector('.notice')!.textContent === UNREACHABLE;
+  if (isSilent !== isShown) showNotice(isSilent ? UNREACHABLE : null);
 }
 
 /** Shows a notice below the header. Null hides it. */

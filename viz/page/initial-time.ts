@@ -1,8 +1,8 @@
 import type { Frame } from '../../sim/record/frame.ts';
-import type { Happening, Store } from './store.ts';
+import type { TimelineEvent, Store } from './store.ts';
 
 /** Event kinds to open on if the run has no faults or violations, most interesting first. */
-const TURNS: readonly Happening['kind'][] = [
+const NOTABLE_EVENTS: readonly TimelineEvent['kind'][] = [
   'rollback',
   'trust',
   'certificate',
@@ -18,7 +18,7 @@ const LATER_US = 1_000_000;
  * Chooses the time at which the dashboard opens. In order of preference: the first violation, the worst moment during a
  * fault, a notable event, or the peak load.
  */
-export function findTellingMoment(store: Store): number {
+export function chooseInitialTime(store: Store): number {
   const { happenings, frames, faults } = store;
   const violation = happenings.find(({ kind }) => kind === 'violation');
   // The effects of the violation appear in the next frame.
@@ -27,9 +27,9 @@ export function findTellingMoment(store: Store): number {
   const during = frames.filter(({ timeUs }) =>
     faults.some(({ atUs, untilUs }) => timeUs >= atUs + LATER_US && timeUs < (untilUs ?? Infinity)),
   );
-  const worst = findMost(during, harmIn);
+  const worst = findMost(during, severityOf);
   if (worst !== null) return worst.timeUs;
-  for (const kind of TURNS) {
+  for (const kind of NOTABLE_EVENTS) {
     const turn = happenings.findLast((one) => one.kind === kind);
     if (turn !== undefined) return turn.atUs;
   }
@@ -37,7 +37,7 @@ export function findTellingMoment(store: Store): number {
 }
 
 /** Scores a frame by its partitioned links, nodes that are not up, and failure rate. */
-function harmIn({ states, cuts, outcomes }: Frame): number {
+function severityOf({ states, cuts, outcomes }: Frame): number {
   const { OK = 0, ...errors } = outcomes;
   const failed = sumOf(Object.values(errors));
   return cuts.length + states.filter((state) => state !== 'up').length + failed / (OK + failed + 1);

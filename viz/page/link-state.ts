@@ -47,7 +47,7 @@ export function titleOfLink({ clusters }: FrameHeader, { left, right }: LinkStat
 }
 
 /** Sets each link's `cut` and `silence` from a frame. A null frame clears them. */
-export function findCuts(links: readonly LinkState[], frame: Frame | null): void {
+export function markPartitions(links: readonly LinkState[], frame: Frame | null): void {
   const cuts = new Set(frame?.cuts.map(([from, to]) => `${from} ${to}`));
   const silent = new Set(frame?.silent?.map(([by, of]) => `${of} ${by}`));
   for (const link of links) {

@@ -1,4 +1,4 @@
-import type { Decisions, ProposalStory } from '../../sim/record/decisions.ts';
+import type { Decisions, ProposalHistory } from '../../sim/record/decisions.ts';
 import type { Store } from './store.ts';
 import { fetchDecisions } from './api.ts';
 
@@ -11,6 +11,6 @@ export async function loadDecisions({ isLive }: Store): Promise<Decisions> {
 }
 
 /** Looks up a proposal in the most recently loaded decisions. */
-export function findProposal(id: string): ProposalStory | undefined {
+export function findProposal(id: string): ProposalHistory | undefined {
   return last?.proposals.find((one) => one.id === id);
 }

@@ -1,16 +1,16 @@
 /** Dashboard entry point. `Store` holds the data and UI state. The views, timeline and inspector subscribe to it. */
 import './style.css';
-import { followAddress } from './url-state.ts';
+import { syncWithUrl } from './url-state.ts';
 import { followSelection } from './inspector/side.ts';
-import { Story } from './inspector/request-trace.ts';
+import { TracePanel } from './inspector/request-trace.ts';
 import { WhyPanel } from './inspector/why-panel.ts';
-import { drawMasthead, showLine, showNotice, showSilence } from './header.ts';
+import { drawHeader, showConnection, showNotice, showUnreachable } from './header.ts';
 import { Player } from './player.ts';
 import { Store } from './store.ts';
 import { Timeline } from './timeline.ts';
 import { ViewSwitch } from './view-switch.ts';
 import { VIEWS } from './views.ts';
-import { fetchEvents, fetchFrames, fetchHeader, fetchSummary, listen, watchLine } from './api.ts';
+import { fetchEvents, fetchFrames, fetchHeader, fetchSummary, listen, watchConnection } from './api.ts';
 
 async function start(): Promise<void> {
   const header = await fetchHeader();
@@ -20,25 +20,25 @@ async function start(): Promise<void> {
     fetchEvents(),
   ]);
   const store = new Store(header, summary, frames, events);
-  drawMasthead(store);
+  drawHeader(store);
   const views = new ViewSwitch(store, VIEWS);
   new Player(store);
   new Timeline(store);
-  new Story(store);
+  new TracePanel(store);
   new WhyPanel(store);
   followSelection(store);
-  if (store.isLive) followNews(store);
-  else watchLine((isHeard) => showSilence(!isHeard));
-  await followAddress(store, views);
+  if (store.isLive) followLive(store);
+  else watchConnection((isHeard) => showUnreachable(!isHeard));
+  await syncWithUrl(store, views);
   document.documentElement.dataset['ready'] = 'true';
 }
 
-function followNews(store: Store): void {
+function followLive(store: Store): void {
   listen({
     frame: (frame) => store.addFrame(frame),
     requests: () => store.tell('requests'),
     line: (isUp) => {
-      showLine(isUp);
+      showConnection(isUp);
       // Fetch the frames that were pushed while the socket was not connected.
       if (isUp) void catchUp(store);
     },

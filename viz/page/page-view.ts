@@ -9,11 +9,11 @@ export interface PageView {
   /** Returns true if there is data for this view; otherwise its tab is hidden. Called again for each new frame. */
   isFor(store: Store): boolean;
   /** Renders the view and subscribes to the store. The caller removes the view's elements when it closes. */
-  mount(place: Place): void;
+  mount(place: ViewContext): void;
 }
 
 /** The containers and state that a view is mounted with. */
-export interface Place {
+export interface ViewContext {
   readonly store: Store;
   /** The main area, above the timeline. */
   readonly main: HTMLElement;

@@ -2,7 +2,7 @@
  * Returns a throttled trigger for `ask`. Calls never overlap and are at least `pauseMs` apart. Triggers during a call
  * cause one more call, unless `signal` is aborted.
  */
-export function askAgain(ask: () => Promise<void>, pauseMs: number, signal?: AbortSignal): () => void {
+export function throttleFetch(ask: () => Promise<void>, pauseMs: number, signal?: AbortSignal): () => void {
   let isAsking = false;
   let isStale = false;
   const refresh = async (): Promise<void> => {

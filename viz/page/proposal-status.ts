@@ -1,18 +1,18 @@
 /** Computes the status of proposals and rules at a given time. */
 import type {
   Decisions,
-  ProposalStory,
-  RulesStory,
-  ToldBallot,
-  ToldEntry,
-  ToldTally,
+  ProposalHistory,
+  RulesSnapshot,
+  BallotRecord,
+  EntryRecord,
+  TallyRecord,
 } from '../../sim/record/decisions.ts';
 
 /**
  * `later`: not proposed yet. `contested`: the decision log has a conflicting entry at the same position. `overruled`:
  * the operators chose the conflicting entry.
  */
-export type Standing =
+export type ProposalStatus =
   | 'later'
   | 'discussed'
   | 'voting'
@@ -25,65 +25,67 @@ export type Standing =
   | 'dropped';
 
 /** Returns the log entry that has decided the proposal by `atUs`, or null. Voting extensions do not count. */
-export function findCount({ entries }: ProposalStory, atUs: number): ToldEntry | null {
+export function findDecidingEntry({ entries }: ProposalHistory, atUs: number): EntryRecord | null {
   const heard = entries.filter((entry) => entry.atUs <= atUs && entry.outcome !== 'extended');
   return heard.findLast((entry) => entry.stands || !isSettled(entry, atUs)) ?? null;
 }
 
-function isSettled({ settledUs }: ToldEntry, atUs: number): boolean {
+function isSettled({ settledUs }: EntryRecord, atUs: number): boolean {
   return settledUs !== null && settledUs <= atUs;
 }
 
 /** Returns true if the entry is in a conflict that the operators have not resolved by `atUs`. */
-export function isContested(entry: ToldEntry, atUs: number): boolean {
+export function isContested(entry: EntryRecord, atUs: number): boolean {
   return entry.contestedUs !== null && entry.contestedUs <= atUs && !isSettled(entry, atUs);
 }
 
 /** Returns the voting deadline as it was known at `atUs`. */
-export function endOf({ closesUs, extendedUs, entries }: ProposalStory, atUs: number): number {
+export function votingDeadline({ closesUs, extendedUs, entries }: ProposalHistory, atUs: number): number {
   const isExtended = entries.some((entry) => entry.outcome === 'extended' && entry.atUs <= atUs);
   return isExtended ? (extendedUs ?? closesUs) : closesUs;
 }
 
 /** Returns false for proposals that are only recorded, such as a decision made by another body. */
-export function isVotedOn({ opensUs, closesUs, said }: ProposalStory): boolean {
+export function isVotedOn({ opensUs, closesUs, said }: ProposalHistory): boolean {
   return closesUs > opensUs || said.length > 0;
 }
 
-export function findStanding(proposal: ProposalStory, atUs: number): Standing {
+export function findStatus(proposal: ProposalHistory, atUs: number): ProposalStatus {
   const { proposedUs, opensUs, droppedUs } = proposal;
   if (atUs < proposedUs) return 'later';
-  const count = findCount(proposal, atUs);
-  if (count !== null) return isContested(count, atUs) ? 'contested' : (count.outcome as Standing);
+  const count = findDecidingEntry(proposal, atUs);
+  if (count !== null) return isContested(count, atUs) ? 'contested' : (count.outcome as ProposalStatus);
   if (proposal.entries.some((entry) => isSettled(entry, atUs) && !entry.stands)) return 'overruled';
   if (droppedUs !== null && droppedUs <= atUs) return 'dropped';
   if (atUs < opensUs) return 'discussed';
-  return atUs < endOf(proposal, atUs) ? 'voting' : 'counting';
+  return atUs < votingDeadline(proposal, atUs) ? 'voting' : 'counting';
 }
 
 /** Returns the latest tally at `atUs`, or null if there is none. */
-export function findTally(proposal: ProposalStory, atUs: number): ToldTally | null {
-  return findCount(proposal, atUs) ?? proposal.tallies.findLast((tally) => tally.atUs <= atUs) ?? null;
+export function findTally(proposal: ProposalHistory, atUs: number): TallyRecord | null {
+  return (
+    findDecidingEntry(proposal, atUs) ?? proposal.tallies.findLast((tally) => tally.atUs <= atUs) ?? null
+  );
 }
 
 /** Returns the rules in force in a cluster, or null if it has no charter yet. */
-export function findRules({ rules }: Decisions, cluster: string, atUs: number): RulesStory | null {
+export function findRules({ rules }: Decisions, cluster: string, atUs: number): RulesSnapshot | null {
   return rules.findLast((one) => one.cluster === cluster && one.sinceUs <= atUs) ?? null;
 }
 
 /** An operator's vote. `twice` means that the operator cast conflicting ballots, which are void. */
-export type Said = ToldBallot['choice'] | 'twice' | 'nothing';
+export type Vote = BallotRecord['choice'] | 'twice' | 'nothing';
 
 export interface Voter {
   readonly name: string;
-  readonly said: Said;
+  readonly said: Vote;
   /** The delegate, if the vote is delegated. */
   readonly to: string | null;
   readonly atUs: number | null;
 }
 
-export function findVoters(decisions: Decisions, proposal: ProposalStory, atUs: number): Voter[] {
-  const untilUs = Math.min(atUs, findCount(proposal, atUs)?.atUs ?? atUs);
+export function findVoters(decisions: Decisions, proposal: ProposalHistory, atUs: number): Voter[] {
+  const untilUs = Math.min(atUs, findDecidingEntry(proposal, atUs)?.atUs ?? atUs);
   const { operators = [] } = findRules(decisions, proposal.cluster, untilUs) ?? {};
   return operators
     .filter(({ votesFromUs }) => votesFromUs <= untilUs)

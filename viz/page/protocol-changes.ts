@@ -1,36 +1,36 @@
 /** Explains which conditions a passed protocol change must still meet before it takes effect. */
-import type { Decisions, ProposalStory, ToldChange } from '../../sim/record/decisions.ts';
+import type { Decisions, ProposalHistory, ChangeRecord } from '../../sim/record/decisions.ts';
 import { formatClock } from '../words/clock.ts';
-import { findCount, findRules } from './proposal-status.ts';
+import { findDecidingEntry, findRules } from './proposal-status.ts';
 
 /** The number of implementations, and the share of ready clusters, that a change needs. */
 const PROGRAMS = 2;
 const READY = 0.8;
 
-interface Noted extends ToldChange {
+interface PassedChange extends ChangeRecord {
   readonly atUs: number;
   readonly height: number;
   readonly author: string;
 }
 
 /** Returns one sentence per unmet condition, or an empty list if the proposal is not a pending protocol change. */
-export function tellWaiting(decisions: Decisions, proposal: ProposalStory, atUs: number): string[] {
+export function describeConditions(decisions: Decisions, proposal: ProposalHistory, atUs: number): string[] {
   const change = proposal.changes.find(({ what, value }) => what === 'protocol' && value === 1);
-  const count = findCount(proposal, atUs);
+  const count = findDecidingEntry(proposal, atUs);
   if (change === undefined || count?.outcome !== 'passed') return [];
   const rules = findRules(decisions, proposal.cluster, atUs);
   if (rules?.settings.some((one) => one.proposal === proposal.id)) return [];
-  const noted = notedBy(decisions, proposal.cluster, atUs);
-  const about = (what: string): Noted[] =>
+  const noted = passedChanges(decisions, proposal.cluster, atUs);
+  const about = (what: string): PassedChange[] =>
     noted.filter((one) => one.what === what && one.name.split(' ')[0] === change.name);
   const objections = about('objection').filter(({ height }) => height > count.height);
-  const objectors = onAtLast(objections, ({ author }) => author);
+  const objectors = enabledKeys(objections, ({ author }) => author);
   const programs = new Set(about('implementation').map(({ name }) => name.split(' ')[1]));
-  const asked = onAtLast(
+  const asked = enabledKeys(
     noted.filter(({ what }) => what === 'cluster'),
     ({ name }) => name,
   );
-  const ready = onAtLast(about('ready'), ({ name }) => name.split(' ')[1]!).filter((one) =>
+  const ready = enabledKeys(about('ready'), ({ name }) => name.split(' ')[1]!).filter((one) =>
     asked.includes(one),
   );
   const timelockUs = rules?.tracks.find(({ name }) => name === proposal.track)?.timelockUs ?? 0;
@@ -49,11 +49,11 @@ export function tellWaiting(decisions: Decisions, proposal: ProposalStory, atUs:
 }
 
 /** Returns the changes that have passed in a cluster's decision log by `atUs`, in log order. */
-function notedBy({ proposals }: Decisions, cluster: string, atUs: number): Noted[] {
+function passedChanges({ proposals }: Decisions, cluster: string, atUs: number): PassedChange[] {
   return proposals
     .filter((one) => one.cluster === cluster)
     .flatMap((one) => {
-      const count = findCount(one, atUs);
+      const count = findDecidingEntry(one, atUs);
       if (count?.outcome !== 'passed') return [];
       return one.changes.map((change) => ({
         ...change,
@@ -66,7 +66,7 @@ function notedBy({ proposals }: Decisions, cluster: string, atUs: number): Noted
 }
 
 /** Returns the keys whose most recent change has the value 1. */
-function onAtLast(all: readonly Noted[], of: (one: Noted) => string): string[] {
+function enabledKeys(all: readonly PassedChange[], of: (one: PassedChange) => string): string[] {
   const last = new Map(all.map((one) => [of(one), one.value]));
   return [...last].filter(([, value]) => value === 1).map(([name]) => name);
 }

@@ -1,16 +1,16 @@
 /** Filters and actions shared by the request lists. */
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import type { RequestRow } from '../data/view.ts';
-import { drawChoice } from './choice.ts';
+import { drawDropdown } from './choice.ts';
 import { labelOf } from '../words/outcomes.ts';
-import type { Place } from './page-view.ts';
+import type { ViewContext } from './page-view.ts';
 import { labelOfCluster } from '../words/sentences.ts';
 import type { Store } from './store.ts';
 import { WAITING } from './api.ts';
 
-export function drawOutcomeChoice(place: Place): HTMLSelectElement {
+export function drawOutcomeChoice(place: ViewContext): HTMLSelectElement {
   const { store } = place;
-  return drawChoice(place, 'outcome', 'Outcome', () => [
+  return drawDropdown(place, 'outcome', 'Outcome', () => [
     ['All outcomes', ''],
     ...['OK', ...store.errors].map((code) => [labelOf(code), code] as const),
     // A live request has no trace until it completes.
@@ -18,8 +18,8 @@ export function drawOutcomeChoice(place: Place): HTMLSelectElement {
   ]);
 }
 
-export function drawHomeChoice(place: Place): HTMLSelectElement {
-  return drawChoice(place, 'from', 'Home cluster', () => [
+export function drawHomeChoice(place: ViewContext): HTMLSelectElement {
+  return drawDropdown(place, 'from', 'Home cluster', () => [
     ['All clusters', ''],
     ...place.store.header.clusters.map(({ name, label }) => [`from ${label}`, name] as const),
   ]);
@@ -33,7 +33,7 @@ export function openRequest(store: Store, { id, endedUs }: RequestRow): void {
 }
 
 /** Returns a request's home cluster, followed by the serving cluster if that differs. */
-export function wayOf(header: FrameHeader, { cluster, server }: RequestRow): string {
+export function describeRoute(header: FrameHeader, { cluster, server }: RequestRow): string {
   const there = header.nodes.find(({ name }) => name === server)?.cluster ?? cluster;
   const home = labelOfCluster(header, cluster);
   return there === cluster ? home : `${home} → ${labelOfCluster(header, there)}`;

@@ -4,7 +4,7 @@ type Item = HTMLElement | SVGElement;
  * Implements a roving tabindex: the items form one tab stop, and two keys move the focus between them. Returns a
  * function to call after the items are redrawn.
  */
-export function rove(
+export function rovingFocus(
   parent: Element,
   selector: string,
   [back, forth]: readonly [string, string],

@@ -30,7 +30,7 @@ export interface ShownFault extends PlannedFault {
 }
 
 /** A run event or a membership change. */
-export type Happening = Omit<RunEvent, 'kind'> & { readonly kind: EventKind | MemberChange['what'] };
+export type TimelineEvent = Omit<RunEvent, 'kind'> & { readonly kind: EventKind | MemberChange['what'] };
 
 /** Something that the inspector can show, e.g. a node or a pod. inspector/subjects.ts lists the kinds. */
 export interface Subject {
@@ -104,7 +104,7 @@ export class Store {
     this.summary = summary;
     this.events = events;
     this.trustEvents = events.filter(({ kind }) => kind === 'trust');
-    this.faults = faultsAsTheyCame(header, summary);
+    this.faults = injectedFaults(header, summary);
     this.isFollowing = header.source === 'live';
     this.setFrames(frames);
     this.positionUs = this.isFollowing ? this.endUs : this.startUs;
@@ -135,10 +135,10 @@ export class Store {
   }
 
   /** All events and membership changes, in time order. */
-  get happenings(): readonly Happening[] {
+  get happenings(): readonly TimelineEvent[] {
     const { nodes } = this.header;
     const ofMembers = this.frames.flatMap(({ changes = [] }) =>
-      changes.map(({ timeUs, node, what }): Happening => {
+      changes.map(({ timeUs, node, what }): TimelineEvent => {
         const { name, cluster } = nodes[node];
         const label = labelOfCluster(this.header, cluster);
         const subject = { kind: 'node' as const, name };
@@ -200,17 +200,17 @@ export class Store {
     if (frame.timeUs <= (this.frames.at(-1)?.timeUs ?? -1)) return;
     this.count(frame);
     if (this.held.length > MAX_FRAMES) this.setFrames(thinFrames(this.held));
-    this.goAlong();
+    this.followNewest();
   }
 
   /** Replaces the frames with the fetched ones, keeping any that were pushed during the fetch. */
   replaceFrames(fetched: readonly Frame[]): void {
     const lastUs = fetched.at(-1)?.timeUs ?? -1;
     this.setFrames([...fetched, ...this.held.filter(({ timeUs }) => timeUs > lastUs)]);
-    this.goAlong();
+    this.followNewest();
   }
 
-  private goAlong(): void {
+  private followNewest(): void {
     if (this.isFollowing) {
       this.positionUs = this.endUs;
       this.window.follow(this.endUs);
@@ -349,7 +349,7 @@ function isSame(one: Subject | null, other: Subject | null): boolean {
   return one?.kind === other?.kind && one?.name === other?.name;
 }
 
-function faultsAsTheyCame({ faults }: FrameHeader, summary: RunSummary | null): ShownFault[] {
+function injectedFaults({ faults }: FrameHeader, summary: RunSummary | null): ShownFault[] {
   return faults.flatMap((fault, i) => {
     const { beganUs, endedUs = null } = summary?.faults?.[i] ?? {};
     const number = i + 1;

@@ -1,8 +1,8 @@
 import { showNotice } from './header.ts';
 import type { Store, Subject } from './store.ts';
-import { findTellingMoment } from './initial-time.ts';
+import { chooseInitialTime } from './initial-time.ts';
 import type { ViewSwitch } from './view-switch.ts';
-import { fetchStory, runId } from './api.ts';
+import { fetchTrace, runId } from './api.ts';
 
 /** Minimum delay between URL updates during playback. */
 const PAUSE_MS = 400;
@@ -13,12 +13,12 @@ const EARLIER_KINDS = ['request', 'pod', 'model', 'node', 'agent', 'cluster', 'l
 
 /**
  * Synchronises the store with the URL fragment in both directions, so that links can be shared. Example:
- * `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`. If the URL has no time, `findTellingMoment` picks one.
+ * `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`. If the URL has no time, `chooseInitialTime` picks one.
  */
-export async function followAddress(store: Store, views: ViewSwitch): Promise<void> {
-  const isMomentNamed = await goThere(store, views);
+export async function syncWithUrl(store: Store, views: ViewSwitch): Promise<void> {
+  const isMomentNamed = await applyUrl(store, views);
   if (!isMomentNamed && !store.isLive) {
-    store.moveTo(findTellingMoment(store));
+    store.moveTo(chooseInitialTime(store));
     if (store.summary?.verdict === 'violated' && location.hash.length < 2)
       store.setOptions({ tab: 'events' });
   }
@@ -37,11 +37,11 @@ export async function followAddress(store: Store, views: ViewSwitch): Promise<vo
       history.replaceState(null, '', hashOf(store));
     }, PAUSE_MS);
   });
-  window.addEventListener('popstate', () => void goThere(store, views));
+  window.addEventListener('popstate', () => void applyUrl(store, views));
 }
 
 /** Applies the URL to the store. Returns true if the URL determines a time. */
-async function goThere(store: Store, views: ViewSwitch): Promise<boolean> {
+async function applyUrl(store: Store, views: ViewSwitch): Promise<boolean> {
   const wanted = new URLSearchParams(location.hash.slice(1));
   const run = wanted.get('run');
   if (run !== null && run !== runId) {
@@ -53,7 +53,7 @@ async function goThere(store: Store, views: ViewSwitch): Promise<boolean> {
   showNotice(null);
   const subject = subjectIn(wanted);
   const isRequest = subject?.kind === 'request';
-  const story = isRequest ? await fetchStory(subject.name).catch(() => null) : null;
+  const story = isRequest ? await fetchTrace(subject.name).catch(() => null) : null;
   const isMissing = isRequest && story === null;
   if (isMissing) showNotice(`This run has no request ${subject.name}.`);
   const seconds = Number(wanted.get('t') ?? NaN);

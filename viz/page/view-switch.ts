@@ -1,5 +1,5 @@
 import type { PageView } from './page-view.ts';
-import { rove } from './roving-focus.ts';
+import { rovingFocus } from './roving-focus.ts';
 import type { Store } from './store.ts';
 
 /** Shows a tab for each view that has data, and mounts the selected view. */
@@ -17,7 +17,7 @@ export class ViewSwitch {
   constructor(store: Store, views: readonly PageView[]) {
     this.store = store;
     this.views = views;
-    this.markTabs = rove(this.tabs, 'button', ['ArrowLeft', 'ArrowRight'], (tab) =>
+    this.markTabs = rovingFocus(this.tabs, 'button', ['ArrowLeft', 'ArrowRight'], (tab) =>
       store.showView((tab as HTMLElement).dataset['view']!),
     );
     this.show();

@@ -1,13 +1,13 @@
 import type { Fact } from '../../sim/record/frame.ts';
-import { at, gather, listOf } from './format.ts';
+import { at, groupByReason, listOf } from './format.ts';
 
 /** Explains an agent's history and current state. */
-export function tellAgent(facts: readonly Fact[]): string[] {
+export function explainAgent(facts: readonly Fact[]): string[] {
   if (facts.length === 0) return ['The agent had not been requested by then.'];
-  return facts.flatMap((fact) => [`${at(fact.timeUs)}  ${tellStep(fact)}`, ...tellOwners(fact)]);
+  return facts.flatMap((fact) => [`${at(fact.timeUs)}  ${describeStep(fact)}`, ...describeOwners(fact)]);
 }
 
-function tellStep({ what, about, why }: Fact): string {
+function describeStep({ what, about, why }: Fact): string {
   const host = about ?? 'nobody';
   switch (what) {
     case 'agent-asking':
@@ -23,8 +23,8 @@ function tellStep({ what, about, why }: Fact): string {
   }
 }
 
-function tellOwners({ others }: Fact): string[] {
-  return gather(
+function describeOwners({ others }: Fact): string[] {
+  return groupByReason(
     others,
     ({ reason }) => reason,
     ({ node }) => node,

@@ -11,7 +11,7 @@ export function at(timeUs: number): string {
 }
 
 /** Groups names by reason. */
-export function gather<T>(
+export function groupByReason<T>(
   items: readonly T[],
   reasonOf: (item: T) => string,
   nameOf: (item: T) => string,

@@ -3,7 +3,7 @@ import type { Histories } from '../data/histories.ts';
 import { at, listOf } from './format.ts';
 
 /** Explains which index nodes list a node in their directory, and why the others do not. */
-export function tellListing(node: FrameNode, histories: Histories, { nodes }: FrameHeader): string[] {
+export function explainListing(node: FrameNode, histories: Histories, { nodes }: FrameHeader): string[] {
   // Older runs did not record listings.
   if ([...histories.nodes.values()].every(({ listings }) => listings.size === 0)) return [];
   const known = histories.nodes.get(node.name);

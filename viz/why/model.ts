@@ -1,14 +1,14 @@
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { Histories, ModelHistory } from '../data/histories.ts';
-import { at, gather, listOf } from './format.ts';
+import { at, groupByReason, listOf } from './format.ts';
 
 /** Explains which version of a model runs on each node, and why. */
-export function tellModel(model: string, histories: Histories, { nodes }: FrameHeader): string[] {
+export function explainModel(model: string, histories: Histories, { nodes }: FrameHeader): string[] {
   const byNode = histories.models.get(model) ?? new Map<string, ModelHistory>();
   const fixed = nodes.filter((node) => node.models.includes(model) && !byNode.has(node.name));
   const lines: string[] = [];
   const running = [...byNode].filter(([, { version }]) => version !== null);
-  for (const { names, reason } of gather(
+  for (const { names, reason } of groupByReason(
     running,
     ([, { version }]) => version!,
     ([node]) => node,
@@ -20,12 +20,12 @@ export function tellModel(model: string, histories: Histories, { nodes }: FrameH
     return lines.length > 0 ? lines : ['No node has this model, and no events were recorded for it.'];
   for (const [node, { facts }] of byNode) {
     lines.push(`${node}:`);
-    for (const fact of facts) lines.push(`  ${at(fact.timeUs)}  ${tellStep(fact)}`);
+    for (const fact of facts) lines.push(`  ${at(fact.timeUs)}  ${describeStep(fact)}`);
   }
   return lines;
 }
 
-function tellStep({ what, why, about, others }: Fact): string {
+function describeStep({ what, why, about, others }: Fact): string {
   switch (what) {
     case 'model-runs':
       return `Started ${why}${about === null ? '' : ` (${about})`}.`;

@@ -1,14 +1,14 @@
 import type { Fact, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
-import { tellListing } from './listing.ts';
-import { at, gather, listOf } from './format.ts';
+import { explainListing } from './listing.ts';
+import { at, groupByReason, listOf } from './format.ts';
 
 const LEVELS = ['none', 'experimental', 'peer', 'community', 'verified'];
 /** Maximum number of history entries shown. */
 const MOST_STEPS = 24;
 
 /** Explains a node's availability, its trust level, and why requests skipped it. */
-export function tellNode(
+export function explainNode(
   name: string,
   histories: Histories,
   header: FrameHeader,
@@ -17,7 +17,7 @@ export function tellNode(
   const node = header.nodes.find((one) => one.name === name)!;
   const history = histories.nodes.get(name);
   const { claimedTrust: claimed, attestedTrust: attested } = node;
-  const lines = [...tellPresence(history?.facts ?? []), ...tellListing(node, histories, header)];
+  const lines = [...describeAvailability(history?.facts ?? []), ...explainListing(node, histories, header)];
   if (claimed !== undefined && attested !== undefined)
     lines.push(
       `It claims trust level ${LEVELS[claimed]} and is attested as ${LEVELS[attested]}. The lower level applies: ${LEVELS[node.trust]}.`,
@@ -27,14 +27,14 @@ export function tellNode(
     lines.push(
       `Based on vouches and observations, its trust level has been ${LEVELS[level.level]} since ${at(level.timeUs)}, according to ${level.node}${level.why === '' ? '' : `: ${level.why}`}.`,
     );
-  lines.push(...tellRejections(rejections));
+  lines.push(...describeRejections(rejections));
   const steps = (history?.facts ?? []).filter(({ what }) => what !== 'level');
   if (steps.length > 0) lines.push('History:');
-  for (const fact of steps.slice(-MOST_STEPS)) lines.push(`  ${at(fact.timeUs)}  ${tellStep(fact)}`);
+  for (const fact of steps.slice(-MOST_STEPS)) lines.push(`  ${at(fact.timeUs)}  ${describeStep(fact)}`);
   return lines;
 }
 
-function tellPresence(facts: readonly Fact[]): string[] {
+function describeAvailability(facts: readonly Fact[]): string[] {
   const state = facts.findLast(({ what }) => what === 'down' || what === 'ready');
   const membership = facts.findLast(({ what }) =>
     ['suspected', 'dead', 'left', 'refuted', 'ready'].includes(what),
@@ -56,7 +56,7 @@ function reasonOf({ node, why, others, timeUs }: Fact): string {
   return `reported by ${node} at ${at(timeUs)}${on}${why === '' ? '' : `, because ${why.startsWith('suspected') ? 'it was ' : ''}${why}`}`;
 }
 
-function tellStep(fact: Fact): string {
+function describeStep(fact: Fact): string {
   const { what, node, why } = fact;
   switch (what) {
     case 'ready':
@@ -107,11 +107,11 @@ export class Rejections {
   }
 }
 
-function tellRejections({ counts, asked }: Rejections): string[] {
+function describeRejections({ counts, asked }: Rejections): string[] {
   const lines =
     asked > 0 ? [`It was selected for a request ${asked === 1 ? 'once' : `${asked} times`}.`] : [];
   const rows = [...counts].sort(([, left], [, right]) => right.count - left.count);
-  for (const { names } of gather(
+  for (const { names } of groupByReason(
     rows,
     () => '',
     ([reason, { count, example }]) =>

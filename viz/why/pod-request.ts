@@ -1,7 +1,7 @@
 import type { PodStory } from '../../sim/record/frame.ts';
 import { formatSpan } from '../words/clock.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
-import { tellSteps } from './request.ts';
+import { describeSteps } from './request.ts';
 import { at } from './format.ts';
 
 const WHAT: Readonly<Record<PodStory['what'], string>> = {
@@ -13,7 +13,7 @@ const WHAT: Readonly<Record<PodStory['what'], string>> = {
 };
 
 /** Explains the outcome of a pod request. */
-export function tellPodRequest(story: PodStory): string[] {
+export function explainPodRequest(story: PodStory): string[] {
   const { pod, what, isOwner, gateway, askedUs, outcome, detail, steps } = story;
   const who = isOwner ? 'The owner' : 'A user other than the owner';
   // Omit the last host's error for an unknown outcome, because an earlier host may have applied the request.
@@ -26,12 +26,12 @@ export function tellPodRequest(story: PodStory): string[] {
       : isDone(story)
         ? `It succeeded after ${spanOf(story)}: ${outcome}.`
         : `It failed after ${spanOf(story)} with ${outcome}: ${why}.`,
-    ...tellSteps(steps, isDone(story)),
+    ...describeSteps(steps, isDone(story)),
   ];
 }
 
 /** Summarises a pod request in one line. */
-export function tellBriefly(story: PodStory): string {
+export function summarisePodRequest(story: PodStory): string {
   const { askedUs, what, isOwner, outcome } = story;
   const end = outcome === OPEN ? `${what}, still open` : isDone(story) ? outcome : `${what}: ${outcome}`;
   return `${at(askedUs)}  ${end}${isOwner ? '' : ', by another user'}, after ${spanOf(story)}`;

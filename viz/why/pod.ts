@@ -1,20 +1,20 @@
 import type { Fact } from '../../sim/record/frame.ts';
-import { placementOf, standingOf, type Histories, type PodHistory } from '../data/histories.ts';
-import { at, gather, listOf } from './format.ts';
+import { placementOf, replicationOf, type Histories, type PodHistory } from '../data/histories.ts';
+import { at, groupByReason, listOf } from './format.ts';
 
 /** Maximum number of removed replicas shown. */
-const MOST_GONE = 6;
+const MAX_REMOVED = 6;
 
 /** Explains a pod's placement, replication and deletion status. */
-export function tellPod(pod: PodHistory | undefined, histories: Histories, copies: number): string[] {
+export function explainPod(pod: PodHistory | undefined, histories: Histories, copies: number): string[] {
   if (pod === undefined) return ['The pod had not been written by then, so no host had a replica.'];
-  const lines = [...tellDeletion(pod, histories), ...tellCopies(pod)];
+  const lines = [...describeDeletion(pod, histories), ...describeReplicas(pod)];
   if (pod.deletionSinceUs === null)
-    lines.push(...tellPlacement(pod, histories), ...tellShortage(pod, histories, copies));
-  return [...lines, ...tellGone(pod), ...tellGiven(pod)];
+    lines.push(...describePlacement(pod, histories), ...describeShortage(pod, histories, copies));
+  return [...lines, ...describeRemoved(pod), ...describeReads(pod)];
 }
 
-function tellDeletion(pod: PodHistory, histories: Histories): string[] {
+function describeDeletion(pod: PodHistory, histories: Histories): string[] {
   const { deletionSinceUs, deletedUs, pending } = pod;
   if (deletionSinceUs === null) return [];
   if (deletedUs !== null)
@@ -31,7 +31,7 @@ function tellDeletion(pod: PodHistory, histories: Histories): string[] {
   return lines;
 }
 
-function tellCopies({ copies, deletedUs }: PodHistory): string[] {
+function describeReplicas({ copies, deletedUs }: PodHistory): string[] {
   if (copies.size === 0) return deletedUs === null ? ['No host has a replica.'] : [];
   return [
     `It is stored on ${listOf([...copies.keys()])}.`,
@@ -42,7 +42,7 @@ function tellCopies({ copies, deletedUs }: PodHistory): string[] {
   ];
 }
 
-function tellPlacement({ placed, copies }: PodHistory, histories: Histories): string[] {
+function describePlacement({ placed, copies }: PodHistory, histories: Histories): string[] {
   if (placed === null) return copies.size === 0 ? [] : ['No host has computed its placement yet.'];
   const lines = [
     `Its placement follows ${placed.why}. As of ${at(placed.timeUs)}, ${placed.node} places it as follows:`,
@@ -53,7 +53,7 @@ function tellPlacement({ placed, copies }: PodHistory, histories: Histories): st
       `  ${listOf(holders.map(({ node }) => node))}: ranked highest for this pod among the allowed, available hosts.`,
     );
   const others = placed.others.filter((other) => !holders.includes(other));
-  for (const { names, reason } of gather(
+  for (const { names, reason } of groupByReason(
     others,
     (other) => sentenceOf(other),
     ({ node }) => node,
@@ -68,8 +68,8 @@ function sentenceOf(other: Fact['others'][number]): string {
     : other.reason;
 }
 
-function tellShortage(pod: PodHistory, histories: Histories, most: number): string[] {
-  const { wanted, lacking, isShort } = standingOf(pod, most);
+function describeShortage(pod: PodHistory, histories: Histories, most: number): string[] {
+  const { wanted, lacking, isShort } = replicationOf(pod, most);
   if (!isShort) return [];
   const lines = [
     `It is under-replicated: ${pod.copies.size - countStray(pod, wanted)} of ${most} replicas are in place.`,
@@ -93,8 +93,8 @@ function countStray({ copies }: PodHistory, wanted: readonly string[]): number {
   return [...copies.keys()].filter((node) => !wanted.includes(node)).length;
 }
 
-function tellGone({ gone }: PodHistory): string[] {
-  const told = gone.slice(-MOST_GONE);
+function describeRemoved({ gone }: PodHistory): string[] {
+  const told = gone.slice(-MAX_REMOVED);
   const left = gone.length - told.length;
   return [
     ...told.map(({ node, atUs, why }) => `${node} had a replica until ${at(atUs)}: ${why}.`),
@@ -103,12 +103,12 @@ function tellGone({ gone }: PodHistory): string[] {
 }
 
 /** Maximum number of reads by other users shown. */
-const MOST_GIVEN = 12;
+const MAX_READS = 12;
 
-function tellGiven({ given }: PodHistory): string[] {
+function describeReads({ given }: PodHistory): string[] {
   // Older runs did not record reads, so an empty list does not prove that there were none.
   if (given.length === 0) return [];
-  const told = given.slice(-MOST_GIVEN);
+  const told = given.slice(-MAX_READS);
   const left = given.length - told.length;
   return [
     `Other users read it ${given.length === 1 ? 'once' : `${given.length} times`}${left > 0 ? `; the last ${told.length}` : ''}:`,

@@ -1,9 +1,9 @@
 import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
-import { at, gather, listOf } from './format.ts';
+import { at, groupByReason, listOf } from './format.ts';
 
 /** Explains the outcome of an inference request. */
-export function tellRequest(story: RequestStory): string[] {
+export function explainRequest(story: RequestStory): string[] {
   const { cluster, gateway, model, askedUs, endedUs, outcome, server, servedBy, detail } = story;
   const seconds = ((endedUs - askedUs) / 1_000_000).toFixed(1);
   return [
@@ -13,21 +13,21 @@ export function tellRequest(story: RequestStory): string[] {
       : outcome === 'OK'
         ? `It was answered after ${seconds} s by ${server ?? 'nobody'} (${servedBy ?? 'nowhere'}).`
         : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${detail})`}.`,
-    ...tellSteps(story.steps, outcome === 'OK'),
+    ...describeSteps(story.steps, outcome === 'OK'),
   ];
 }
 
 /** Describes each step of a request trace. A skipped node is listed only once per reason. */
-export function tellSteps(steps: readonly StoryStep[], isAnswered: boolean): string[] {
+export function describeSteps(steps: readonly StoryStep[], isAnswered: boolean): string[] {
   const lines: string[] = [];
   const told = new Set<string>();
   for (const step of steps) {
-    lines.push(`  ${at(step.timeUs)}  ${tellStep(step, isAnswered)}`);
+    lines.push(`  ${at(step.timeUs)}  ${describeStep(step, isAnswered)}`);
     const fresh = step.struck.filter(({ node, cluster: of, reason }) => {
       const key = `${node} ${of} ${reason}`;
       return !told.has(key) && told.add(key).size > 0;
     });
-    for (const { names, reason } of gather(
+    for (const { names, reason } of groupByReason(
       fresh,
       (one) => one.reason,
       (one) => one.node,
@@ -37,7 +37,7 @@ export function tellSteps(steps: readonly StoryStep[], isAnswered: boolean): str
   return lines;
 }
 
-function tellStep({ what, node, about, stage, refusal }: StoryStep, isAnswered: boolean): string {
+function describeStep({ what, node, about, stage, refusal }: StoryStep, isAnswered: boolean): string {
   switch (what) {
     case 'opened':
       return `${node} accepts the request.`;

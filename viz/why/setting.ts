@@ -2,7 +2,7 @@ import type { Fact } from '../../sim/record/frame.ts';
 import { at, listOf } from './format.ts';
 
 /** Explains one setting at a node: its value, the decision that set it, and its earlier values. */
-export function tellSetting(node: string, setting: string, changes: readonly Fact[]): string[] {
+export function explainSetting(node: string, setting: string, changes: readonly Fact[]): string[] {
   const own = changes.filter(({ subject }) => subject === setting);
   if (own.length === 0) {
     const others = [...new Set(changes.map(({ subject }) => subject))];
@@ -19,7 +19,7 @@ export function tellSetting(node: string, setting: string, changes: readonly Fac
 }
 
 /** Lists the latest value of each setting that decisions have changed at a node. */
-export function tellSettings(changes: readonly Fact[]): string[] {
+export function describeSettings(changes: readonly Fact[]): string[] {
   const last = new Map(changes.map((change) => [change.subject, change]));
   return [...last.values()].map(({ subject, timeUs, why }) => `${subject} since ${at(timeUs)}: ${why}.`);
 }

@@ -2,13 +2,13 @@
 import type { Histories } from '../data/histories.ts';
 import { RunView } from '../data/run-view.ts';
 import { ViewError, type Explanation } from '../data/view.ts';
-import { tellModel } from './model.ts';
-import { tellAgent } from './agent.ts';
-import { Rejections, tellNode } from './node.ts';
-import { tellPod } from './pod.ts';
-import { tellBriefly, tellPodRequest } from './pod-request.ts';
-import { tellRequest } from './request.ts';
-import { tellSetting, tellSettings } from './setting.ts';
+import { explainModel } from './model.ts';
+import { explainAgent } from './agent.ts';
+import { Rejections, explainNode } from './node.ts';
+import { explainPod } from './pod.ts';
+import { summarisePodRequest, explainPodRequest } from './pod-request.ts';
+import { explainRequest } from './request.ts';
+import { explainSetting, describeSettings } from './setting.ts';
 import { at } from './format.ts';
 
 export const SUBJECTS = ['pod', 'model', 'node', 'request', 'agent'] as const;
@@ -52,10 +52,10 @@ export async function explainIn(
     // A request is always explained in full, regardless of `atUs`.
     const title = `request ${name} of ${header.name}, seed ${header.seed}`;
     const story = await view.story(name);
-    if (story !== null) return { lines: [title, ...tellRequest(story)] };
+    if (story !== null) return { lines: [title, ...explainRequest(story)] };
     const ofPods = await view.podStories();
     const ofPod = ofPods.find(({ id }) => id === name);
-    if (ofPod !== undefined) return { lines: [title, ...tellPodRequest(ofPod)] };
+    if (ofPod !== undefined) return { lines: [title, ...explainPodRequest(ofPod)] };
     return { names: [...view.requestNames, ...ofPods.map(({ id }) => id)] };
   }
   const wantedUs = Math.min(atUs ?? endUs, endUs);
@@ -80,19 +80,21 @@ export async function explainIn(
       ({ pod, endedUs }) => pod === name && endedUs <= untilUs,
     );
     return {
-      lines: [...title, ...tellPod(histories.pods.get(name), histories, copiesOfPods)],
-      asked: stories.slice(-MOST_ASKED).map((story) => ({ id: story.id, text: tellBriefly(story) })),
+      lines: [...title, ...explainPod(histories.pods.get(name), histories, copiesOfPods)],
+      asked: stories.slice(-MOST_ASKED).map((story) => ({ id: story.id, text: summarisePodRequest(story) })),
     };
   }
-  if (subject === 'agent') return { lines: [...title, ...tellAgent(histories.agents.get(name)!)] };
-  if (subject === 'model') return { lines: [...title, ...tellModel(name, histories, header)] };
+  if (subject === 'agent') return { lines: [...title, ...explainAgent(histories.agents.get(name)!)] };
+  if (subject === 'model') return { lines: [...title, ...explainModel(name, histories, header)] };
   const settings = histories.settings.get(name) ?? [];
-  if (setting !== undefined) return { lines: [...title, ...tellSetting(name, setting, settings)] };
+  if (setting !== undefined) return { lines: [...title, ...explainSetting(name, setting, settings)] };
   if (view.lacksStories)
     title.push('requests.jsonl is incomplete, so the request counts below may be too low.');
   const rejections = new Rejections();
   for await (const story of view.stories()) if (story.endedUs <= untilUs) rejections.take(name, story);
-  return { lines: [...title, ...tellNode(name, histories, header, rejections), ...tellSettings(settings)] };
+  return {
+    lines: [...title, ...explainNode(name, histories, header, rejections), ...describeSettings(settings)],
+  };
 }
 
 function namesOf(subject: Subject, { header }: RunView, histories: Histories): string[] {

@@ -1,4 +1,4 @@
-import type { TariffTold } from '../../sim/checks/money.ts';
+import type { TariffReport } from '../../sim/checks/money.ts';
 import { formatCount } from './clock.ts';
 
 /** Formats 1_234_500_000 millionths as `1,234.50`. */
@@ -15,7 +15,7 @@ function formatPrice(micros: number): string {
 }
 
 /** Describes a tariff's prices in English. */
-export function describePrices(tariff: Omit<TariffTold, 'cluster' | 'fromUs'>, currency: string): string {
+export function describePrices(tariff: Omit<TariffReport, 'cluster' | 'fromUs'>, currency: string): string {
   const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
   const priced = blocks.map(({ upToTokens, microsPerThousand }, i) => {
     const where =

@@ -23,19 +23,19 @@ export interface Naming {
   membershipOf?(node: string, timeUs: number): string | null;
 }
 
-export function tellOutcome(story: RequestStory, naming: Naming): string {
+export function describeOutcome(story: RequestStory, naming: Naming): string {
   const span = formatSpan(story.endedUs - story.askedUs);
   if (story.outcome === OPEN) return `Still open when the run ended, ${span} after it was submitted.`;
   if (story.outcome !== 'OK') return `Failed after ${span}: ${reasonOf(story.outcome)}.`;
   return `Answered after ${span} by ${whereOf(story.server ?? '', story.cluster, naming)}.`;
 }
 
-export function tellQuestion(story: RequestStory, naming: Naming): string {
+export function describeRequest(story: RequestStory, naming: Naming): string {
   return `A user of ${naming.labelOf(story.cluster)} asked ${shortOf(story.gateway)} for ${story.model}.`;
 }
 
 /** Describes each step of a trace. A skipped candidate is listed only the first time for each reason. */
-export function tellSteps(story: RequestStory, naming: Naming): Sentence[] {
+export function describeSteps(story: RequestStory, naming: Naming): Sentence[] {
   const told = new Set<string>();
   return story.steps.map((step) => {
     const rejected = step.struck.filter(({ node, cluster, reason }) => {
@@ -46,14 +46,14 @@ export function tellSteps(story: RequestStory, naming: Naming): Sentence[] {
       timeUs: step.timeUs,
       stage: step.stage,
       struck: gatherRejected(rejected, naming),
-      aside: tellMembershipView(step, naming),
-      ...tellStep(step, story, naming),
+      aside: describeMembership(step, naming),
+      ...describeStep(step, story, naming),
     };
   });
 }
 
 /** Notes whether the step's target was suspected or declared dead at the time. */
-function tellMembershipView({ what, about, timeUs }: StoryStep, naming: Naming): string | null {
+function describeMembership({ what, about, timeUs }: StoryStep, naming: Naming): string | null {
   if (about === null || what === 'outcome') return null;
   const membership = naming.membershipOf?.(about, timeUs) ?? null;
   return membership === null ? null : `${shortOf(about)} at that time: ${membership}.`;
@@ -74,7 +74,7 @@ function gatherRejected(rejected: StoryStep['struck'], naming: Naming): Sentence
   });
 }
 
-function tellStep(
+function describeStep(
   step: StoryStep,
   story: RequestStory,
   naming: Naming,
@@ -85,9 +85,9 @@ function tellStep(
     case 'opened':
       return { text: `${who} accepts the request.`, tone: 'plain' };
     case 'asked':
-      return { text: tellAsked(step, who, about, story, naming), tone: 'plain' };
+      return { text: describeAttempt(step, who, about, story, naming), tone: 'plain' };
     case 'struck':
-      return { text: tellRejected(step, who, about ?? 'itself'), tone: 'bad' };
+      return { text: describeFailure(step, who, about ?? 'itself'), tone: 'bad' };
     case 'outcome':
       return story.outcome === 'OK'
         ? { text: `${who} returns the answer from ${about ?? 'its own model'}.`, tone: 'good' }
@@ -96,13 +96,13 @@ function tellStep(
 }
 
 /** Distinguishes a refusal from a timeout. Older runs did not record refusals, so theirs appear as timeouts. */
-function tellRejected({ refusal }: StoryStep, who: string, about: string): string {
+function describeFailure({ refusal }: StoryStep, who: string, about: string): string {
   return (refusal ?? null) === null
     ? `${who} times out waiting for ${about}.`
     : `${who} is refused by ${about}: ${reasonOf(refusal!)}.`;
 }
 
-function tellAsked(
+function describeAttempt(
   step: StoryStep,
   who: string,
   about: string | null,
@@ -170,11 +170,11 @@ export function hopsOf(story: RequestStory): Hop[] {
     const fate = story.outcome === 'OK' && !wasStruck && isLast ? 'answered' : 'vain';
     hops.push({ from: node, to: about, fate });
   }
-  return keepWayOf(story, hops);
+  return markFailedHops(story, hops);
 }
 
 /** Marks as `vain` every hop that is not on the path from the gateway to the serving node. */
-function keepWayOf(story: RequestStory, hops: readonly Hop[]): Hop[] {
+function markFailedHops(story: RequestStory, hops: readonly Hop[]): Hop[] {
   const way = new Set<Hop>();
   let at = story.gateway;
   while (at !== story.server) {

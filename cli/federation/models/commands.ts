@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { federationOption, type CliCommand } from '../../terminal/command.ts';
-import type { ModelWhere } from './model.ts';
+import type { ModelTarget } from './model.ts';
 
 export function addModelCommands(program: CliCommand): void {
   const model = program
@@ -16,7 +16,7 @@ export function addModelCommands(program: CliCommand): void {
         '--key <dir>',
         "folder of the signing key (default: the publisher's or operator's key in the federation folder)",
       );
-  const run = async (verb: string, where: ModelWhere, ...words: readonly unknown[]): Promise<void> => {
+  const run = async (verb: string, where: ModelTarget, ...words: readonly unknown[]): Promise<void> => {
     const { runModelVerb } = await import('./model.ts');
     process.exitCode = await runModelVerb(verb, where, words);
   };
@@ -53,19 +53,19 @@ export function addModelCommands(program: CliCommand): void {
       'model publish ./my-model --name my/model-v1 --regions eu',
       'model publish hf:sentence-transformers/all-MiniLM-L6-v2',
     )
-    .action((file: string, options: ModelWhere) => run('publish', options, file, options));
+    .action((file: string, options: ModelTarget) => run('publish', options, file, options));
   add('list', 'List models and the nodes that have them')
     .examples('model list')
-    .action((where: ModelWhere) => run('list', where));
+    .action((where: ModelTarget) => run('list', where));
   add('versions <name>', "List a model's versions")
     .examples('model versions my/model-v1')
-    .action((name: string, where: ModelWhere) => run('versions', where, name));
+    .action((name: string, where: ModelTarget) => run('versions', where, name));
   add('promote', 'Make a version the stable one', 'One node in each cluster tries it first, as a canary.')
     .alias('point')
     .argument('<name>', 'model name')
     .argument('<version>', 'version number', parseNumber)
     .examples('model promote my/model-v1 2')
-    .action((name: string, version: number, where: ModelWhere) => run('point', where, name, version));
+    .action((name: string, version: number, where: ModelTarget) => run('point', where, name, version));
   add('revoke', 'Stop all nodes from running a version')
     .argument('<name>', 'model name')
     .argument('<version>', 'version number', parseNumber)
@@ -76,7 +76,7 @@ export function addModelCommands(program: CliCommand): void {
         .default(60),
     )
     .examples('model revoke my/model-v1 2 --after 300')
-    .action((name: string, version: number, options: ModelWhere & { in: number }) =>
+    .action((name: string, version: number, options: ModelTarget & { in: number }) =>
       run('revoke', options, name, version, options.in),
     );
   for (const [verb, summary, details] of [
@@ -95,7 +95,7 @@ export function addModelCommands(program: CliCommand): void {
   ] as const)
     add(`${verb} <name>`, summary, details)
       .examples(`model ${verb} my/model-v1 --node france/compute-1`)
-      .action((name: string, where: ModelWhere) => run(verb, where, name));
+      .action((name: string, where: ModelTarget) => run(verb, where, name));
 }
 
 function parseNumber(text: string): number {

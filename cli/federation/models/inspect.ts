@@ -8,7 +8,7 @@ import { needsPooling, POOLING_CONFIG } from '../../../live/models/pooling-files
 import type { ListedVersion } from '../../../live/http/models-http.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { MODEL, REGION } from '../../../sim/scenario/fields.ts';
-import { complain, formatNumber } from '../../terminal/lines.ts';
+import { printError, formatNumber } from '../../terminal/lines.ts';
 import { MAX_TEST_LOAD_BYTES, testLoad, withCopy } from './source.ts';
 
 /** The signed entry has no field for a version's origin, so the origin is the last line of its purpose. */
@@ -31,17 +31,17 @@ export async function vetModel(
   signal?: AbortSignal,
 ): Promise<void> {
   if (needsPooling(model) && !model.files.some(({ name }) => name === POOLING_CONFIG))
-    complain('warning: the model does not state its pooling. If it is not mean, publish with --pooling.');
+    printError('warning: the model does not state its pooling. If it is not mean, publish with --pooling.');
   if (packModel(model).sizeBytes > MAX_TEST_LOAD_BYTES && !alwaysLoad) {
     checkSignature(source, model);
-    complain(
+    printError(
       'note: the model is larger than 1 GiB, so its files were checked but it was not loaded. Add --test-load to load it before signing.',
     );
     return;
   }
   const description = await withCopy(model, signal, (copy) => testLoad(source, copy));
   if (description !== null && model.outline.inputs.includes('input_ids'))
-    complain(describeModel(description));
+    printError(describeModel(description));
 }
 
 function describeModel({ task, contextTokens, hasChatTemplate, pooling }: ModelDescription): string {

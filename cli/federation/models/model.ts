@@ -5,21 +5,21 @@ import { MODEL_ORDERS, type ModelOrder, type ModelState } from '../../../core/sc
 import { Caller, CallFailed, readCard } from '../../../live/client/caller.ts';
 import { findRunningFederation, readNodes, type ListedNode } from '../../../live/pilot/federation-file.ts';
 import { PUBLISHER_FOLDER } from '../../../live/pilot/layout.ts';
-import { KeyFault, readIdentity } from '../../../live/base/identity.ts';
+import { KeyError, readIdentity } from '../../../live/base/identity.ts';
 import type { ListedModel, ListedVersion } from '../../../live/http/models-http.ts';
 import { listModelsAt, Publisher } from '../../../live/client/publisher.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
 import { HubFault, HubUnavailable } from '../../../live/models/hub-client.ts';
 import { addressOf } from '../../../sim/conform/model-sync.ts';
-import { complain, counted, quoted, say } from '../../terminal/lines.ts';
+import { printError, counted, escapeControls, printLine } from '../../terminal/lines.ts';
 import { sayCommand } from './hints.ts';
 import { findEmptyRegions, splitPurpose } from './inspect.ts';
 import { ProgressBar } from './progress.ts';
 import { publishModel, type PublishOptions } from './publish.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './wait.ts';
-import { AGAIN, Misused, USAGE } from '../../terminal/usage.ts';
+import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
-export interface ModelWhere {
+export interface ModelTarget {
   readonly dir?: string;
   readonly node?: string;
   readonly key?: string;
@@ -43,7 +43,7 @@ const INTERRUPTED = 130;
 /** `watershed model VERB`: returns the exit code. */
 export async function runModelVerb(
   verb: string,
-  where: ModelWhere,
+  where: ModelTarget,
   words: readonly unknown[],
 ): Promise<number> {
   try {
@@ -56,29 +56,29 @@ export async function runModelVerb(
     return 0;
   } catch (error) {
     if (error instanceof Error && error.name === 'AbortError') {
-      complain('Interrupted; nothing was published. Run the command again to resume.');
+      printError('Interrupted; nothing was published. Run the command again to resume.');
       return INTERRUPTED;
     }
-    const isMisuse = [Misused, KeyFault, ModelFault].some((kind) => error instanceof kind);
+    const isMisuse = [UsageError, KeyError, ModelFault].some((kind) => error instanceof kind);
     if (!isMisuse && ![CallFailed, HubFault, RangeError].some((kind) => error instanceof kind)) throw error;
-    complain((error as Error).message);
-    return isMisuse ? USAGE : error instanceof HubUnavailable ? AGAIN : REFUSED;
+    printError((error as Error).message);
+    return isMisuse ? USAGE : error instanceof HubUnavailable ? TRY_AGAIN : REFUSED;
   }
 }
 
 /** Implements the `model` subcommands, with one method for each. */
 class ModelCommands {
-  private readonly where: ModelWhere;
+  private readonly where: ModelTarget;
   private readonly folder: string | null;
   private readonly nodes: readonly ListedNode[];
 
-  constructor(where: ModelWhere) {
+  constructor(where: ModelTarget) {
     this.where = where;
     this.folder = where.dir ?? findRunningFederation(RUNS);
     const nodes = this.folder === null ? null : readNodes(this.folder);
     const isElsewhere = where.node?.includes('://') === true;
     if (nodes === null && !isElsewhere)
-      throw new Misused(
+      throw new UsageError(
         `no live federation runs in ${where.dir ?? `${RUNS}/`}; start one with watershed live <file>, or give a node's URL with --node`,
       );
     this.nodes = isElsewhere ? [{ name: where.node!, types: ['compute'], url: where.node! }] : nodes!;
@@ -94,16 +94,16 @@ class ModelCommands {
         readIdentity(await this.keyFolder('publisher', url));
         await this.warnOfRegions(regions);
       },
-      speak: (act) => this.speak('publisher', act),
+      speak: (act) => this.withCaller('publisher', act),
     });
   }
 
   async list(): Promise<void> {
     const [lists, silent] = await this.listAll();
     const names = [...new Set(lists.flatMap(({ models }) => models.map(({ name }) => name)))].sort();
-    if (names.length === 0) say('Nothing has been published yet.');
+    if (names.length === 0) printLine('Nothing has been published yet.');
     for (const name of names) {
-      say(name);
+      printLine(name);
       for (const { node, models } of lists) {
         const model = models.find((one) => one.name === name);
         const running = model?.versions.find(({ id }) => id === model.runs?.id);
@@ -116,10 +116,10 @@ class ModelCommands {
             ({ version, held, chunks }) => `downloading ${version}: ${held} of ${counted(chunks, 'chunk')}`,
           ),
         ];
-        if (told.length > 0) say(`  ${node.name.padEnd(24)}${told.join('; ')}`);
+        if (told.length > 0) printLine(`  ${node.name.padEnd(24)}${told.join('; ')}`);
       }
     }
-    if (silent.length > 0) say(`no answer from ${silent.join(', ')}`);
+    if (silent.length > 0) printLine(`no answer from ${silent.join(', ')}`);
   }
 
   async versions(name: string): Promise<void> {
@@ -131,22 +131,22 @@ class ModelCommands {
         ...(version.withdrawnFrom === null ? [] : [`revoked from ${version.withdrawnFrom}`]),
       ];
       console.log(`${version.version}  ${addressOf(name, version.id)}`);
-      if (marks.length > 0) say(`   ${marks.join('; ')}`);
+      if (marks.length > 0) printLine(`   ${marks.join('; ')}`);
       const { sizeBytes, requiredMemoryBytes, licence, regions, approvals } = version;
       const { purpose, source } = splitPurpose(version.purpose);
-      say(
+      printLine(
         `   ${megabytes(sizeBytes)} in ${counted(version.chunks, 'chunk')}, ${megabytes(requiredMemoryBytes)} of memory; licence ${licence}; in ${regions.join(', ')}`,
       );
-      if (source !== undefined) say(`   from ${quoted(source)}`);
-      if (purpose !== '') say(`   ${quoted(purpose)}`);
-      if (approvals.length > 0) say(`   approved by ${approvals.join(', ')}`);
+      if (source !== undefined) printLine(`   from ${escapeControls(source)}`);
+      if (purpose !== '') printLine(`   ${escapeControls(purpose)}`);
+      if (approvals.length > 0) printLine(`   approved by ${approvals.join(', ')}`);
     }
   }
 
   async point(name: string, version: number): Promise<void> {
     const model = await this.find(name);
     const [{ id, withdrawnFrom }] = versionsOf(model, version);
-    await this.speak('publisher', async (caller) => {
+    await this.withCaller('publisher', async (caller) => {
       const publisher = new Publisher(caller);
       publisher.point(name, id, model.stable);
       await publisher.listed(name, id, true);
@@ -155,31 +155,31 @@ class ModelCommands {
       withdrawnFrom === null
         ? 'one node in each cluster tries it first, then the others follow'
         : `it is revoked, so no node runs it from ${withdrawnFrom}`;
-    say(`The stable version of ${name} is now ${version}: ${effect}`);
+    printLine(`The stable version of ${name} is now ${version}: ${effect}`);
   }
 
   async revoke(name: string, version: number, inSeconds: number): Promise<void> {
     const model = await this.find(name);
     const ids = versionsOf(model, version).map(({ id }) => id);
     const untilMs = Date.now() + inSeconds * 1_000;
-    await this.speak('publisher', async (caller) => {
+    await this.withCaller('publisher', async (caller) => {
       const publisher = new Publisher(caller);
       for (const id of ids) publisher.withdraw(id, untilMs * 1_000);
       const dates = await Promise.all(ids.map((id) => publisher.withdrawn(name, id, untilMs)));
-      say(
+      printLine(
         `Version ${version} of ${name} is revoked. Nodes that receive the revocation stop running it at ${dates.sort().at(-1)}`,
       );
     });
     if (ids.some((id) => id === model.stable?.id))
-      say(
+      printLine(
         `It is still the stable version of ${name}, so nodes may have nothing to run. Promote or publish another version.`,
       );
   }
 
   async order(verb: string, name: string): Promise<void> {
     const isLong = verb === 'pull' || verb === 'update';
-    if (isLong) await this.awaitNews(name);
-    await this.speak('operator', async (caller) => {
+    if (isLong) await this.awaitRelease(name);
+    await this.withCaller('operator', async (caller) => {
       const body: ModelOrder = {
         order: MODEL_ORDERS.indexOf(verb as (typeof MODEL_ORDERS)[number]),
         model: name,
@@ -188,10 +188,10 @@ class ModelCommands {
       const bar = new ProgressBar('pulling');
       const tell = (text: string): void => {
         bar.clear();
-        complain(`${caller.card.name}: ${text}`);
+        printError(`${caller.card.name}: ${text}`);
       };
       let state = isLong
-        ? await awaitOrder(asked, () => this.lookFor(name, bar), tell).finally(() => bar.clear())
+        ? await awaitOrder(asked, () => this.pollProgress(name, bar), tell).finally(() => bar.clear())
         : await asked;
       // The node answers a pull when the version is on its disk, and loads it afterwards.
       const isLoading = (): boolean => verb === 'pull' && state.installed !== null && !state.isLoaded;
@@ -211,13 +211,13 @@ class ModelCommands {
             : `has version ${installed.version}, not loaded yet,`;
       const newest =
         latest === null ? 'no version has been published' : `the stable version is ${latest.version}`;
-      say(`${caller.card.name} ${what} of ${name}; ${newest}`);
+      printLine(`${caller.card.name} ${what} of ${name}; ${newest}`);
       if (installed === null && latest === null)
-        complain('This covers only published versions. A model that the scenario installs still runs.');
+        printError('This covers only published versions. A model that the scenario installs still runs.');
       if (verb !== 'pull' || installed === null) return;
       if (!isLoaded)
-        say("It may still be loading. If it cannot be loaded, the node's node.log gives the reason.");
-      say('To use it:');
+        printLine("It may still be loading. If it cannot be loaded, the node's node.log gives the reason.");
+      printLine('To use it:');
       const { dir } = this.where;
       // The gateway may be in a neighbouring region, so the top-level region is suggested.
       const flags = {
@@ -230,7 +230,7 @@ class ModelCommands {
   }
 
   /** A release reaches other nodes by gossip. Waits until the target node knows the newest stable version that any node knows. */
-  private async awaitNews(name: string): Promise<void> {
+  private async awaitRelease(name: string): Promise<void> {
     if (this.nodes.length === 1) return;
     const target = this.target();
     const sequenceIn = (models: readonly ListedModel[]): number =>
@@ -239,16 +239,16 @@ class ModelCommands {
     const newest = Math.max(...lists.map(({ models }) => sequenceIn(models)));
     const endMs = performance.now() + NEWS_MS;
     for (let polls = 0; sequenceIn(await listModelsAt(target.url)) < newest; polls++) {
-      if (polls === 0) complain(`${target.name}: waiting for news of the release`);
+      if (polls === 0) printError(`${target.name}: waiting for news of the release`);
       if (performance.now() > endMs)
-        return complain(
+        return printError(
           `warning: the newest release has not reached ${target.name}. Check that its cluster has a peering with the publishing cluster, and that the model is exported to it.`,
         );
       await sleep(POLL_MS);
     }
   }
 
-  private async lookFor(name: string, bar: ProgressBar): Promise<Wait> {
+  private async pollProgress(name: string, bar: ProgressBar): Promise<Wait> {
     const { url } = this.target();
     try {
       const model = (await listModelsAt(url)).find((one) => one.name === name);
@@ -274,7 +274,7 @@ class ModelCommands {
     const cards = await Promise.allSettled(this.nodes.map(({ url }) => readCard(url)));
     const known = cards.flatMap((card) => (card.status === 'fulfilled' ? [card.value.region] : []));
     for (const region of findEmptyRegions(regions, known))
-      complain(`warning: no node of this federation is in ${region}`);
+      printError(`warning: no node of this federation is in ${region}`);
   }
 
   private async find(name: string): Promise<ListedModel> {
@@ -285,7 +285,7 @@ class ModelCommands {
 
   /** Returns each node's model list, and the names of nodes that did not answer. Rejects if no node answers. */
   private async listAll(): Promise<[{ node: ListedNode; models: readonly ListedModel[] }[], string[]]> {
-    const keepers = this.nodes.filter(({ types }) => types.some((type) => KEEPERS.includes(type)));
+    const keepers = this.nodes.filter(({ types }) => types.some((type) => REGISTRY_TYPES.includes(type)));
     const answers = await Promise.allSettled(keepers.map(({ url }) => listModelsAt(url)));
     const lists: { node: ListedNode; models: readonly ListedModel[] }[] = [];
     const silent: string[] = [];
@@ -305,14 +305,17 @@ class ModelCommands {
         : this.nodes.find(({ name, url }) => name === node || url === node);
     if (found !== undefined) return found;
     const names = this.nodes.map(({ name }) => name).join(', ');
-    throw new Misused(
+    throw new UsageError(
       node === undefined
         ? 'the federation has no compute node'
         : `unknown node ${node}; the nodes are ${names}`,
     );
   }
 
-  private async speak(as: 'publisher' | 'operator', act: (caller: Caller) => Promise<void>): Promise<void> {
+  private async withCaller(
+    as: 'publisher' | 'operator',
+    act: (caller: Caller) => Promise<void>,
+  ): Promise<void> {
     const { url } = this.target();
     const caller = await Caller.open(url, readIdentity(await this.keyFolder(as, url)));
     try {
@@ -325,7 +328,7 @@ class ModelCommands {
   private async keyFolder(as: 'publisher' | 'operator', url: string): Promise<string> {
     if (this.where.key !== undefined) return this.where.key;
     if (this.folder === null)
-      throw new Misused('--key is required with a URL: name the folder of the signing key');
+      throw new UsageError('--key is required with a URL: name the folder of the signing key');
     if (as === 'publisher') return join(this.folder, PUBLISHER_FOLDER);
     const { cluster } = await readCard(url);
     return join(this.folder, 'operators', cluster, '1');
@@ -333,13 +336,13 @@ class ModelCommands {
 }
 
 /** Node types that hold a model registry. */
-const KEEPERS: readonly string[] = ['compute', 'bridge', 'gateway'];
+const REGISTRY_TYPES: readonly string[] = ['compute', 'bridge', 'gateway'];
 
 /** Several versions can share a number, through `--version` or concurrent publishing at different nodes. */
 function versionsOf(model: ListedModel, version: number): [ListedVersion, ...ListedVersion[]] {
   const [first, ...more] = model.versions.filter((one) => one.version === version);
   if (first !== undefined) return [first, ...more];
-  throw new Misused(
+  throw new UsageError(
     `${model.name} has no version ${version}; it has ${model.versions.map((one) => one.version).join(', ')}`,
   );
 }

@@ -7,12 +7,12 @@ import { isHubSource, parseHubSource } from '../../../live/models/hub-settings.t
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import type { Pooling } from '../../../live/models/pooling-files.ts';
 import { addressOf } from '../../../sim/conform/model-sync.ts';
-import { complain, say } from '../../terminal/lines.ts';
+import { printError, printLine } from '../../terminal/lines.ts';
 import { findNameFault, findWarnings, purposeWithSource, vetModel } from './inspect.ts';
 import { sayCommand } from './hints.ts';
 import { ProgressBar } from './progress.ts';
 import { describeDownload, openSource } from './source.ts';
-import { Misused } from '../../terminal/usage.ts';
+import { UsageError } from '../../terminal/usage.ts';
 
 export interface PublishOptions {
   readonly name?: string;
@@ -48,9 +48,9 @@ export async function publishModel(source: string, options: PublishOptions, targ
   const places = [...(options.regions ?? []), ...keptIn];
   const nameOf = (repository: string | undefined): string => {
     const name = options.name ?? repository?.toLowerCase();
-    if (name === undefined) throw new Misused('a local model needs --name, e.g. --name my/model');
+    if (name === undefined) throw new UsageError('a local model needs --name, e.g. --name my/model');
     const fault = findNameFault(name, places);
-    if (fault !== null) throw new Misused(fault);
+    if (fault !== null) throw new UsageError(fault);
     return name;
   };
   // Everything that can be checked without the model is checked before a long download.
@@ -65,7 +65,7 @@ export async function publishModel(source: string, options: PublishOptions, targ
     );
   await target.check(places);
   const { model, name } = await untilInterrupted(async (signal) => {
-    const confirm = (plan: DownloadPlan): void => complain(describeDownload(plan));
+    const confirm = (plan: DownloadPlan): void => printError(describeDownload(plan));
     const model = await openSource(source, { file, pooling, signal, confirm });
     const name = nameOf(model.origin?.repository);
     await vetModel(source, model, testLoad, signal);
@@ -99,19 +99,20 @@ async function signAndUpload(
     const release = await publisher.release(packed, description, hashing.show).finally(() => hashing.clear());
     const earlier = known?.versions.filter(({ id }) => id !== release.id) ?? [];
     for (const warning of findWarnings(release.entry, earlier, options.regions !== undefined))
-      complain(`warning: ${warning}`);
+      printError(`warning: ${warning}`);
     await publisher.bring(release, uploading.show).finally(() => uploading.clear());
     if (options.point) publisher.point(name, release.id, known?.stable ?? null);
     await publisher.listed(name, release.id, options.point);
     const { version } = release.entry;
-    say(`${addressOf(name, release.id)} is version ${version}, at ${caller.card.name}`);
+    printLine(`${addressOf(name, release.id)} is version ${version}, at ${caller.card.name}`);
     const { dir, node, key } = target.where;
     if (!options.point) {
-      say('No node runs it yet. To make it the stable version:');
+      printLine('No node runs it yet. To make it the stable version:');
       return sayCommand(['watershed model promote', `${name} ${version}`], { federation: dir, node, key });
     }
-    if (earlier.length > 0) say('Nodes that run the model now try this version, one per cluster first.');
-    say(`To run it on a compute node in ${regions.join(', ')}:`);
+    if (earlier.length > 0)
+      printLine('Nodes that run the model now try this version, one per cluster first.');
+    printLine(`To run it on a compute node in ${regions.join(', ')}:`);
     sayCommand(['watershed model pull', name], { node: target.name, federation: dir });
   });
 }

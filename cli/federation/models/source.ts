@@ -10,7 +10,7 @@ import { isHubSource, isRepositoryId } from '../../../live/models/hub-settings.t
 import { openLocalModel } from '../../../live/models/local-model.ts';
 import { locateModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { withPooling } from '../../../live/models/pooling-files.ts';
-import { complain } from '../../terminal/lines.ts';
+import { printError } from '../../terminal/lines.ts';
 import { formatBytes, ProgressBar } from './progress.ts';
 
 /** Loading a model takes memory in proportion to its size. Larger models are not test-loaded, which keeps memory use bounded. */
@@ -41,7 +41,7 @@ export async function openSource(
       },
       onNote: (note) => {
         bar.clear();
-        complain(`note: ${note}`);
+        printError(`note: ${note}`);
       },
     });
   } finally {
@@ -82,13 +82,13 @@ export async function testLoad(shown: string, location: ModelLocation): Promise<
     const accelerator = await Accelerator.create({ models: [{ name, ...location }], provider: 'cpu' });
     const description = accelerator.describe(name);
     await accelerator.close();
-    for (const note of description.notes) complain(`note: ${note}`);
+    for (const note of description.notes) printError(`note: ${note}`);
     return description;
   } catch (error) {
     if (!(error instanceof AcceleratorError)) throw error;
     // A machine that only publishes does not need the runtime.
     if (error.code === 'RUNTIME_MISSING') {
-      complain(`warning: ${shown} was not test-loaded, because onnxruntime-node is not installed`);
+      printError(`warning: ${shown} was not test-loaded, because onnxruntime-node is not installed`);
       return null;
     }
     throw new ModelFault(

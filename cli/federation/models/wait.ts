@@ -8,14 +8,14 @@ export interface Wait {
   readonly progress: string;
 }
 
-export interface Patience {
+export interface WaitLimits {
   readonly lookMs: number;
   /** Give up after this long without progress. */
   readonly stallMs: number;
 }
 
 /** The stall timeout exceeds a trial (30 s) and the few seconds between a node's searches for chunk holders. */
-export const PATIENCE: Patience = { lookMs: 2_000, stallMs: 60_000 };
+export const WAIT_LIMITS: WaitLimits = { lookMs: 2_000, stallMs: 60_000 };
 
 const STILL = Symbol('still waiting');
 
@@ -24,7 +24,7 @@ export async function awaitOrder<T>(
   asked: Promise<T>,
   look: () => Promise<Wait>,
   tell: (what: string) => void,
-  { lookMs, stallMs }: Patience = PATIENCE,
+  { lookMs, stallMs }: WaitLimits = WAIT_LIMITS,
 ): Promise<T> {
   let last: Wait = { what: '', progress: '' };
   let sinceMs = performance.now();

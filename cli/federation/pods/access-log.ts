@@ -1,10 +1,10 @@
 /** `watershed pod log`: prints other users' reads of a pod, and moves those records from the hosts to this device. */
-import { sayTime } from '../../../live/client/times.ts';
+import { formatTime } from '../../../live/client/times.ts';
 import { AUTHORISATIONS } from '../../../core/schema/authorisations.ts';
 import type { Receipt } from '../../../core/schema/pod-records.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from '../../../live/client/pod-owner.ts';
-import { counted, quoted } from '../../terminal/lines.ts';
+import { counted, escapeControls } from '../../terminal/lines.ts';
 
 export async function showLog(owner: PodOwner, log: PodLog, number: number): Promise<number> {
   let told: PodDescription;
@@ -13,12 +13,12 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number): Pro
   } catch (error) {
     const kept = log.read(number);
     if (!(error instanceof GatewayRefused) || kept.length === 0) throw error;
-    tell(owner, kept);
-    console.error(`${quoted(error.message)}; showing only the reads recorded on this device`);
+    printReads(owner, kept);
+    console.error(`${escapeControls(error.message)}; showing only the reads recorded on this device`);
     return 0;
   }
   const uses = log.keep(number, told.receipts);
-  tell(owner, uses);
+  printReads(owner, uses);
   const elsewhere = log.countElsewhere(number, told);
   if (elsewhere > 0)
     console.log(`${counted(elsewhere, 'earlier read')} in the log on another of your devices`);
@@ -27,10 +27,10 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number): Pro
   return 0;
 }
 
-function tell(owner: PodOwner, uses: readonly Receipt[]): void {
+function printReads(owner: PodOwner, uses: readonly Receipt[]): void {
   for (const { reader, authorisation, purpose, wallUs } of uses)
     console.log(
-      `${dateOf(wallUs)}  ${owner.ids.idOf(reader)}  ${AUTHORISATIONS[authorisation]}  ${quoted(purpose)}`,
+      `${dateOf(wallUs)}  ${owner.ids.idOf(reader)}  ${AUTHORISATIONS[authorisation]}  ${escapeControls(purpose)}`,
     );
 }
 
@@ -40,12 +40,12 @@ async function takeOver(owner: PodOwner, number: number, told: PodDescription): 
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     console.error(
-      `The hosts could not clear these records: ${quoted(error.message)}. The next \`pod log\` tries again.`,
+      `The hosts could not clear these records: ${escapeControls(error.message)}. The next \`pod log\` tries again.`,
     );
   }
 }
 
 /** Formats a time with its zone, and with its date even if it is today. */
 export function dateOf(wallUs: number): string {
-  return sayTime(wallUs, 0);
+  return formatTime(wallUs, 0);
 }

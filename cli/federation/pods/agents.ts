@@ -1,14 +1,14 @@
 /** The `watershed pod` subcommands that start, list and stop agents. */
 import { fieldsOf } from '../../../live/base/json-shape.ts';
-import type { PodAgents, AgentLook, AgentTold } from '../../../live/client/pod-agents.ts';
+import type { PodAgents, AgentDetails, AgentStatus } from '../../../live/client/pod-agents.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
-import { quoted } from '../../terminal/lines.ts';
+import { escapeControls } from '../../terminal/lines.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { readJsonInput } from '../../terminal/files.ts';
-import { AGAIN, Misused } from '../../terminal/usage.ts';
+import { TRY_AGAIN, UsageError } from '../../terminal/usage.ts';
 
 /** Starts the agent described in a file, which refers to pods by the owner's names for them. */
-export async function beginAgent(
+export async function startAgentFromFile(
   agents: PodAgents,
   records: PodRecords,
   log: PodLog,
@@ -37,7 +37,7 @@ export async function showAgents(
   for (const told of found) console.log(lineOf(told));
   if (silent.length > 0) console.log(`no answer from ${silent.join(', ')}`);
   else if (found.length === 0) console.log('you have no agents');
-  return silent.length > 0 && found.length === 0 ? AGAIN : 0;
+  return silent.length > 0 && found.length === 0 ? TRY_AGAIN : 0;
 }
 
 export async function stopAgent(agents: PodAgents, agent: string, isRevoked: boolean): Promise<number> {
@@ -48,10 +48,10 @@ export async function stopAgent(agents: PodAgents, agent: string, isRevoked: boo
 /** Validates an agent id, which becomes part of a URL path. */
 function checked(agent: string): string {
   if (/^\w[\w.:-]*$/.test(agent)) return agent;
-  throw new Misused(`${JSON.stringify(agent)} is not an agent id; watershed pod agents lists them`);
+  throw new UsageError(`${JSON.stringify(agent)} is not an agent id; watershed pod agents lists them`);
 }
 
-function showAgent(records: PodRecords, look: AgentLook): void {
+function showAgent(records: PodRecords, look: AgentDetails): void {
   console.log(lineOf(look));
   for (const { step, pod, consent } of look.used) {
     const name = records.pods.find(({ number }) => number === pod.number)?.name ?? `pod ${pod.number}`;
@@ -60,8 +60,8 @@ function showAgent(records: PodRecords, look: AgentLook): void {
   for (const result of look.results) console.log(JSON.stringify(result));
 }
 
-function lineOf({ agent, state, detail, step, steps, host }: AgentTold): string {
-  const why = detail === undefined ? '' : `: ${quoted(detail)}`;
+function lineOf({ agent, state, detail, step, steps, host }: AgentStatus): string {
+  const why = detail === undefined ? '' : `: ${escapeControls(detail)}`;
   return `${agent}  ${state}, ${step} of ${steps} steps, at ${host}${why}`;
 }
 

@@ -6,22 +6,22 @@ import type { RecordedPod, PodRecords } from '../../../live/client/pod-records.t
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts';
 import { readArchive, writeArchive, type PodArchive } from '../../../live/portability/archive.ts';
-import { ArchiveFault } from '../../../live/portability/archive-error.ts';
-import { findLostNames } from '../../../live/portability/file-names.ts';
+import { ArchiveError } from '../../../live/portability/archive-error.ts';
+import { findUnportableNames } from '../../../live/portability/file-names.ts';
 import { readFolder } from '../../../live/portability/folder.ts';
-import { FORMS, type FormName } from '../../../live/portability/rdf-formats.ts';
+import { RDF_FORMATS, type RdfFormatName } from '../../../live/portability/rdf-formats.ts';
 import { consentedIn } from '../../../live/portability/owner-documents.ts';
 import { contentOfTree } from '../../../live/portability/pod-content.ts';
 import { exportPod, importPod } from '../../../live/portability/pod-migration.ts';
 import { accessOf } from '../../../live/portability/solid-access.ts';
 import { putOnSolidServer } from '../../../live/portability/solid-upload.ts';
-import { SolidFault, type SolidPlace } from '../../../live/portability/solid-http.ts';
+import { SolidError, type SolidLocation } from '../../../live/portability/solid-http.ts';
 import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import type { ResourceTree } from '../../../live/portability/tree.ts';
-import { complain, counted } from '../../terminal/lines.ts';
+import { printError, counted } from '../../terminal/lines.ts';
 import { checkOutput, readInput, writeOutput } from '../../terminal/files.ts';
 import { otherTermsOf } from './policy-options.ts';
-import { Misused, USAGE } from '../../terminal/usage.ts';
+import { UsageError, USAGE } from '../../terminal/usage.ts';
 
 export interface SolidOptions {
   readonly webId?: string;
@@ -30,7 +30,7 @@ export interface SolidOptions {
   readonly force?: boolean;
 }
 
-const FORM_TITLES: Readonly<Record<FormName, string>> = {
+const FORM_TITLES: Readonly<Record<RdfFormatName, string>> = {
   turtle: 'Turtle',
   'json-ld': 'JSON-LD',
   'n-quads': 'N-Quads',
@@ -45,11 +45,11 @@ const MOST_NAMES = 10;
 const PRIVATE_KEY = /^-----BEGIN [A-Z ]*PRIVATE KEY-----/;
 
 /** Runs `act`, and turns archive and Solid errors into a message and an exit code. */
-export async function refusing(act: () => Promise<number>): Promise<number> {
+export async function withArchiveErrors(act: () => Promise<number>): Promise<number> {
   try {
     return await act();
   } catch (error) {
-    const isOurs = error instanceof ArchiveFault || error instanceof SolidFault;
+    const isOurs = error instanceof ArchiveError || error instanceof SolidError;
     if (!isOurs) throw error;
     console.error((error as Error).message);
     return REFUSED;
@@ -68,7 +68,7 @@ export async function exportArchive(
     patterns,
     force,
   }: {
-    readonly form: FormName;
+    readonly form: RdfFormatName;
     readonly version?: string;
     readonly patterns: readonly Pattern[];
     readonly force?: boolean;
@@ -78,7 +78,7 @@ export async function exportArchive(
   checkOutput(to, force);
   // An archive with another owner's grant would fail verification on import.
   if (!patterns.every((one) => one.terms.owner === owner.peer && isPatternSigned(owner.ids, one)))
-    throw new Misused('--grant: only grants that you signed can be exported');
+    throw new UsageError('--grant: only grants that you signed can be exported');
   const { number } = records.find(name);
   const usesWith = (held: readonly Receipt[]): Receipt[] => log.keep(number, held);
   const archive = await exportPod(owner, number, { form, version, patterns, usesWith, nowMs: Date.now() });
@@ -86,7 +86,7 @@ export async function exportArchive(
   writeOutput(to, bytes, force, 0o600);
   console.log(`${name}: ${contentsOf(archive)}`);
   console.log(`${to}: ${counted(bytes.length, 'byte')}, signed by you`);
-  if (archive.contents.kind === 'tree') tellLostNames(archive.contents.tree, form);
+  if (archive.contents.kind === 'tree') warnOfLostNames(archive.contents.tree, form);
   if (archive.documents.policy?.terms.policy.encryptionRequired)
     console.log('The archive is not encrypted, although the pod is. Store it safely.');
   return 0;
@@ -130,7 +130,7 @@ export async function importArchive(
   if (isFragile)
     console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
   if (requestsLeftOut > 0)
-    complain(`Omitted ${counted(requestsLeftOut, 'request')} for consent that you have not answered.`);
+    printError(`Omitted ${counted(requestsLeftOut, 'request')} for consent that you have not answered.`);
   return 0;
 }
 
@@ -157,10 +157,10 @@ export async function packFolder(
 ): Promise<number> {
   if (file !== undefined) checkOutput(file, isForced);
   else if (process.stdout.isTTY)
-    throw new Misused('the output is binary; name a file, or pipe it to watershed pod write');
+    throw new UsageError('the output is binary; name a file, or pipe it to watershed pod write');
   const tree = await readFolder(folder, file);
   const bytes = await contentOfTree(tree);
-  tellKeys(tree);
+  warnOfPrivateKeys(tree);
   if (file === undefined) {
     process.stdout.write(bytes);
     return 0;
@@ -168,12 +168,12 @@ export async function packFolder(
   writeOutput(file, bytes, isForced);
   showTree(tree);
   console.log(`${file}: ${counted(bytes.length, 'byte')}, for watershed pod write`);
-  tellLostNames(tree, 'turtle');
+  warnOfLostNames(tree, 'turtle');
   return 0;
 }
 
 /** Uploads an archive to an unused URL on a Solid server. */
-export async function carryArchive(
+export async function uploadArchive(
   owner: PodOwner,
   file: string,
   url: string,
@@ -186,7 +186,7 @@ export async function carryArchive(
   }
   const webIds = new Map((options.reader ?? []).map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
   if (![options.webId, ...webIds.values()].every((webId) => URL.canParse(webId)))
-    throw new Misused('a WebID must be a URL, e.g. --web-id https://ann.example/#me or --reader ID=URL');
+    throw new UsageError('a WebID must be a URL, e.g. --web-id https://ann.example/#me or --reader ID=URL');
   const packed = readInput(file);
   const archive = await readArchive(packed, owner.ids);
   const consented = consentedIn(
@@ -205,7 +205,7 @@ export async function carryArchive(
     );
   for (const { id, reason } of access.notCarried)
     console.log(`${shorten(id, HASH_DIGITS + 1)} has no access: ${reason}`);
-  for (const line of changed) complain(line);
+  for (const line of changed) printError(line);
   return changed.length === 0 ? 0 : REFUSED;
 }
 
@@ -231,11 +231,11 @@ export async function fetchArchive(
       ? `${file}: ${counted(bytes.length, 'byte')}, unsigned; store it with watershed pod write`
       : `${file}: ${counted(bytes.length, 'byte')}, the signed archive that was uploaded`,
   );
-  for (const line of notKept) complain(line);
+  for (const line of notKept) printError(line);
   return 0;
 }
 
-function placeOf(url: string, { header = [] }: SolidOptions): SolidPlace | null {
+function placeOf(url: string, { header = [] }: SolidOptions): SolidLocation | null {
   const headers = header.map((line) => /^([\w-]+):\s*(.*)$/.exec(line));
   if (!/^https?:\/\/[^?#]*\/$/.test(url) || !URL.canParse(url) || headers.includes(null)) return null;
   return {
@@ -256,21 +256,21 @@ function showTree({ resources }: ResourceTree): void {
 }
 
 /** Warns about file names that would be lost when the archive is unpacked on another system. */
-function tellLostNames({ resources }: ResourceTree, form: FormName): void {
-  complainOfSome(findLostNames(resources, FORMS[form]));
+function warnOfLostNames({ resources }: ResourceTree, form: RdfFormatName): void {
+  printWarnings(findUnportableNames(resources, RDF_FORMATS[form]));
 }
 
 /** Warns about private keys. The owner's key is in runs/ by default, so `pack .` would include it. */
-function tellKeys({ resources }: ResourceTree): void {
+function warnOfPrivateKeys({ resources }: ResourceTree): void {
   const keys = resources.filter(
     (one) => one.kind === 'bytes' && PRIVATE_KEY.test(Buffer.from(one.bytes.subarray(0, 64)).toString()),
   );
-  complainOfSome(keys.map(({ path }) => `${path} is a private key; anyone who reads the pod will get it`));
+  printWarnings(keys.map(({ path }) => `${path} is a private key; anyone who reads the pod will get it`));
 }
 
-function complainOfSome(lines: readonly string[]): void {
-  for (const line of lines.slice(0, MOST_NAMES)) complain(line);
-  if (lines.length > MOST_NAMES) complain(`and ${lines.length - MOST_NAMES} more like this`);
+function printWarnings(lines: readonly string[]): void {
+  for (const line of lines.slice(0, MOST_NAMES)) printError(line);
+  if (lines.length > MOST_NAMES) printError(`and ${lines.length - MOST_NAMES} more like this`);
 }
 
 function contentsOf({ contents, form }: PodArchive): string {

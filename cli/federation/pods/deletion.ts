@@ -5,8 +5,8 @@ import type { PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.ts';
 import { dateOf } from './access-log.ts';
 import { findExpiry } from './policy-options.ts';
-import { checkIsHere } from '../owner.ts';
-import { AGAIN } from '../../terminal/usage.ts';
+import { checkPodIsKnown } from '../owner.ts';
+import { TRY_AGAIN } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
 
@@ -19,7 +19,7 @@ export async function deletePod(
 ): Promise<number> {
   const pod = records.find(name);
   if (!isForced)
-    checkIsHere(pod, await owner.where(pod.number), ', or use --force if that cluster no longer exists');
+    checkPodIsKnown(pod, await owner.where(pod.number), ', or use --force if that cluster no longer exists');
   return sendDeletion(owner, records, pod);
 }
 
@@ -36,7 +36,7 @@ async function sendDeletion(
     return 0;
   }
   console.log(`${name} is deleted; not certified yet: ${missing.join(', ')} has not confirmed`);
-  return AGAIN;
+  return TRY_AGAIN;
 }
 
 /**
@@ -49,13 +49,13 @@ export async function showCertificate(owner: PodOwner, records: PodRecords, name
   // certain.
   const places = await owner.where(pod.number);
   if (records.heed(await owner.pods()).has(pod.number)) return sendDeletion(owner, records, pod);
-  checkIsHere(pod, places);
+  checkPodIsKnown(pod, places);
   const silent = places.filter(({ isSilent }) => isSilent).map(({ host }) => host);
   if (silent.length > 0) {
     console.error(
       `no reachable pod host knows of a deletion of ${name}; no answer from ${silent.join(', ')}`,
     );
-    return AGAIN;
+    return TRY_AGAIN;
   }
   const expiry = findExpiry(records.pods.find(({ number }) => number === pod.number)!.policy.terms);
   console.error(
@@ -70,7 +70,7 @@ export async function showCertificate(owner: PodOwner, records: PodRecords, name
  * Returns false if the user declines a policy that deletes the pod at once. Retention counts from the pod's creation,
  * so `--days 30` deletes an older pod. Without a terminal, this only prints a warning.
  */
-export async function confirmEnd(
+export async function confirmExpiry(
   name: string,
   terms: PolicyTerms,
   input: NodeJS.ReadableStream & { readonly isTTY?: boolean } = process.stdin,

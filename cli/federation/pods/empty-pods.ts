@@ -1,14 +1,14 @@
 /** Explains errors for pods that have no contents. Each host redirects the owner to another, so retrying cannot help. */
-import { GatewayRefused, type PodOwner, type PodPlace } from '../../../live/client/pod-owner.ts';
+import { GatewayRefused, type PodOwner, type ReplicaState } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
-import { checkIsHere } from '../owner.ts';
+import { checkPodIsKnown } from '../owner.ts';
 
-function placesOf(owner: PodOwner, number: number): Promise<PodPlace[]> {
+function placesOf(owner: PodOwner, number: number): Promise<ReplicaState[]> {
   return owner.where(number).catch(() => []);
 }
 
 /** Returns true if every pod host answered and none has a version of the pod. */
-function isUnwritten(places: readonly PodPlace[]): boolean {
+function isUnwritten(places: readonly ReplicaState[]): boolean {
   return places.length > 0 && places.every(({ isSilent, sizes }) => !isSilent && sizes.length === 0);
 }
 
@@ -25,7 +25,7 @@ export async function explainUnwritten(
   const pod = records.living(String(name));
   if (pod === undefined) return;
   const places = await placesOf(owner, pod.number);
-  checkIsHere(pod, places);
+  checkPodIsKnown(pod, places);
   if (!isUnwritten(places)) return;
   const way =
     verb === 'withdraw'

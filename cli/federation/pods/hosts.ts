@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { RELEASE_WARNING } from '../../../core/pods/metadata/absence.ts';
 import { POD_OVERRIDDEN, POD_OVERRIDE } from '../../../core/schema/kinds.ts';
 import type { PodOverride } from '../../../core/schema/pod-records.ts';
-import { KeyFault, readIdentity } from '../../../live/base/identity.ts';
+import { KeyError, readIdentity } from '../../../live/base/identity.ts';
 import { Caller, CallFailed, readCard, readFrom } from '../../../live/client/caller.ts';
 import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
-import { complain, counted, say } from '../../terminal/lines.ts';
-import { AN_ADDRESS, gatewaysAt } from '../owner.ts';
-import { AGAIN, Misused, USAGE } from '../../terminal/usage.ts';
+import { printError, counted, printLine } from '../../terminal/lines.ts';
+import { ADDRESS_PATTERN, gatewaysAt } from '../owner.ts';
+import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
 export interface HostOptions {
   readonly at?: string;
@@ -30,12 +30,12 @@ export function showHosts({ at }: HostOptions): Promise<number> {
   return reportingErrors(async () => {
     const hosts = await findHosts(at);
     const states = await Promise.all(hosts.map(readState));
-    if (hosts.length === 0) say('There are no pod hosts.');
+    if (hosts.length === 0) printLine('There are no pod hosts.');
     const width = Math.max(0, ...hosts.map(({ name }) => name.length)) + 2;
     hosts.forEach(({ name }, i) => {
       const [first, ...details] = describe(states[i]!);
       console.log(`${name.padEnd(width)}${first}`);
-      for (const detail of details) say(`  ${detail}`);
+      for (const detail of details) printLine(`  ${detail}`);
     });
     const quarantined = hosts.filter((_, i) => states[i]?.isQuarantined === true);
     const jumped = hosts.filter((_, i) => (states[i]?.unconfirmedMs ?? 0) > 0);
@@ -53,13 +53,13 @@ export function showHosts({ at }: HostOptions): Promise<number> {
         'confirm-clock',
         jumped,
       );
-    return quarantined.length + jumped.length > 0 || states.includes(null) ? AGAIN : 0;
+    return quarantined.length + jumped.length > 0 || states.includes(null) ? TRY_AGAIN : 0;
   });
 }
 
 function advise(text: string, verb: string, hosts: readonly Host[]): void {
   console.log('');
-  say(text);
+  printLine(text);
   console.log(`  watershed pod ${verb} ${hosts.map(({ name }) => name).join(' ')}`);
 }
 
@@ -100,7 +100,7 @@ export function overrideHosts(
     const hosts = names.map((name) => {
       const host = known.find((one) => one.name.normalize() === name.normalize());
       if (host !== undefined) return host;
-      throw new Misused(
+      throw new UsageError(
         `${name} is not a pod host; the hosts are ${known.map((one) => one.name).join(', ')}`,
       );
     });
@@ -111,11 +111,11 @@ export function overrideHosts(
         .ask<PodOverride>(POD_OVERRIDE, order, POD_OVERRIDDEN)
         .finally(() => caller.close());
       if (done.release) {
-        say(`${name}: quarantine released`);
-        complain(`Warning: ${RELEASE_WARNING}.`);
-      } else if (done.confirmClock) say(`${name}: clock confirmed; expired pods will be erased`);
+        printLine(`${name}: quarantine released`);
+        printError(`Warning: ${RELEASE_WARNING}.`);
+      } else if (done.confirmClock) printLine(`${name}: clock confirmed; expired pods will be erased`);
       else
-        say(
+        printLine(
           `${name}: nothing changed; ${order.release ? 'it is not in quarantine' : 'its clock needs no confirmation'}`,
         );
     }
@@ -124,7 +124,8 @@ export function overrideHosts(
 }
 
 async function findOperatorKey(at: string | undefined, url: string): Promise<string> {
-  if (isAddress(at)) throw new Misused("--key is required with a URL: name the folder of the operator's key");
+  if (isAddress(at))
+    throw new UsageError("--key is required with a URL: name the folder of the operator's key");
   return join(folderAt(at), 'operators', (await readCard(url)).cluster, '1');
 }
 
@@ -133,18 +134,18 @@ async function findHosts(at: string | undefined): Promise<Host[]> {
   const hosts = isAddress(at)
     ? ((await readFrom(gatewaysAt(at)[0]!, '/v1/pod-hosts'))['hosts'] as Host[] | undefined)
     : readNodes(folderAt(at))!.filter(({ types }) => types.includes('pod-host'));
-  if (!Array.isArray(hosts)) throw new Misused(`${at} is not a Watershed node`);
+  if (!Array.isArray(hosts)) throw new UsageError(`${at} is not a Watershed node`);
   return hosts.toSorted((left, right) => (left.name < right.name ? -1 : 1));
 }
 
 function isAddress(at: string | undefined): boolean {
-  return at !== undefined && AN_ADDRESS.test(at);
+  return at !== undefined && ADDRESS_PATTERN.test(at);
 }
 
 function folderAt(at: string | undefined): string {
   const folder = at ?? findRunningFederation(RUNS);
   if (folder !== null && readNodes(folder) !== null) return folder;
-  throw new Misused(
+  throw new UsageError(
     `no live federation runs in ${at ?? `${RUNS}/`}; start one with watershed live, or give a node's URL with --federation`,
   );
 }
@@ -153,8 +154,8 @@ async function reportingErrors(run: () => Promise<number>): Promise<number> {
   try {
     return await run();
   } catch (error) {
-    if (![Misused, KeyFault, CallFailed].some((kind) => error instanceof kind)) throw error;
-    complain((error as Error).message);
+    if (![UsageError, KeyError, CallFailed].some((kind) => error instanceof kind)) throw error;
+    printError((error as Error).message);
     return error instanceof CallFailed ? REFUSED : USAGE;
   }
 }

@@ -1,33 +1,40 @@
 import { buffer } from 'node:stream/consumers';
 import { patternShape, type Pattern } from '../../../core/schema/consent-documents.ts';
 import { compilePolicy } from '../../../core/schema/location-policy.ts';
-import { lastOf } from '../../../core/schema/pod-version.ts';
-import { hashBytes, KeyFault } from '../../../live/base/identity.ts';
-import { fieldsOf, JsonFault } from '../../../live/base/json-shape.ts';
+import { currentVersionsOf } from '../../../core/schema/pod-version.ts';
+import { hashBytes, KeyError } from '../../../live/base/identity.ts';
+import { fieldsOf, JsonError } from '../../../live/base/json-shape.ts';
 import { PodRecords, type RecordedPod } from '../../../live/client/pod-records.ts';
-import { counted, quoted } from '../../terminal/lines.ts';
+import { counted, escapeControls } from '../../terminal/lines.ts';
 import { MANY_USES, PodLog } from '../../../live/client/pod-log.ts';
 import { PodAgents } from '../../../live/client/pod-agents.ts';
 import {
   PodOwner,
   GatewayRefused,
-  versionsBeginning,
+  versionsWithPrefix,
   type PodContents,
 } from '../../../live/client/pod-owner.ts';
-import type { FormName } from '../../../live/portability/rdf-formats.ts';
-import { beginAgent, showAgents, stopAgent } from './agents.ts';
+import type { RdfFormatName } from '../../../live/portability/rdf-formats.ts';
+import { startAgentFromFile, showAgents, stopAgent } from './agents.ts';
 import type { SolidOptions } from './archives.ts';
-import { findExpiry, otherTermsOf, placesOf, policyOf, tell, type PolicyOptions } from './policy-options.ts';
+import {
+  findExpiry,
+  otherTermsOf,
+  placesOf,
+  policyOf,
+  printWithTerms,
+  type PolicyOptions,
+} from './policy-options.ts';
 import { deletePod, showCertificate } from './deletion.ts';
-import { rulePod } from './policy.ts';
+import { showOrSetPolicy } from './policy.ts';
 import { explainUnwritten, warnOfGrant } from './empty-pods.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from '../../terminal/files.ts';
 import { dateOf, showLog } from './access-log.ts';
 import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../owner.ts';
-import { AGAIN, Misused, USAGE } from '../../terminal/usage.ts';
+import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
 interface ExportOptions {
-  readonly form: FormName;
+  readonly form: RdfFormatName;
   readonly version?: string;
   readonly force?: boolean;
   readonly grant?: readonly string[];
@@ -39,9 +46,9 @@ const HASH_DIGITS = 12;
 /** The archive libraries take 0.3 s to load, so only the subcommands that need them import them. */
 const archives = (): Promise<typeof import('./archives.ts')> => import('./archives.ts');
 /** Subcommands that contact no gateway. */
-const ALONE: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch'];
+const OFFLINE_VERBS: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch'];
 /** Subcommands whose first argument names an existing pod. */
-const OF_A_POD = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
+const POD_VERBS = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
 
 /** `watershed pod VERB`: returns the exit code. */
 export async function runPodVerb(
@@ -50,9 +57,9 @@ export async function runPodVerb(
   words: readonly unknown[],
 ): Promise<number> {
   try {
-    const all = ALONE.includes(verb) ? [] : gatewaysAt(where.at);
+    const all = OFFLINE_VERBS.includes(verb) ? [] : gatewaysAt(where.at);
     const identity = identityFor(verb, where.owner);
-    const pod = OF_A_POD.includes(verb)
+    const pod = POD_VERBS.includes(verb)
       ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(String(words[0]))
       : undefined;
     const isEnding = verb === 'delete' || verb === 'certificate';
@@ -70,12 +77,12 @@ export async function runPodVerb(
     });
   } catch (error) {
     if (error instanceof GatewayRefused) {
-      console.error(quoted(`${error.code}: ${error.message}`));
+      console.error(escapeControls(`${error.code}: ${error.message}`));
       if (!error.definite) console.error('The outcome is unknown. It is safe to repeat the command.');
       else if (error.retryable) console.error('Nothing was changed. Try again later.');
-      return error.retryable ? AGAIN : error.code === 'NOT_A_NODE' ? USAGE : REFUSED;
+      return error.retryable ? TRY_AGAIN : error.code === 'NOT_A_NODE' ? USAGE : REFUSED;
     }
-    const isOurs = [JsonFault, KeyFault, Misused].some((kind) => error instanceof kind);
+    const isOurs = [JsonError, KeyError, UsageError].some((kind) => error instanceof kind);
     const told = isOurs ? (error as Error).message : describeFileFault(error);
     if (told === null) throw error;
     console.error(told);
@@ -126,7 +133,7 @@ class PodCommands {
       throw error;
     }
     this.records.update(pod.number, { isBegun: true });
-    tell(`${name} created, stored ${placesOf(home, places)}`, otherTermsOf(places));
+    printWithTerms(`${name} created, stored ${placesOf(home, places)}`, otherTermsOf(places));
     return 0;
   }
 
@@ -152,9 +159,9 @@ class PodCommands {
   ): Promise<number> {
     if (options.out !== undefined) checkOutput(options.out, options.force);
     const found = await this.contentsOf(name, options.version === undefined ? 'last' : 'all');
-    const chosen = versionsBeginning(found, options.version ?? '');
+    const chosen = versionsWithPrefix(found, options.version ?? '');
     if (chosen.length !== 1) {
-      const which = versionsBeginning(found, '')
+      const which = versionsWithPrefix(found, '')
         .map(({ content }) => content.hash.slice(0, HASH_DIGITS))
         .join(', ');
       console.error(`${chosen.length} versions match; choose one with --version: ${which}`);
@@ -165,7 +172,7 @@ class PodCommands {
     // The next write replaces every version that this device has seen, so record them only after a read that printed
     // data.
     const isOwn = this.records.lookUp(name) !== undefined;
-    const last = new Set(lastOf(found.versions).map(({ content }) => content.hash));
+    const last = new Set(currentVersionsOf(found.versions).map(({ content }) => content.hash));
     if (isOwn && last.has(chosen[0]!.content.hash)) {
       this.records.update(this.records.find(name).number, { vector: [...found.vector] });
       if (last.size > 1)
@@ -185,7 +192,8 @@ class PodCommands {
       const expiry = findExpiry(policy.terms);
       if (deleted.has(number)) console.log(`${name}  deleted`);
       else if (expiry !== null) console.log(`${name}  expired on ${expiry}`);
-      else tell(`${name}  ${placesOf(homeRegion, places)} (policy ${version})`, otherTermsOf(places));
+      else
+        printWithTerms(`${name}  ${placesOf(homeRegion, places)} (policy ${version})`, otherTermsOf(places));
       if (!isBegun) console.log('  creation was not confirmed; repeat pod create');
       console.log(`  ${this.owner.id}/${number}`);
     }
@@ -193,7 +201,7 @@ class PodCommands {
       console.log('You have no pods. To create one: watershed pod create NAME --home REGION');
     for (const { name, goneWallUs } of this.records.pods)
       if (goneWallUs > 0) console.log(`${name}  deleted from every pod host, ${dateOf(goneWallUs)}`);
-    return heard === null ? AGAIN : 0;
+    return heard === null ? TRY_AGAIN : 0;
   }
 
   /** Learns of changes made on other devices. Returns the numbers of deleted pods, or null if no host answers. */
@@ -202,7 +210,7 @@ class PodCommands {
       return this.records.heed(await this.owner.pods());
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
-      console.error(`${quoted(error.message)}; showing only the pods known on this device`);
+      console.error(`${escapeControls(error.message)}; showing only the pods known on this device`);
       return null;
     }
   }
@@ -210,7 +218,7 @@ class PodCommands {
   async history(name: string): Promise<number> {
     const { number } = this.records.find(name);
     const { versions, names } = await this.owner.look(number, this.owner.id, null, 'all');
-    const last = lastOf(versions);
+    const last = currentVersionsOf(versions);
     for (const version of versions) {
       const { content, wallUs, dot } = version;
       const host = this.owner.ids.idOf(dot.host);
@@ -246,7 +254,7 @@ class PodCommands {
         ? 'The gateway knows of no pod host yet.'
         : `The list is incomplete: ${silent.join(', ')} ${silent.length === 1 ? 'has' : 'have'} not answered.`,
     );
-    return AGAIN;
+    return TRY_AGAIN;
   }
 
   async grant(name: string, reader: string, days: number, purpose: string): Promise<number> {
@@ -271,7 +279,7 @@ class PodCommands {
   }
 
   policy(name: string, options: PolicyOptions): Promise<number> {
-    return rulePod(this.owner, this.records, name, options);
+    return showOrSetPolicy(this.owner, this.records, name, options);
   }
 
   log(name: string): Promise<number> {
@@ -285,7 +293,7 @@ class PodCommands {
   }
 
   agent(file: string, key: string | undefined): Promise<number> {
-    return beginAgent(this.agentsOfOwner, this.records, this.usesOfPods, file, key);
+    return startAgentFromFile(this.agentsOfOwner, this.records, this.usesOfPods, file, key);
   }
 
   agents(agent: string | undefined): Promise<number> {
@@ -305,7 +313,7 @@ class PodCommands {
   }
 
   async export(name: string, file: string | undefined, options: ExportOptions): Promise<number> {
-    const { exportArchive, refusing } = await archives();
+    const { exportArchive, withArchiveErrors: refusing } = await archives();
     const patterns = (options.grant ?? []).map((grant) => this.patternOf(readGrant(grant)));
     return refusing(() =>
       exportArchive(this.owner, this.records, this.usesOfPods, name, file, { ...options, patterns }),
@@ -314,12 +322,12 @@ class PodCommands {
 
   async import(name: string, file: string, options: { readonly home?: string }): Promise<number> {
     checkName(name);
-    const { importArchive, refusing } = await archives();
+    const { importArchive, withArchiveErrors: refusing } = await archives();
     return refusing(() => importArchive(this.owner, this.records, name, file, options));
   }
 
   async show(file: string): Promise<number> {
-    const { showArchive, refusing } = await archives();
+    const { showArchive, withArchiveErrors: refusing } = await archives();
     return refusing(() => showArchive(this.owner, file));
   }
 
@@ -328,17 +336,17 @@ class PodCommands {
     file: string | undefined,
     options: { readonly force?: boolean },
   ): Promise<number> {
-    const { packFolder, refusing } = await archives();
+    const { packFolder, withArchiveErrors: refusing } = await archives();
     return refusing(() => packFolder(folder, file, options.force));
   }
 
   async carry(file: string, url: string, options: SolidOptions): Promise<number> {
-    const { carryArchive, refusing } = await archives();
+    const { uploadArchive: carryArchive, withArchiveErrors: refusing } = await archives();
     return refusing(() => carryArchive(this.owner, file, url, options));
   }
 
   async fetch(url: string, file: string, options: SolidOptions): Promise<number> {
-    const { fetchArchive, refusing } = await archives();
+    const { fetchArchive, withArchiveErrors: refusing } = await archives();
     return refusing(() => fetchArchive(this.owner, url, file, options));
   }
 
@@ -363,7 +371,7 @@ function readGrant(text: string): Record<string, unknown> {
   try {
     return fieldsOf(JSON.parse(Buffer.from(text, 'base64url').toString('utf8')), 'grant');
   } catch {
-    throw new JsonFault('grant: expected the text that `watershed pod grant` printed');
+    throw new JsonError('grant: expected the text that `watershed pod grant` printed');
   }
 }
 

@@ -89,6 +89,6 @@ export function describeTerms({ homeRegion, policy, sinceWallUs }: PolicyTerms):
   ];
 }
 
-export function tell(first: string, more: readonly string[]): void {
+export function printWithTerms(first: string, more: readonly string[]): void {
   console.log([first, ...more].join('\n'));
 }

@@ -1,27 +1,27 @@
 /** `watershed pod policy`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GatewayRefused, type PodOwner, type PodPlace } from '../../../live/client/pod-owner.ts';
+import { GatewayRefused, type PodOwner, type ReplicaState } from '../../../live/client/pod-owner.ts';
 import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.ts';
-import { awaitSealed, sealContents } from '../../../live/client/pod-encryption.ts';
-import { confirmEnd } from './deletion.ts';
+import { awaitEncrypted, encryptContents } from '../../../live/client/pod-encryption.ts';
+import { confirmExpiry } from './deletion.ts';
 import {
   asksForChange,
   describeTerms,
   otherTermsOf,
   placesOf,
   policyOf,
-  tell,
+  printWithTerms,
   type PolicyOptions,
 } from './policy-options.ts';
-import { checkIsHere } from '../owner.ts';
-import { AGAIN } from '../../terminal/usage.ts';
+import { checkPodIsKnown } from '../owner.ts';
+import { TRY_AGAIN } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
 /** Long enough for a restarting host to confirm a policy. */
 const CONFIRM_MS = 8_000;
 
 /** Shows the policy, or changes the terms given in `options`. */
-export async function rulePod(
+export async function showOrSetPolicy(
   owner: PodOwner,
   records: PodRecords,
   name: string,
@@ -31,11 +31,14 @@ export async function rulePod(
   const placed = await owner.where(pod.number);
   if (placed.some(({ isDeleted }) => isDeleted))
     throw GatewayRefused.definitely('DELETED', `${name} has been deleted`);
-  if (asksForChange(options)) checkIsHere(pod, placed);
-  const { terms } = await inForce(owner, records, pod, placed);
+  if (asksForChange(options)) checkPodIsKnown(pod, placed);
+  const { terms } = await currentPolicy(owner, records, pod, placed);
   if (!asksForChange(options)) {
     const { homeRegion, policy, version } = terms;
-    tell(`${name} is stored ${placesOf(homeRegion, policy)} (policy ${version})`, describeTerms(terms));
+    printWithTerms(
+      `${name} is stored ${placesOf(homeRegion, policy)} (policy ${version})`,
+      describeTerms(terms),
+    );
     const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
     if (known > 0 && known < version)
       console.error(`This policy was set in another cluster. The hosts here use policy ${known}.`);
@@ -44,27 +47,30 @@ export async function rulePod(
   const home = options.home ?? terms.homeRegion;
   const places = policyOf(home, options, terms.policy);
   const next = owner.signPolicy(pod.number, terms.version + 1, home, places, terms.sinceWallUs);
-  if (!(await confirmEnd(name, next.terms))) return REFUSED;
+  if (!(await confirmExpiry(name, next.terms))) return REFUSED;
   let open = placed.filter(({ isOpen }) => isOpen).map(({ host }) => host);
   const isHolding = places.retention.legalHold && !terms.policy.retention.legalHold;
   if (open.length > 0 && isHolding && places.encryptionRequired && terms.policy.encryptionRequired) {
     console.error(`waiting for ${open.join(', ')} to erase a plaintext replica …`);
-    open = await awaitSealed(owner, pod.number);
+    open = await awaitEncrypted(owner, pod.number);
     if (open.length > 0)
       console.error(`${open.join(', ')} still has the plaintext, and keeps it until the hold is lifted`);
   }
   if (options.encrypt === true && open.length > 0)
-    records.update(pod.number, { vector: [...(await sealContents(owner, next))] });
+    records.update(pod.number, { vector: [...(await encryptContents(owner, next))] });
   const missing = await setPolicy(owner, next);
   records.update(pod.number, { policy: next as RecordedPod['policy'], isBegun: true });
   const where = placesOf(home, places);
   if (missing.length === 0)
-    tell(`${name} is stored ${where}: confirmed by every pod host`, otherTermsOf(places));
+    printWithTerms(`${name} is stored ${where}: confirmed by every pod host`, otherTermsOf(places));
   else {
-    tell(`${name} will be stored ${where}: ${missing.join(', ')} has not confirmed`, otherTermsOf(places));
+    printWithTerms(
+      `${name} will be stored ${where}: ${missing.join(', ')} has not confirmed`,
+      otherTermsOf(places),
+    );
     console.log('Any replica that remains there will not be served.');
   }
-  return missing.length === 0 ? 0 : AGAIN;
+  return missing.length === 0 ? 0 : TRY_AGAIN;
 }
 
 /** Sets a policy, and waits briefly for unreachable hosts. Returns the hosts that have not confirmed it. */
@@ -78,11 +84,11 @@ async function setPolicy(owner: PodOwner, policy: RecordedPod['policy']): Promis
 }
 
 /** Returns the current policy. Hosts may have a newer one than this device, if it was set from another device. */
-async function inForce(
+async function currentPolicy(
   owner: PodOwner,
   records: PodRecords,
   pod: RecordedPod,
-  placed: readonly PodPlace[],
+  placed: readonly ReplicaState[],
 ): Promise<RecordedPod['policy']> {
   const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
   if (known <= pod.policy.terms.version) return pod.policy;

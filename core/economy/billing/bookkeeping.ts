@@ -35,7 +35,7 @@ export function isBeyondRegion(account: string): boolean {
 }
 
 /** Derives the books up to a date, adding the transactions in `others`. Returns null on overflow. */
-export function keepBooks(
+export function deriveBooks(
   pure: Pure,
   records: Records,
   billing: Billing,

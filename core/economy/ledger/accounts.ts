@@ -2,7 +2,7 @@ import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Subscription, Tariff } from './documents.ts';
 import type { Ledger } from './state.ts';
-import { gather, subscriptionAt, type Records } from './records.ts';
+import { collectRecords, subscriptionAt, type Records } from './records.ts';
 import { findTariff } from '../billing/tariffs.ts';
 
 const NO_RECORDS: Records = {
@@ -15,7 +15,7 @@ export function recordsOf({ features, config, pure }: Pick<Node, 'features' | 'c
   if (ledger === null) return NO_RECORDS;
   const decided = config.decided?.tariffs ?? null;
   if (ledger.records === null || ledger.records.decided !== decided)
-    ledger.records = { decided, records: gather(pure, ledger.documents.values(), [], decided) };
+    ledger.records = { decided, records: collectRecords(pure, ledger.documents.values(), [], decided) };
   return ledger.records.records;
 }
 

@@ -123,8 +123,8 @@ export const spendingShape = record({ ...spendingTerms, signatures });
 export type Spending = Readonly<Of<typeof spendingShape>>;
 
 /** The kinds of ledger entry, which a reversal names by index. */
-export const ENTRY_SORTS = ['tariff', 'subscription', 'payment', 'spending'] as const;
-export type EntrySort = (typeof ENTRY_SORTS)[number];
+export const ENTRY_KINDS = ['tariff', 'subscription', 'payment', 'spending'] as const;
+export type EntryKind = (typeof ENTRY_KINDS)[number];
 
 const reversalTerms = {
   genesis: documentId,
@@ -134,7 +134,7 @@ const reversalTerms = {
    * The entry's kind and subscriber, so that a node can check the signatures and decide who may read the reversal before it has the entry.
    * A reversal that states them wrongly has no effect.
    */
-  sort: upTo(ENTRY_SORTS.length - 1),
+  sort: upTo(ENTRY_KINDS.length - 1),
   subscriber: optional(peer),
   wallUs: integer,
   reason: text(128),

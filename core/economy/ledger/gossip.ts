@@ -1,27 +1,27 @@
 import { namesIn, type NameSet } from '../../kernel/name-set.ts';
-import { takeNews } from '../../kernel/gossip-queue.ts';
+import { takeGossip } from '../../kernel/gossip-queue.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { flag, integer, list, record, shared, upTo, type Of } from '../../kernel/shape.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
-import { MAX_TOLD, namesOf, type Ledger, type LedgerStep } from './state.ts';
+import { MAX_PER_MESSAGE, namesOf, type Ledger, type LedgerStep } from './state.ts';
 
 /** Ledger replication: members gossip new documents (LEDGER_TOLD) and run periodic anti-entropy (LEDGER_HELD). */
-export const LEDGER_TOLD = kindOf('REPLICATE', 5);
-export const LEDGER_HELD = kindOf('REPLICATE', 6);
+export const LEDGER_GOSSIP = kindOf('REPLICATE', 5);
+export const LEDGER_SYNC = kindOf('REPLICATE', 6);
 
-const PASS_US = 200_000;
+const GOSSIP_US = 200_000;
 const ROUND_US = 10_000_000;
 const MAX_PARTS = 256;
 const MAX_NAMES = 1_024;
 
-export const toldShape = record({
-  documents: list(shared(ledgerDocumentShape), MAX_TOLD),
+export const ledgerGossipShape = record({
+  documents: list(shared(ledgerDocumentShape), MAX_PER_MESSAGE),
   /** True for gossip, which the receiver forwards if it is new. False for anti-entropy repair. */
   isNews: flag,
 });
-export type Told = Readonly<Of<typeof toldShape>>;
+export type LedgerGossip = Readonly<Of<typeof ledgerGossipShape>>;
 
 /**
  * Anti-entropy steps. A node sends one checksum of all its documents (SUM). On a mismatch, the peer replies with a
@@ -32,40 +32,40 @@ export type Told = Readonly<Of<typeof toldShape>>;
 const SUM = 0;
 const SUMS = 1;
 const NAMES = 2;
-const NAMES_TOO = 3;
+const NAMES_REPLY = 3;
 
-export const heldShape = record({
-  step: upTo(NAMES_TOO),
+export const ledgerSyncShape = record({
+  step: upTo(NAMES_REPLY),
   sums: list(integer, MAX_PARTS),
   parts: list(upTo(MAX_PARTS - 1), MAX_PARTS),
   names: list(documentId, MAX_NAMES),
 });
-export type Held = Readonly<Of<typeof heldShape>>;
+export type LedgerSync = Readonly<Of<typeof ledgerSyncShape>>;
 
-export function spread(step: LedgerStep, ledger: Ledger): void {
+export function gossipLedger(step: LedgerStep, ledger: Ledger): void {
   const { now, node } = step;
   if (now.monoUs >= ledger.nextPassUs) {
-    const { told, left } = takeNews(ledger.news, MAX_TOLD);
+    const { told, left } = takeGossip(ledger.news, MAX_PER_MESSAGE);
     const documents = told.map((name) => ledger.documents.get(name)!);
     for (const to of documents.length === 0 ? [] : step.drawMembers(node.config.parameters.gossipNodes))
-      step.send(LEDGER_TOLD, to, { documents, isNews: true });
+      step.send(LEDGER_GOSSIP, to, { documents, isNews: true });
     ledger.news = left;
-    ledger.nextPassUs = left.length === 0 ? NEVER_US : now.monoUs + PASS_US;
+    ledger.nextPassUs = left.length === 0 ? NEVER_US : now.monoUs + GOSSIP_US;
   }
   if (now.monoUs < ledger.nextRoundUs) return;
   ledger.nextRoundUs = now.monoUs + ROUND_US;
-  for (const to of step.drawMembers(1)) beginExchange(step, ledger, to);
+  for (const to of step.drawMembers(1)) startLedgerSync(step, ledger, to);
 }
 
-export function beginExchange(step: LedgerStep, ledger: Ledger, to: Peer): void {
-  step.send(LEDGER_HELD, to, { step: SUM, sums: [namesOf(ledger).sum], parts: [], names: [] });
+export function startLedgerSync(step: LedgerStep, ledger: Ledger, to: Peer): void {
+  step.send(LEDGER_SYNC, to, { step: SUM, sums: [namesOf(ledger).sum], parts: [], names: [] });
 }
 
 /** Handles one step of an anti-entropy exchange. */
-export function compare(step: LedgerStep, from: Peer, held: Held): void {
+export function onLedgerSync(step: LedgerStep, from: Peer, held: LedgerSync): void {
   const own = namesOf(step.state);
   const say = (at: number, sums: readonly number[], parts: readonly number[]): void => {
-    step.send(LEDGER_HELD, from, { step: at, sums, ...namesIn(own, parts, MAX_NAMES) });
+    step.send(LEDGER_SYNC, from, { step: at, sums, ...namesIn(own, parts, MAX_NAMES) });
   };
   if (held.step === SUM) {
     if (held.sums[0] !== own.sum) say(SUMS, own.sums, []);
@@ -74,13 +74,13 @@ export function compare(step: LedgerStep, from: Peer, held: Held): void {
     if (differing.length > 0) say(NAMES, [], differing);
   } else {
     const theirs = new Set(held.names);
-    tellMissing(step, from, own, held.parts, theirs);
+    sendMissing(step, from, own, held.parts, theirs);
     const lacksSome = held.names.some((name) => step.state?.documents.has(name) !== true);
-    if (held.step === NAMES && lacksSome) say(NAMES_TOO, [], held.parts);
+    if (held.step === NAMES && lacksSome) say(NAMES_REPLY, [], held.parts);
   }
 }
 
-function tellMissing(
+function sendMissing(
   step: LedgerStep,
   to: Peer,
   own: NameSet,
@@ -90,6 +90,7 @@ function tellMissing(
   const documents: LedgerDocument[] = [];
   for (const part of parts)
     for (const name of own.parts[part])
-      if (documents.length < MAX_TOLD && !theirs.has(name)) documents.push(step.state!.documents.get(name)!);
-  if (documents.length > 0) step.send(LEDGER_TOLD, to, { documents, isNews: false });
+      if (documents.length < MAX_PER_MESSAGE && !theirs.has(name))
+        documents.push(step.state!.documents.get(name)!);
+  if (documents.length > 0) step.send(LEDGER_GOSSIP, to, { documents, isNews: false });
 }

@@ -15,50 +15,50 @@ import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../../schema/message-classes.ts';
 import { isOperator, recordsOf } from './accounts.ts';
 import { findDocumentFault, findEntryFault } from './validation.ts';
-import { documentId, ENTRY_SORTS, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
+import { documentId, ENTRY_KINDS, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import {
-  beginExchange,
-  compare,
-  heldShape,
-  LEDGER_HELD,
-  LEDGER_TOLD,
-  spread,
-  toldShape,
-  type Held,
-  type Told,
+  startLedgerSync,
+  onLedgerSync,
+  ledgerSyncShape,
+  LEDGER_SYNC,
+  LEDGER_GOSSIP,
+  gossipLedger,
+  ledgerGossipShape,
+  type LedgerSync,
+  type LedgerGossip,
 } from './gossip.ts';
 import {
   ledgerOf,
   ledgerShape,
-  MAX_TOLD,
+  MAX_PER_MESSAGE,
   MAX_WAITING,
   namesOf,
   putDocument,
   type Ledger,
   type LedgerStep,
 } from './state.ts';
-import { isStatement, nameOfDocument, subscriberOf } from './records.ts';
+import { hasOneField, nameOfDocument, subscriberOf } from './records.ts';
 import { startCounting, storage } from '../usage/storage-metering.ts';
 
 /** An operator submits documents to any node. The reply has an error for each, or '' once it is on disk. */
-export const LEDGER_BROUGHT = kindOf('REQUEST', 11);
-export const LEDGER_TAKEN = kindOf('RESPONSE', 28);
+export const LEDGER_SUBMIT = kindOf('REQUEST', 11);
+export const LEDGER_SUBMITTED = kindOf('RESPONSE', 28);
 /** Paged reads. Operators see every document; others see the tariffs and their own documents. */
-export const LEDGER_ASKED = kindOf('DISCOVER', 8);
+export const LEDGER_QUERY = kindOf('DISCOVER', 8);
 export const LEDGER_PAGE = kindOf('RESPONSE', 26);
 
 /** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
 /** Maximum documents scanned per page for a reader with restricted access. */
-const MAX_LOOKED_AT = 1_024;
+const MAX_SCANNED = 1_024;
 
-const broughtShape = record({ documents: list(ledgerDocumentShape, MAX_TOLD) });
-export type Brought = Readonly<Of<typeof broughtShape>>;
-const takenShape = record({ faults: list(text(256), MAX_TOLD) });
-export type Taken = Readonly<Of<typeof takenShape>>;
+const submitShape = record({ documents: list(ledgerDocumentShape, MAX_PER_MESSAGE) });
+export type LedgerSubmit = Readonly<Of<typeof submitShape>>;
+const submittedShape = record({ faults: list(text(256), MAX_PER_MESSAGE) });
+export type LedgerSubmitted = Readonly<Of<typeof submittedShape>>;
 /** `after` is the hash of the last document already read, or '' for the first page. */
-const askedShape = record({ after: text(128) });
-export type Asked = Readonly<Of<typeof askedShape>>;
+const queryShape = record({ after: text(128) });
+export type LedgerQuery = Readonly<Of<typeof queryShape>>;
 const pageShape = record({
   documents: list(ledgerDocumentShape, MAX_PAGE),
   /** Cursor for the next page, or null on the last page. */
@@ -73,18 +73,18 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
   disk: ledgerDocumentShape,
   messages: [
     {
-      ...{ kind: LEDGER_BROUGHT, operation: 'ledger', direction: 'operator → node', section: 'R2-10' },
-      ...{ body: broughtShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
-      on: (step, { documents }: Brought, envelope) => bring(step, documents, envelope),
+      ...{ kind: LEDGER_SUBMIT, operation: 'ledger', direction: 'operator → node', section: 'R2-10' },
+      ...{ body: submitShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
+      on: (step, { documents }: LedgerSubmit, envelope) => onSubmit(step, documents, envelope),
     },
     {
-      ...{ kind: LEDGER_TAKEN, operation: 'ledger', direction: 'node → operator', section: 'R2-10' },
-      ...{ body: takenShape, class: CONTROL, costUs: 10 },
+      ...{ kind: LEDGER_SUBMITTED, operation: 'ledger', direction: 'node → operator', section: 'R2-10' },
+      ...{ body: submittedShape, class: CONTROL, costUs: 10 },
     },
     {
-      ...{ kind: LEDGER_ASKED, operation: 'ledger', direction: 'anybody → node', section: 'R2-10' },
-      ...{ body: askedShape, class: CONTROL, costUs: 50, saidBy: 'anybody' },
-      on: (step, { after }: Asked, envelope) =>
+      ...{ kind: LEDGER_QUERY, operation: 'ledger', direction: 'anybody → node', section: 'R2-10' },
+      ...{ body: queryShape, class: CONTROL, costUs: 50, saidBy: 'anybody' },
+      on: (step, { after }: LedgerQuery, envelope) =>
         step.reply(envelope, LEDGER_PAGE, pageAfter(step, after, envelope.from)),
     },
     {
@@ -92,14 +92,14 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
       ...{ body: pageShape, class: CONTROL, costUs: 10 },
     },
     {
-      ...{ kind: LEDGER_TOLD, operation: 'ledger', direction: 'member → member', section: 'R2-10' },
-      ...{ body: toldShape, class: REPLICATION, costUs: 300, saidBy: 'members' },
-      on: hear,
+      ...{ kind: LEDGER_GOSSIP, operation: 'ledger', direction: 'member → member', section: 'R2-10' },
+      ...{ body: ledgerGossipShape, class: REPLICATION, costUs: 300, saidBy: 'members' },
+      on: onGossip,
     },
     {
-      ...{ kind: LEDGER_HELD, operation: 'ledger-held', direction: 'member → member', section: 'R2-10' },
-      ...{ body: heldShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
-      on: (step, held: Held, { from }) => compare(step, from, held),
+      ...{ kind: LEDGER_SYNC, operation: 'ledger-held', direction: 'member → member', section: 'R2-10' },
+      ...{ body: ledgerSyncShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      on: (step, held: LedgerSync, { from }) => onLedgerSync(step, from, held),
     },
   ],
   onRestored(step, name, document) {
@@ -111,32 +111,32 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
     state.records = null;
   },
   nextWakeUs: ({ nextPassUs, nextRoundUs }) => Math.min(nextPassUs, nextRoundUs),
-  onWake: (step) => spread(step, step.state!),
+  onWake: (step) => gossipLedger(step, step.state!),
   onKept: confirm,
 };
 
-function bring(step: LedgerStep, documents: readonly LedgerDocument[], envelope: Envelope): void {
+function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelope: Envelope): void {
   if ((step.state?.waiting.length ?? 0) >= MAX_WAITING) {
-    step.reply(envelope, LEDGER_TAKEN, {
+    step.reply(envelope, LEDGER_SUBMITTED, {
       faults: documents.map(() => 'others wait for the disk: try again'),
     });
     return;
   }
-  const faults = documents.map((document) => take(step, document) ?? '');
+  const faults = documents.map((document) => acceptDocument(step, document) ?? '');
   const storing = new Set(step.state?.storing.values());
   const names = documents.map((document, i) => {
     const name = faults[i] === '' ? nameOfDocument(step.node.pure, document) : '';
     return storing.has(name) ? name : '';
   });
-  if (names.every((name) => name === '')) step.reply(envelope, LEDGER_TAKEN, { faults });
+  if (names.every((name) => name === '')) step.reply(envelope, LEDGER_SUBMITTED, { faults });
   else step.state!.waiting.push({ to: replyAddressOf(envelope), faults, names });
 }
 
 /** Validates and stores a submitted document. Returns the error, or null. */
-function take(step: LedgerStep, document: LedgerDocument): string | null {
+function acceptDocument(step: LedgerStep, document: LedgerDocument): string | null {
   const { node, now, state } = step;
   const { config, pure } = node;
-  if (isStatement(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
+  if (hasOneField(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
   const fault = findEntryFault(pure, config, now.wallUs, document, recordsOf(node));
   if (fault !== null) return fault;
   if (isFull(step)) return 'the ledger is full';
@@ -153,12 +153,12 @@ function isFull({ state, node }: LedgerStep): boolean {
   return state !== null && state.documents.size >= node.config.parameters.maxLedger;
 }
 
-function hear(step: LedgerStep, { documents, isNews }: Told, { from }: Envelope): void {
+function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from }: Envelope): void {
   const { pure, config } = step.node;
   let hasHeard = false;
   for (const document of documents) {
     if (isFull(step)) return;
-    if (!isStatement(document)) continue;
+    if (!hasOneField(document)) continue;
     const name = nameOfDocument(pure, document);
     if (step.state?.documents.has(name)) continue;
     const fault = findDocumentFault(pure, config.genesis, config.decided?.tariffs ?? null, document);
@@ -167,7 +167,7 @@ function hear(step: LedgerStep, { documents, isNews }: Told, { from }: Envelope)
     hasHeard = true;
   }
   // More documents may be missing, so repeat anti-entropy immediately for as long as it makes progress.
-  if (!isNews && hasHeard) beginExchange(step, step.state!, from);
+  if (!isNews && hasHeard) startLedgerSync(step, step.state!, from);
 }
 
 const REFUSED_BY_DISK = 'the disk of the node does not take it';
@@ -185,18 +185,18 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
   }
   const isDone = ({ names }: Ledger['waiting'][number]): boolean => names.every((one) => one === '');
   for (const { to, faults } of state.waiting.filter(isDone))
-    replyTo(step.node, step.out, to, LEDGER_TAKEN, { faults });
+    replyTo(step.node, step.out, to, LEDGER_SUBMITTED, { faults });
   state.waiting = state.waiting.filter((one) => !isDone(one));
 }
 
 function pageAfter({ state, node }: LedgerStep, after: string, reader: Peer): Page {
   const mayReadAll = isOperator(node, reader);
   const documents: LedgerDocument[] = [];
-  const names = namesAfter(namesOf(state), after, (mayReadAll ? MAX_PAGE : MAX_LOOKED_AT) + 1);
+  const names = namesAfter(namesOf(state), after, (mayReadAll ? MAX_PAGE : MAX_SCANNED) + 1);
   for (const [i, name] of names.entries()) {
-    if (documents.length === MAX_PAGE || i === MAX_LOOKED_AT) return { documents, next: names[i - 1] };
+    if (documents.length === MAX_PAGE || i === MAX_SCANNED) return { documents, next: names[i - 1] };
     const document = state!.documents.get(name)!;
-    const isPublic = document.tariff !== null || document.reversal?.sort === ENTRY_SORTS.indexOf('tariff');
+    const isPublic = document.tariff !== null || document.reversal?.sort === ENTRY_KINDS.indexOf('tariff');
     if (mayReadAll || isPublic || subscriberOf(document) === reader) documents.push(document);
   }
   return { documents, next: null };

@@ -2,7 +2,7 @@ import { append } from '../../kernel/lists.ts';
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import type { DecidedTariffs } from '../../schema/config.ts';
 import {
-  ENTRY_SORTS,
+  ENTRY_KINDS,
   type LedgerDocument,
   type Payment,
   type Reversal,
@@ -33,7 +33,7 @@ export interface Reversed {
 }
 
 /** Returns true if exactly one field of the document is set. */
-export function isStatement({ tariff, subscription, payment, spending, reversal }: LedgerDocument): boolean {
+export function hasOneField({ tariff, subscription, payment, spending, reversal }: LedgerDocument): boolean {
   return [tariff, subscription, payment, spending, reversal].filter((one) => one !== null).length === 1;
 }
 
@@ -43,8 +43,8 @@ export function subscriberOf({ subscription, payment, spending, reversal }: Ledg
 }
 
 /** The index in ENTRY_SORTS, or -1 for a reversal. */
-export function sortOf(document: LedgerDocument): number {
-  return ENTRY_SORTS.findIndex((sort) => document[sort] !== null);
+export function entryKindOf(document: LedgerDocument): number {
+  return ENTRY_KINDS.findIndex((sort) => document[sort] !== null);
 }
 
 export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
@@ -56,7 +56,7 @@ export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
 }
 
 /** Deduplicates and sorts documents. They must already have passed `findDocumentFault`. */
-export function gather(
+export function collectRecords(
   pure: Pure,
   documents: Iterable<LedgerDocument>,
   uses: Iterable<Use> = [],
@@ -73,7 +73,7 @@ export function gather(
     subscriptions: bySubscriber(subscriptions.sort(ofSubscriptions(pure))),
     payments: all.flatMap(({ payment }) => payment ?? []).sort(ofPayments(pure)),
     spendings: all.flatMap(({ spending }) => spending ?? []).sort(ofSpendings(pure)),
-    uses: bySubscriber(joinUses(pure, uses)),
+    uses: bySubscriber(mergeUses(pure, uses)),
     reversed,
   };
 }
@@ -88,9 +88,9 @@ function findReversed(
   for (const reversal of reversals.sort(inOrder((one) => nameOf(pure, 'reversal', one)))) {
     const document = byName.get(reversal.entry);
     if (document === undefined || reversed.has(reversal.entry)) continue;
-    if (sortOf(document) !== reversal.sort || subscriberOf(document) !== reversal.subscriber) continue;
+    if (entryKindOf(document) !== reversal.sort || subscriberOf(document) !== reversal.subscriber) continue;
     // A signed reversal cannot cancel a tariff that was subject to a vote.
-    if (document.tariff !== null && decided !== null && isProposal(document.tariff, decided)) continue;
+    if (document.tariff !== null && decided !== null && needsVote(document.tariff, decided)) continue;
     reversed.set(reversal.entry, { document, reversal });
   }
   return reversed;
@@ -150,7 +150,7 @@ function compareStarts(left: TariffInForce, right: TariffInForce): number {
 }
 
 /** Returns true if a tariff needs a vote. Tariffs announced before governance began do not. */
-export function isProposal({ fromWallUs, noticeUs }: Tariff, { sinceWallUs }: DecidedTariffs): boolean {
+export function needsVote({ fromWallUs, noticeUs }: Tariff, { sinceWallUs }: DecidedTariffs): boolean {
   return fromWallUs - noticeUs >= sinceWallUs;
 }
 
@@ -159,7 +159,7 @@ function start(pure: Pure, tariff: Tariff | null, decided: DecidedTariffs | null
   if (tariff === null) return [];
   const name = nameOf(pure, 'tariff', tariff);
   const { fromWallUs, noticeUs } = tariff;
-  if (decided === null || !isProposal(tariff, decided)) return [{ name, tariff, fromWallUs }];
+  if (decided === null || !needsVote(tariff, decided)) return [{ name, tariff, fromWallUs }];
   const decidedFrom = decided.fromWallUs.get(name);
   return decidedFrom === undefined
     ? []
@@ -173,11 +173,11 @@ function bySubscriber<T extends { readonly subscriber: Peer }>(items: readonly T
 }
 
 /** Deduplicates usage records by id and sorts them by date, then id (R2-7). */
-export function joinUses(pure: Pure, uses: Iterable<Use>): Use[] {
+export function mergeUses(pure: Pure, uses: Iterable<Use>): Use[] {
   const byId = new Map<string, Use>();
   for (const use of uses) {
     const known = byId.get(use.id);
-    byId.set(use.id, known === undefined ? use : joinUse(pure, known, use));
+    byId.set(use.id, known === undefined ? use : mergeUse(pure, known, use));
   }
   return [...byId.values()].sort(
     (left, right) => left.wallUs - right.wallUs || (left.id < right.id ? -1 : 1),
@@ -185,7 +185,7 @@ export function joinUses(pure: Pure, uses: Iterable<Use>): Use[] {
 }
 
 /** Picks one of two records with the same id: the smaller amount, then the lower hash, then the lower signature. */
-export function joinUse(pure: Pure, one: Use, other: Use): Use {
+export function mergeUse(pure: Pure, one: Use, other: Use): Use {
   const less = amountOf(one) - amountOf(other);
   if (less !== 0) return less < 0 ? one : other;
   const [name, otherName] = [nameOf(pure, 'use', one), nameOf(pure, 'use', other)];

@@ -2,22 +2,22 @@ import { replyAddressShape } from '../../base/reply-address.ts';
 import type { Step } from '../../feature/feature.ts';
 import { GrowingMap } from '../../kernel/growing-map.ts';
 import { nameSetOf, NO_NAMES, withName, type NameSet } from '../../kernel/name-set.ts';
-import { addNews, newsShape } from '../../kernel/gossip-queue.ts';
+import { addNews, gossipListShape } from '../../kernel/gossip-queue.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../../kernel/shape.ts';
 import type { DecidedTariffs } from '../../schema/config.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import { withDocument, type Records } from './records.ts';
 
 /** Maximum documents per message. */
-export const MAX_TOLD = 32;
+export const MAX_PER_MESSAGE = 32;
 /** Maximum submissions waiting for a disk write. */
 export const MAX_WAITING = 64;
 
 const waitingShape = record({
   to: replyAddressShape,
-  faults: list(text(256), MAX_TOLD),
+  faults: list(text(256), MAX_PER_MESSAGE),
   /** For each submitted document, its hash while the write is pending, otherwise ''. */
-  names: list(text(128), MAX_TOLD),
+  names: list(text(128), MAX_PER_MESSAGE),
 });
 
 /** A node's ledger state. It is created when the first document arrives. */
@@ -26,7 +26,7 @@ export const ledgerShape = record({
   /** Hashes of documents with a pending write, by write id. */
   storing: table(integer, documentId),
   waiting: list(waitingShape, MAX_WAITING),
-  news: newsShape,
+  news: gossipListShape,
   /** Monotonic times of the next gossip and the next anti-entropy round. */
   nextPassUs: integer,
   nextRoundUs: integer,

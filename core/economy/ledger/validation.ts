@@ -6,14 +6,21 @@ import { genesisHash, termAt, termsOf } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
 import { isExact } from '../billing/amounts.ts';
 import {
-  ENTRY_SORTS,
+  ENTRY_KINDS,
   PURPOSES,
   type LedgerDocument,
   type Reversal,
   type Spending,
   type Tariff,
 } from './documents.ts';
-import { isProposal, isStatement, nameOfDocument, sortOf, subscriberOf, type Records } from './records.ts';
+import {
+  needsVote,
+  hasOneField,
+  nameOfDocument,
+  entryKindOf,
+  subscriberOf,
+  type Records,
+} from './records.ts';
 import { findTariffFault } from '../billing/tariffs.ts';
 
 /**
@@ -28,7 +35,7 @@ export function findDocumentFault(
   terms: readonly Pick<Genesis, 'operators' | 'threshold'>[] = termsOf(genesis),
 ): string | null {
   const { tariff, subscription, payment, spending, reversal } = document;
-  if (!isStatement(document)) return 'a document states one thing';
+  if (!hasOneField(document)) return 'a document states one thing';
   const { genesis: cluster, signatures } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
   if (cluster !== genesisHash(pure, genesis)) return 'it is of another cluster';
   const account = subscriberOf(document);
@@ -38,7 +45,7 @@ export function findDocumentFault(
   const fault = spending === null ? null : findSpendingFault(spending);
   if (fault !== null) return fault;
   // One operator's signature is enough for a tariff that goes to a vote.
-  const isDecided = tariff !== null && decided !== null && isProposal(tariff, decided);
+  const isDecided = tariff !== null && decided !== null && needsVote(tariff, decided);
   const isEntry = takesOneSignature(document) || isDecided;
   const name = nameOfDocument(pure, document);
   const isSigned = terms.some(
@@ -49,7 +56,7 @@ export function findDocumentFault(
 
 /** Any one operator may enter a subscription or a payment, or reverse one. */
 export function takesOneSignature(document: LedgerDocument): boolean {
-  const sort = ENTRY_SORTS[document.reversal?.sort ?? sortOf(document)];
+  const sort = ENTRY_KINDS[document.reversal?.sort ?? entryKindOf(document)];
   return sort === 'subscription' || sort === 'payment';
 }
 
@@ -63,10 +70,10 @@ export function findReversalFault(
   decided: DecidedTariffs | null,
   wallUs: number,
 ): string | null {
-  if (ENTRY_SORTS[sort] !== 'tariff' || reversed?.has(entry) === true) return null;
+  if (ENTRY_KINDS[sort] !== 'tariff' || reversed?.has(entry) === true) return null;
   const last = tariffs.at(-1);
   if (last?.name !== entry) return 'only the latest tariff can be reversed';
-  if (decided !== null && isProposal(last.tariff, decided))
+  if (decided !== null && needsVote(last.tariff, decided))
     return 'operators voted for this tariff; propose a later one to replace it';
   const hasAccounts =
     subscriptions.size > 0 ||

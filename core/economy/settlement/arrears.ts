@@ -1,9 +1,9 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Parameters } from '../../schema/parameters.ts';
 import { endOfMonth } from '../billing/calendar.ts';
-import { smallestCoinOf } from '../billing/currencies.ts';
+import { minorUnitOf } from '../billing/currencies.ts';
 import type { Arrears, Remittance, Statement } from './documents.ts';
-import { unsettledOf, type Held } from './state.ts';
+import { unsettledOf, type AccountState } from './state.ts';
 
 /** Decides whether a peer cluster is overdue with its payments (R2-9). */
 
@@ -26,7 +26,7 @@ function unpaidOf(statement: Statement, remittance: Remittance | undefined): num
  * because otherwise a cluster that signs no statements would be served for free indefinitely.
  */
 export function findArrears(
-  held: Held,
+  held: AccountState,
   own: string,
   parameters: Parameters,
   { wallUs }: Now,
@@ -48,7 +48,7 @@ export function findArrears(
     served += entry.micros;
     owed.push({ endUs: endOfMonth(parameters, entry.wallUs), micros: entry.micros });
   }
-  const tolerated = Math.max((served * debtToleratedPpm) / 1_000_000, smallestCoinOf(account.currency) - 1);
+  const tolerated = Math.max((served * debtToleratedPpm) / 1_000_000, minorUnitOf(account.currency) - 1);
   let micros = 0;
   let sinceUs: number | null = null;
   for (const one of owed.sort((left, right) => left.endUs - right.endUs)) {

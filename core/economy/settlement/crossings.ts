@@ -12,14 +12,14 @@ import {
   batchShape,
   countedShape,
   keyOf,
-  lapsedBeforeUs,
+  expiredBeforeUs,
   MAX_BATCH,
   nameOfBatch,
   rankBridges,
   type Batch,
   type Entry,
-  type Held,
-  type Kept,
+  type AccountState,
+  type SettlementRecord,
   type SettlementStep,
 } from './state.ts';
 
@@ -30,28 +30,28 @@ import {
  */
 
 export const ENTRIES = kindOf('REPLICATE', 9);
-export const ENTRIES_KEPT = kindOf('REPLICATE', 10);
+export const ENTRIES_ACK = kindOf('REPLICATE', 10);
 /** Anti-entropy: a bridge lists its batches, and the receiver sends any that it should have but lacks. */
-export const ENTRIES_COMPARED = kindOf('DISCOVER', 13);
+export const ENTRIES_SYNC = kindOf('DISCOVER', 13);
 
 export const entriesShape = record({ account: accountShape, name: crossingId, batch: batchShape });
 export type Entries = Readonly<Of<typeof entriesShape>>;
-export const entriesKeptShape = record({ account: accountShape, kept: countedShape });
-export type EntriesKept = Readonly<Of<typeof entriesKeptShape>>;
+export const entriesAckShape = record({ account: accountShape, kept: countedShape });
+export type EntriesAck = Readonly<Of<typeof entriesAckShape>>;
 const MAX_NAMES = 2_048;
-export const entriesComparedShape = record({ account: accountShape, kept: list(countedShape, MAX_NAMES) });
-export type EntriesCompared = Readonly<Of<typeof entriesComparedShape>>;
+export const entriesSyncShape = record({ account: accountShape, kept: list(countedShape, MAX_NAMES) });
+export type EntriesSync = Readonly<Of<typeof entriesSyncShape>>;
 
 /** Write delay for entries. A crash loses at most this much. */
 const WRITE_US = SECOND_US;
 /** Maximum batches sent at once. Unacknowledged batches are resent after AGAIN_US. */
-const MAX_BROUGHT = 16;
-const AGAIN_US = 5 * SECOND_US;
+const MAX_SENT = 16;
+const RETRY_US = 5 * SECOND_US;
 /** Maximum batches per account. Further crossings are not recorded. */
 const MAX_BATCHES = 1_024;
 
 /** Returns the state of an account, creating it on first use. */
-export function openAccount(step: SettlementStep, account: Account): Held {
+export function openAccount(step: SettlementStep, account: Account): AccountState {
   const { now } = step;
   step.state ??= {
     accounts: new Map(),
@@ -64,7 +64,7 @@ export function openAccount(step: SettlementStep, account: Account): Held {
   const key = keyOf(account);
   const known = accounts.get(key);
   if (known !== undefined) return known;
-  const held: Held = {
+  const held: AccountState = {
     account,
     unwritten: [],
     writeUs: NEVER_US,
@@ -90,7 +90,7 @@ export function openAccount(step: SettlementStep, account: Account): Held {
 }
 
 /** Records a crossing, unless it is free. */
-export function enterCrossing(
+export function recordCrossing(
   step: SettlementStep,
   request: AnsweredRequest,
   { contextTokens, generatedTokens }: Answer,
@@ -116,7 +116,7 @@ export function enterCrossing(
 }
 
 /** Writes pending entries. They extend the current batch until it is full, which keeps the record count low. */
-export function writeEntries(step: SettlementStep, held: Held): void {
+export function writeEntries(step: SettlementStep, held: AccountState): void {
   const { unwritten } = held;
   held.unwritten = [];
   held.writeUs = NEVER_US;
@@ -124,18 +124,18 @@ export function writeEntries(step: SettlementStep, held: Held): void {
   const before = held.batches.get(held.growing) ?? [];
   const isFull = before.length === 0 || before.length + unwritten.length > MAX_BATCH;
   if (isFull) held.growing = nameOfBatch(step, unwritten);
-  keepBatch(step, held, held.growing, isFull ? unwritten : [...before, ...unwritten]);
+  storeBatch(step, held, held.growing, isFull ? unwritten : [...before, ...unwritten]);
   for (const to of keepersOf(step, held)) planCopy(held, held.growing, to);
 }
 
 /** Queues a batch to be sent to another bridge immediately. */
-function planCopy(held: Held, name: string, to: Peer): void {
+function planCopy(held: AccountState, name: string, to: Peer): void {
   held.uncopied = held.uncopied.filter((one) => one.name !== name || one.to !== to);
   held.uncopied.push({ name, to, againUs: 0 });
 }
 
 /** Returns the other bridges of this cluster that must replicate every entry. */
-function keepersOf(step: SettlementStep, { account }: Held): readonly Peer[] {
+function keepersOf(step: SettlementStep, { account }: AccountState): readonly Peer[] {
   const { node } = step;
   return rankBridges(step, account, node.bridge!.agreements.own)
     .slice(0, 2)
@@ -143,73 +143,77 @@ function keepersOf(step: SettlementStep, { account }: Held): readonly Peer[] {
 }
 
 /** Stores a batch and returns the write id. */
-function keepBatch(step: SettlementStep, held: Held, name: string, batch: Batch): number {
+function storeBatch(step: SettlementStep, held: AccountState, name: string, batch: Batch): number {
   held.batches.set(name, batch as Entry[]);
   held.unsettled = null;
-  return keep(step, held.account, `entries/${name}`, { batch: { name, entries: batch as Entry[] } });
+  return storeRecord(step, held.account, `entries/${name}`, { batch: { name, entries: batch as Entry[] } });
 }
 
-export function keep(
+export function storeRecord(
   step: SettlementStep,
   account: Account,
   key: string,
-  kept: Partial<Kept> | null,
+  kept: Partial<SettlementRecord> | null,
 ): number {
   const saved = { account, batch: null, statement: null, page: null, remittance: null, ...kept };
   return step.keep(`${keyOf(account)}/${key}`, kept === null ? null : saved);
 }
 
 /** Sends queued batches to other bridges, retrying until each is acknowledged. */
-export function bringEntries(step: SettlementStep, held: Held): void {
+export function sendEntries(step: SettlementStep, held: AccountState): void {
   const { account, batches } = held;
   held.uncopied = held.uncopied.filter(({ name }) => batches.has(name));
-  const due = held.uncopied.filter(({ againUs }) => step.now.monoUs >= againUs).slice(0, MAX_BROUGHT);
+  const due = held.uncopied.filter(({ againUs }) => step.now.monoUs >= againUs).slice(0, MAX_SENT);
   for (const one of due) {
-    one.againUs = step.now.monoUs + AGAIN_US;
+    one.againUs = step.now.monoUs + RETRY_US;
     step.send(ENTRIES, one.to, { account, name: one.name, batch: batches.get(one.name)! });
   }
 }
 
 /** Handles another bridge's acknowledgement of a batch. */
-export function noteCopy({ uncopied, batches }: Held, { name, count }: EntriesKept['kept'], by: Peer): void {
+export function onEntriesAck(
+  { uncopied, batches }: AccountState,
+  { name, count }: EntriesAck['kept'],
+  by: Peer,
+): void {
   const place = uncopied.findIndex((one) => one.name === name && one.to === by);
   if (place >= 0 && count >= (batches.get(name)?.length ?? 0)) uncopied.splice(place, 1);
 }
 
 /** Stores a batch from another bridge, and acknowledges it once it is on disk. */
-export function takeEntries(
+export function onEntries(
   step: SettlementStep,
-  held: Held,
+  held: AccountState,
   { account, name, batch }: Entries,
   from: Peer,
 ): void {
   const before = held.batches.get(name) ?? [];
-  const beforeUs = lapsedBeforeUs(held);
+  const beforeUs = expiredBeforeUs(held);
   const isLapsed = batch.every(({ wallUs }) => wallUs < beforeUs);
   const isKnown = before.length >= batch.length;
   if (!isKnown && !before.every(({ id }, i) => batch[i]!.id === id)) return;
   const kept = { name, count: batch.length };
-  if (isLapsed || isKnown) step.send(ENTRIES_KEPT, from, { account, kept });
+  if (isLapsed || isKnown) step.send(ENTRIES_ACK, from, { account, kept });
   else if (held.batches.size < 2 * MAX_BATCHES) {
     // After a disk loss, this bridge may have marked a month as idle before these entries arrived.
     held.idleWallUs = batch.reduce((least, { wallUs }) => Math.min(least, wallUs), held.idleWallUs);
-    step.state!.copying.set(keepBatch(step, held, name, batch), { account, kept, to: from });
+    step.state!.copying.set(storeBatch(step, held, name, batch), { account, kept, to: from });
   }
 }
 
-export function compareEntriesWith(step: SettlementStep, { account, batches }: Held, to: Peer): void {
+export function syncEntriesWith(step: SettlementStep, { account, batches }: AccountState, to: Peer): void {
   const kept = [...batches].map(([name, { length }]) => ({ name, count: length }));
-  step.send(ENTRIES_COMPARED, to, {
+  step.send(ENTRIES_SYNC, to, {
     account,
     kept: kept.sort((left, right) => compareTexts(left.name, right.name)).slice(0, MAX_NAMES),
   });
 }
 
 /** Queues the batches that another bridge lacks, e.g. because it is new or lost its disk. */
-export function completeEntries(
+export function onEntriesSync(
   step: SettlementStep,
-  held: Held,
-  { account, kept }: EntriesCompared,
+  held: AccountState,
+  { account, kept }: EntriesSync,
   from: Peer,
 ): void {
   const place = rankBridges(step, account, step.node.bridge!.agreements.own).indexOf(from);
@@ -223,16 +227,16 @@ export function completeEntries(
  * Deletes batches whose entries have all expired or been settled. The last statement may still be replaced, so it does
  * not count.
  */
-export function dropBatches(step: SettlementStep, held: Held): void {
+export function dropBatches(step: SettlementStep, held: AccountState): void {
   const { account, statements, batches, settled } = held;
-  const sinceUs = lapsedBeforeUs(held);
+  const sinceUs = expiredBeforeUs(held);
   const over = new Set<string>();
   for (const [number, pages] of settled)
     if (number < statements.length) for (const items of pages) for (const { id } of items) over.add(id);
   for (const [name, batch] of batches) {
     if (!batch.every(({ id, wallUs }) => wallUs < sinceUs || over.has(id))) continue;
     batches.delete(name);
-    keep(step, account, `entries/${name}`, null);
+    storeRecord(step, account, `entries/${name}`, null);
   }
   held.unsettled = null;
 }

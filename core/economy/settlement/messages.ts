@@ -2,7 +2,7 @@ import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { drawSome } from '../../kernel/rng.ts';
 import { flag, integer, list, optional, record, type Of } from '../../kernel/shape.ts';
-import { tellRoute, sessionWith } from '../../peering/sessions.ts';
+import { sendRoute, sessionWith } from '../../peering/sessions.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import {
   accountShape,
@@ -16,17 +16,24 @@ import {
   type Item,
   type Statement,
 } from './documents.ts';
-import { rankBridges, signerOf, unsettledOf, type Held, type Reading, type SettlementStep } from './state.ts';
+import {
+  rankBridges,
+  signerOf,
+  unsettledOf,
+  type AccountState,
+  type Reading,
+  type SettlementStep,
+} from './state.ts';
 
 /** Messages that report an account's state to the bridges and operators of both clusters. */
 
-export const SETTLEMENT_TOLD = kindOf('ANNOUNCE', 9);
-export const SETTLEMENT_ASKED = kindOf('DISCOVER', 12);
+export const SETTLEMENT_STATUS = kindOf('ANNOUNCE', 9);
+export const SETTLEMENT_QUERY = kindOf('DISCOVER', 12);
 export const SETTLEMENT_PAGE = kindOf('RESPONSE', 31);
 
 /** Maximum remittances per message. If there are more, each message carries a random sample. */
 const MAX_PAID = 24;
-export const settlementToldShape = record({
+export const settlementStatusShape = record({
   account: accountShape,
   /** The sender's latest statement or its offer. Null if it has neither. */
   statement: optional(statementShape),
@@ -34,9 +41,9 @@ export const settlementToldShape = record({
   /** The arrears of the sender's peer cluster. */
   arrears: optional(arrearsShape),
 });
-export type SettlementTold = Readonly<Of<typeof settlementToldShape>>;
+export type SettlementStatus = Readonly<Of<typeof settlementStatusShape>>;
 
-export const settlementAskedShape = record({
+export const settlementQueryShape = record({
   account: accountShape,
   /** Statement number. 0 requests the receiver's unsettled entries up to `untilWallUs`. */
   number: integer,
@@ -44,7 +51,7 @@ export const settlementAskedShape = record({
   /** Id of the last item already read, or '' for the first page. */
   after: crossingId,
 });
-export type SettlementAsked = Readonly<Of<typeof settlementAskedShape>>;
+export type SettlementQuery = Readonly<Of<typeof settlementQueryShape>>;
 
 export const settlementPageShape = record({
   account: accountShape,
@@ -67,17 +74,22 @@ function reach(step: SettlementStep, { left, right }: Account, to: Peer): void {
   const other = left === agreements.own ? right : left;
   const bridges = directory.entries.get(other)?.record.bridges ?? [];
   const found = bridges.find(({ peer }) => peer === to);
-  if (found !== undefined) tellRoute(node, out, to, found.address);
+  if (found !== undefined) sendRoute(node, out, to, found.address);
 }
 
-export function ask(step: SettlementStep, account: Account, reading: Reading): void {
+export function requestPage(step: SettlementStep, account: Account, reading: Reading): void {
   const { from, number, untilWallUs, after } = reading;
   reach(step, account, from);
-  step.send(SETTLEMENT_ASKED, from, { account, number, untilWallUs, after });
+  step.send(SETTLEMENT_QUERY, from, { account, number, untilWallUs, after });
 }
 
 /** Sends another bridge the latest statement or an offer, with remittances and arrears. */
-export function tell(step: SettlementStep, held: Held, to: Peer, offer: Statement | null = null): void {
+export function sendStatus(
+  step: SettlementStep,
+  held: AccountState,
+  to: Peer,
+  offer: Statement | null = null,
+): void {
   const { account, arrears } = held;
   // Do not announce a signed statement before it is on disk, or a crash could make this bridge forget it.
   if (held.writing > 0 && offer === null) return;
@@ -85,31 +97,31 @@ export function tell(step: SettlementStep, held: Held, to: Peer, offer: Statemen
   const paid = [...held.remittances.values()].sort((left, right) => left.number - right.number);
   const remittances = drawSome(step.node.random, paid, MAX_PAID);
   const statement = offer ?? held.statements.at(-1) ?? null;
-  step.send(SETTLEMENT_TOLD, to, { account, statement, remittances, arrears });
+  step.send(SETTLEMENT_STATUS, to, { account, statement, remittances, arrears });
 }
 
 /** Sends the account's state to the other cluster's bridges, if this node is its cluster's signer. */
-export function tellOtherSide(step: SettlementStep, held: Held): void {
+export function sendToPeerCluster(step: SettlementStep, held: AccountState): void {
   const { account } = held;
   const { own } = step.node.bridge!.agreements;
   if (signerOf(step, account, own) !== step.node.self) return;
   for (const to of rankBridges(step, account, own === account.left ? account.right : account.left))
-    tell(step, held, to);
+    sendStatus(step, held, to);
 }
 
 /** Announces a change to the bridges of both clusters. */
-export function tellAll(step: SettlementStep, held: Held): void {
+export function broadcastStatus(step: SettlementStep, held: AccountState): void {
   const { node } = step;
   for (const to of rankBridges(step, held.account, node.bridge!.agreements.own))
-    if (to !== node.self) tell(step, held, to);
-  tellOtherSide(step, held);
+    if (to !== node.self) sendStatus(step, held, to);
+  sendToPeerCluster(step, held);
 }
 
 /** Replies to an authorised reader. An unknown account gets an empty page, so a query never creates state. */
-export function tellPage(
+export function sendPage(
   step: SettlementStep,
-  held: Held | undefined,
-  asked: SettlementAsked,
+  held: AccountState | undefined,
+  asked: SettlementQuery,
   envelope: Envelope,
 ): void {
   const { account, number, after } = asked;
@@ -122,8 +134,8 @@ export function tellPage(
 
 function findPart(
   step: SettlementStep,
-  held: Held | undefined,
-  { number, untilWallUs, after }: SettlementAsked,
+  held: AccountState | undefined,
+  { number, untilWallUs, after }: SettlementQuery,
   reader: Peer,
 ): Partial<SettlementPage> {
   if (held === undefined) return {};
@@ -144,7 +156,7 @@ const READ_US = 30_000_000;
 
 type Found = Pick<SettlementPage, 'items' | 'isLast'>;
 
-function unsettledAfter(held: Held, after: string, untilWallUs: number): Found {
+function unsettledAfter(held: AccountState, after: string, untilWallUs: number): Found {
   const { entries, ids } = unsettledOf(held);
   const items: Item[] = [];
   for (const id of ids) {

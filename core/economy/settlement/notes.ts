@@ -1,9 +1,15 @@
 import { noteWhy } from '../../base/send.ts';
 import { nameOfOther } from './parties.ts';
-import type { Held, SettlementStep } from './state.ts';
+import type { AccountState, SettlementStep } from './state.ts';
 
 /** Reports a settlement event to the observer. */
-export function noteMoney(step: SettlementStep, held: Held, what: number, micros: number, why: string): void {
+export function noteMoney(
+  step: SettlementStep,
+  held: AccountState,
+  what: number,
+  micros: number,
+  why: string,
+): void {
   const { node, out } = step;
   const amount = `${micros / 1_000_000} ${held.account.currency}`;
   noteWhy(node, out, what, nameOfOther(node, held.account), node.self, `${amount} ${why}`);

@@ -3,7 +3,7 @@ import { SECOND_US } from '../../kernel/time.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { monthOf, startOfMonth } from '../billing/calendar.ts';
 import { MAX_ITEMS, type Account, type Item, type Statement } from './documents.ts';
-import { ask, tell, type SettlementPage } from './messages.ts';
+import { requestPage, sendStatus, type SettlementPage } from './messages.ts';
 import { isSignedByBoth } from './parties.ts';
 import {
   hashItems,
@@ -12,11 +12,11 @@ import {
   signerOf,
   unsettledOf,
   type Entry,
-  type Held,
+  type AccountState,
   type Reading,
   type SettlementStep,
 } from './state.ts';
-import { adopt, isWhole, nameOfLast, nameOfStatement, sumUp, undoLast } from './statements.ts';
+import { adopt, matchesItems, nameOfLast, nameOfStatement, sumUp, rollBackLast } from './statements.ts';
 
 /**
  * Two clusters agree on a statement after each billing period (R2-9). One bridge of each is the signer.
@@ -29,25 +29,25 @@ import { adopt, isWhole, nameOfLast, nameOfStatement, sumUp, undoLast } from './
 /** Delay after the end of a period, so that the last entries can reach the signers. */
 const LATE_US = 5 * SECOND_US;
 /** Retry interval and retry limit for reads. An offer that goes unread for OFFER_US is rebuilt. */
-const AGAIN_US = 5 * SECOND_US;
+const RETRY_US = 5 * SECOND_US;
 const TRIES = 4;
 const OFFER_US = 30 * SECOND_US;
 /** A period ends early at this many unsettled entries, somewhat below the capacity of a statement. */
-const MANY = 50_000;
+const MAX_UNSETTLED = 50_000;
 
 /** Advances an account's reconciliation: retries a read, repeats an offer or starts a new statement. */
-export function reconcile(step: SettlementStep, held: Held): void {
+export function reconcile(step: SettlementStep, held: AccountState): void {
   const { node, now } = step;
   const { account, offer } = held;
-  if (held.reading !== null && !isGivenUp(step, held)) return;
+  if (held.reading !== null && !retryOrAbandonRead(step, held)) return;
   const { own } = node.bridge!.agreements;
   if (own !== account.left || signerOf(step, account, own) !== node.self || isSigning(step, account)) return;
   const other = signerOf(step, account, account.right);
   if (other === undefined) return;
   if (offer !== null && now.monoUs < offer.untilUs) {
     if (now.monoUs < offer.tellUs) return;
-    offer.tellUs = now.monoUs + AGAIN_US;
-    tell(step, held, other, offer.statement);
+    offer.tellUs = now.monoUs + RETRY_US;
+    sendStatus(step, held, other, offer.statement);
     return;
   }
   held.offer = null;
@@ -56,17 +56,17 @@ export function reconcile(step: SettlementStep, held: Held): void {
 }
 
 /** Retries a timed-out read, and returns true after abandoning it. The next announcement restarts it. */
-function isGivenUp(step: SettlementStep, held: Held): boolean {
+function retryOrAbandonRead(step: SettlementStep, held: AccountState): boolean {
   const reading = held.reading!;
   const { monoUs } = step.now;
-  if (monoUs < reading.askedUs + AGAIN_US) return false;
+  if (monoUs < reading.askedUs + RETRY_US) return false;
   if (reading.tries === TRIES) {
     held.reading = null;
     return true;
   }
   reading.tries++;
   reading.askedUs = monoUs;
-  ask(step, held.account, reading);
+  requestPage(step, held.account, reading);
   return false;
 }
 
@@ -79,14 +79,14 @@ function isOf({ left, right, currency }: Account, other: Account): boolean {
 }
 
 /** Returns the end of the period to settle next, or null if none is due. */
-function findPeriodEnd({ node, now }: SettlementStep, held: Held): number | null {
+function findPeriodEnd({ node, now }: SettlementStep, held: AccountState): number | null {
   const { parameters } = node.config;
   const lastUs = held.statements.at(-1)?.wallUs ?? 0;
   // The wall clock may have been set back.
   held.idleWallUs = Math.min(held.idleWallUs, now.wallUs);
   const endUs = startOfMonth(parameters, monthOf(parameters, now.wallUs - LATE_US)) - 1;
   if (endUs > Math.max(lastUs, held.idleWallUs)) return endUs;
-  const isFull = held.batches.size * 128 > MANY && unsettledOf(held).ids.length > MANY;
+  const isFull = held.batches.size * 128 > MAX_UNSETTLED && unsettledOf(held).ids.length > MAX_UNSETTLED;
   return isFull && now.wallUs > lastUs ? now.wallUs : null;
 }
 
@@ -100,17 +100,17 @@ export function nextPeriodUs({ node, now }: SettlementStep): number {
 /** Starts a paged read of a statement's items, or of the other side's unsettled entries if `number` is 0. */
 function read(
   step: SettlementStep,
-  held: Held,
+  held: AccountState,
   from: Peer,
   { number = 0, untilWallUs = 0, lastNumber = 0 },
 ): void {
   const begun = { items: [], heard: 0, after: '', askedUs: step.now.monoUs, tries: 0 };
   held.reading = { from, number, untilWallUs, lastNumber, ...begun };
-  ask(step, held.account, held.reading);
+  requestPage(step, held.account, held.reading);
 }
 
 /** Handles one page of the current read. */
-export function takePage(step: SettlementStep, held: Held, page: SettlementPage, from: Peer): void {
+export function onPage(step: SettlementStep, held: AccountState, page: SettlementPage, from: Peer): void {
   const { reading } = held;
   const { number, after, items, isLast } = page;
   if (reading === null || reading.from !== from || reading.number !== number || reading.after !== after)
@@ -123,16 +123,16 @@ export function takePage(step: SettlementStep, held: Held, page: SettlementPage,
   const isFull = reading.items.length >= MAX_PAGES;
   if (!isLast && items.length > 0 && !isFull) {
     reading.after = items.at(-1)!.id;
-    ask(step, held.account, reading);
+    requestPage(step, held.account, reading);
     return;
   }
   held.reading = null;
   if (number === 0) offer(step, held, reading.items.flat(), reading);
-  else if (page.statement !== null) judge(step, held, page.statement, reading);
+  else if (page.statement !== null) verifyStatement(step, held, page.statement, reading);
 }
 
 /** Returns true if this side has a matching unsettled entry. */
-function hasEntry(held: Held, { id, isLeft, micros }: Item, untilWallUs: number): boolean {
+function hasEntry(held: AccountState, { id, isLeft, micros }: Item, untilWallUs: number): boolean {
   const entry: Entry | undefined = unsettledOf(held).entries.get(id);
   return (
     entry !== undefined && entry.wallUs <= untilWallUs && entry.isLeft === isLeft && entry.micros === micros
@@ -142,7 +142,7 @@ function hasEntry(held: Held, { id, isLeft, micros }: Item, untilWallUs: number)
 /** Builds and signs a statement of the entries that both sides have. */
 function offer(
   step: SettlementStep,
-  held: Held,
+  held: AccountState,
   items: readonly Item[],
   { heard, untilWallUs }: { heard: number; untilWallUs: number },
 ): void {
@@ -187,7 +187,12 @@ export function onSigned(step: SettlementStep, n: number, signature: string): vo
 }
 
 /** Handles another bridge's latest statement or offer. The bridge that is behind fetches what it lacks. */
-export function hearStatement(step: SettlementStep, held: Held, statement: Statement, from: Peer): void {
+export function onStatement(
+  step: SettlementStep,
+  held: AccountState,
+  statement: Statement,
+  from: Peer,
+): void {
   const { statements, reading, refused } = held;
   const count = statements.length;
   const { number, signatures } = statement;
@@ -195,7 +200,7 @@ export function hearStatement(step: SettlementStep, held: Held, statement: State
   const lastName = nameOfLast(step, held);
   const isBehind =
     number < count || (number === count && count > 0 && (signatures.length < 2 || name > lastName));
-  if (isBehind) tell(step, held, from);
+  if (isBehind) sendStatus(step, held, from);
   else if (reading !== null || name === refused) return;
   else if (number > count) {
     const lastNumber = isSignedByBoth(step, statement, from) ? number : 0;
@@ -204,7 +209,12 @@ export function hearStatement(step: SettlementStep, held: Held, statement: State
 }
 
 /** Countersigns an offer or adopts a signed statement, once all its items have been read. */
-function judge(step: SettlementStep, held: Held, statement: Statement, reading: Reading): void {
+function verifyStatement(
+  step: SettlementStep,
+  held: AccountState,
+  statement: Statement,
+  reading: Reading,
+): void {
   const { statements } = held;
   const { from, items: pages, lastNumber } = reading;
   const { number, previous, signatures } = statement;
@@ -212,19 +222,20 @@ function judge(step: SettlementStep, held: Held, statement: Statement, reading: 
   const lastName = nameOfLast(step, held);
   const isNext = number === statements.length + 1;
   if (signatures.length < 2) {
-    if (!isNext || previous !== lastName || !isWhole(step, statement, pages)) return;
+    if (!isNext || previous !== lastName || !matchesItems(step, statement, pages)) return;
     if (mayBeSigned(step, held, statement, pages, from)) sign(step, pages, statement);
     else held.refused = name;
     return;
   }
   // Bridges discard the items of old statements, so those are accepted without items. Their entries have expired.
-  const isTold = isWhole(step, statement, pages) || (pages.length === 0 && number <= lastNumber - PERIODS);
+  const isTold =
+    matchesItems(step, statement, pages) || (pages.length === 0 && number <= lastNumber - PERIODS);
   if (!isTold || !isSignedByBoth(step, statement, from)) return;
   const isBetter = number === statements.length && name < lastName;
   if (isBetter || (isNext && previous === lastName)) adopt(step, held, statement, pages);
   else if (isNext && statements.length > 0) {
     // The new statement does not extend this bridge's last one, so roll that one back and fetch its replacement.
-    undoLast(step, held);
+    rollBackLast(step, held);
     read(step, held, from, { number: statements.length, lastNumber });
   }
 }
@@ -232,7 +243,7 @@ function judge(step: SettlementStep, held: Held, statement: Statement, reading: 
 /** Returns true if this node is the `right` signer and has itself recorded every item of a valid offer. */
 function mayBeSigned(
   step: SettlementStep,
-  held: Held,
+  held: AccountState,
   { wallUs, signatures }: Statement,
   pages: Item[][],
   from: Peer,

@@ -2,58 +2,62 @@ import { record, text, type Of } from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { NOTE_LIMITED, NOTE_PAID, NOTE_REMINDED } from '../../schema/notes.ts';
 import { findArrears } from './arrears.ts';
-import { keep } from './crossings.ts';
+import { storeRecord } from './crossings.ts';
 import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Arrears, Remittance } from './documents.ts';
-import { tellAll } from './messages.ts';
+import { broadcastStatus } from './messages.ts';
 import { findRemittanceFault } from './parties.ts';
-import { keyOf, type Held, type SettlementStep } from './state.ts';
+import { keyOf, type AccountState, type SettlementStep } from './state.ts';
 
 /** Payments between clusters, and the consequences of not paying (R2-9). */
 
 /** An operator reports a payment from another cluster. The reply is an error, or '' on success. */
 export const REMITTANCE = kindOf('REQUEST', 12);
-export const REMITTANCE_TAKEN = kindOf('RESPONSE', 27);
-export const remittanceTakenShape = record({ fault: text(256) });
-export type RemittanceTaken = Readonly<Of<typeof remittanceTakenShape>>;
+export const REMITTANCE_RESULT = kindOf('RESPONSE', 27);
+export const remittanceResultShape = record({ fault: text(256) });
+export type RemittanceResult = Readonly<Of<typeof remittanceResultShape>>;
 
 /** Validates, stores and announces a remittance. Returns the error, or null. */
-export function takeRemittance(step: SettlementStep, held: Held, remittance: Remittance): string | null {
+export function acceptRemittance(
+  step: SettlementStep,
+  held: AccountState,
+  remittance: Remittance,
+): string | null {
   const { account, remittances, statements } = held;
   const { number, micros } = remittance;
   const known = remittances.get(number);
   if ((known?.revision ?? 0) > (remittance.revision ?? 0))
     return 'the total has been corrected since; check it and try again';
-  if (known !== undefined && !isMore(step, remittance, known))
+  if (known !== undefined && !supersedes(step, remittance, known))
     return known.micros > micros ? `${known.micros} micros have come in already, and not ${micros}` : null;
   const fault = findRemittanceFault(step, statements, remittance);
   if (fault !== null) return fault;
   remittances.set(number, remittance);
-  keep(step, account, `remittance/${number}`, { remittance });
+  storeRecord(step, account, `remittance/${number}`, { remittance });
   noteMoney(step, held, NOTE_PAID, micros, `of statement ${number}`);
-  judgeArrears(step, held);
-  tellAll(step, held);
+  updateArrears(step, held);
+  broadcastStatus(step, held);
   return null;
 }
 
 /** Of two totals for a statement, every bridge keeps the later revision, then the larger amount. */
-function isMore({ node }: SettlementStep, remittance: Remittance, known: Remittance): boolean {
+function supersedes({ node }: SettlementStep, remittance: Remittance, known: Remittance): boolean {
   const later = (remittance.revision ?? 0) - (known.revision ?? 0);
   if (later !== 0) return later > 0;
   if (remittance.micros !== known.micros) return remittance.micros > known.micros;
   return nameOf(node.pure, 'remittance', remittance) < nameOf(node.pure, 'remittance', known);
 }
 
-export function bringRemittance(step: SettlementStep, remittance: Remittance): string | null {
+export function submitRemittance(step: SettlementStep, remittance: Remittance): string | null {
   const { left, right, currency } = remittance;
   const held = step.state?.accounts.get(keyOf({ left, right, currency }));
   if (step.node.bridge === null) return 'this node is no bridge';
-  return held === undefined ? 'this cluster has no such account' : takeRemittance(step, held, remittance);
+  return held === undefined ? 'this cluster has no such account' : acceptRemittance(step, held, remittance);
 }
 
 /** Recomputes the other cluster's arrears and whether it is limited to lifeline requests. */
-export function judgeArrears(step: SettlementStep, held: Held): void {
+export function updateArrears(step: SettlementStep, held: AccountState): void {
   const { node, now } = step;
   const wasLimited = held.isLimited;
   held.arrears = findArrears(held, node.bridge!.agreements.own, node.config.parameters, now);
@@ -63,7 +67,7 @@ export function judgeArrears(step: SettlementStep, held: Held): void {
 }
 
 /** Records the other cluster's notice of this cluster's arrears. Null means that there are none. */
-export function hearNotice(step: SettlementStep, held: Held, notice: Arrears | null): void {
+export function onArrearsNotice(step: SettlementStep, held: AccountState, notice: Arrears | null): void {
   if (notice !== null && held.notice === null)
     noteMoney(step, held, NOTE_REMINDED, notice.micros, 'should have been paid');
   held.notice = notice;

@@ -7,72 +7,72 @@ import { peeredKeys, type Agreements } from '../../peering/agreements.ts';
 import { CONTROL, REPLICATION } from '../../schema/message-classes.ts';
 import { LIFELINE } from '../../schema/priority.ts';
 import {
-  bringRemittance,
-  hearNotice,
-  judgeArrears,
+  submitRemittance,
+  onArrearsNotice,
+  updateArrears,
   REMITTANCE,
-  REMITTANCE_TAKEN,
-  remittanceTakenShape,
-  takeRemittance,
+  REMITTANCE_RESULT,
+  remittanceResultShape,
+  acceptRemittance,
 } from './remittances.ts';
 import {
-  bringEntries,
-  compareEntriesWith,
-  completeEntries,
+  sendEntries,
+  syncEntriesWith,
+  onEntriesSync,
   ENTRIES,
-  ENTRIES_COMPARED,
-  ENTRIES_KEPT,
-  entriesComparedShape,
-  entriesKeptShape,
+  ENTRIES_SYNC,
+  ENTRIES_ACK,
+  entriesSyncShape,
+  entriesAckShape,
   entriesShape,
-  enterCrossing,
-  noteCopy,
+  recordCrossing,
+  onEntriesAck,
   openAccount,
-  takeEntries,
+  onEntries,
   writeEntries,
   type Entries,
-  type EntriesCompared,
-  type EntriesKept,
+  type EntriesSync,
+  type EntriesAck,
 } from './crossings.ts';
-import { hearStatement, nextPeriodUs, onSigned, reconcile, takePage } from './reconciliation.ts';
+import { onStatement, nextPeriodUs, onSigned, reconcile, onPage } from './reconciliation.ts';
 import { remittanceShape, type Account, type Remittance } from './documents.ts';
 import {
-  SETTLEMENT_ASKED,
+  SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,
-  SETTLEMENT_TOLD,
-  settlementAskedShape,
+  SETTLEMENT_STATUS,
+  settlementQueryShape,
   settlementPageShape,
-  settlementToldShape,
-  tell,
-  tellAll,
-  tellOtherSide,
-  tellPage,
-  type SettlementAsked,
+  settlementStatusShape,
+  sendStatus,
+  broadcastStatus,
+  sendToPeerCluster,
+  sendPage,
+  type SettlementQuery,
   type SettlementPage,
-  type SettlementTold,
+  type SettlementStatus,
 } from './messages.ts';
 import { isOwnBridge, isParty, mayRead } from './parties.ts';
 import {
   accountBetween,
   accountsOf,
-  keptShape,
+  settlementRecordShape,
   keyOf,
   rankBridges,
   settlementShape,
   unsettledOf,
-  type Held,
-  type Kept,
+  type AccountState,
+  type SettlementRecord,
   type Settlement,
   type SettlementStep,
 } from './state.ts';
-import { dropBroken } from './statements.ts';
+import { dropIncomplete } from './statements.ts';
 
 /** Polling interval while work is pending. ROUND_US is the anti-entropy interval. */
 const STEP_US = SECOND_US;
 const ROUND_US = 20 * SECOND_US;
 
 /** Returns the account that a message concerns. If the sender is not entitled, counts a refusal and returns null. */
-function findHeld(step: SettlementStep, account: Account, { from }: Envelope): Held | null {
+function findAccountState(step: SettlementStep, account: Account, { from }: Envelope): AccountState | null {
   const { node, state } = step;
   const { left, right, currency } = account;
   const { own, held } = node.bridge?.agreements ?? { own: '', held: new Map() as Agreements['held'] };
@@ -91,104 +91,109 @@ function findHeld(step: SettlementStep, account: Account, { from }: Envelope): H
 }
 
 /** The settlement feature: each answer served between two clusters is settled at most once (R2-9). */
-export const settlement: Feature<Settlement, Kept> = {
+export const settlement: Feature<Settlement, SettlementRecord> = {
   name: 'settlement',
   state: settlementShape,
-  disk: keptShape,
+  disk: settlementRecordShape,
   messages: [
     {
       ...{ kind: ENTRIES, operation: 'crossings', direction: 'bridge → bridge', section: 'R2-10' },
       ...{ body: entriesShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
       on(step, entries: Entries, envelope) {
-        const held = findHeld(step, entries.account, envelope);
-        if (held !== null) takeEntries(step, held, entries, envelope.from);
+        const held = findAccountState(step, entries.account, envelope);
+        if (held !== null) onEntries(step, held, entries, envelope.from);
       },
     },
     {
-      ...{ kind: ENTRIES_KEPT, operation: 'crossings-kept', direction: 'bridge → bridge', section: 'R2-10' },
-      ...{ body: entriesKeptShape, class: REPLICATION, costUs: 10, saidBy: 'members' },
-      on(step, { account, kept }: EntriesKept, envelope) {
-        const held = findHeld(step, account, envelope);
-        if (held !== null) noteCopy(held, kept, envelope.from);
+      ...{ kind: ENTRIES_ACK, operation: 'crossings-kept', direction: 'bridge → bridge', section: 'R2-10' },
+      ...{ body: entriesAckShape, class: REPLICATION, costUs: 10, saidBy: 'members' },
+      on(step, { account, kept }: EntriesAck, envelope) {
+        const held = findAccountState(step, account, envelope);
+        if (held !== null) onEntriesAck(held, kept, envelope.from);
       },
     },
     {
-      ...{ kind: ENTRIES_COMPARED, operation: 'crossings', direction: 'bridge → bridge', section: 'R2-10' },
-      ...{ body: entriesComparedShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
-      on(step, compared: EntriesCompared, envelope) {
-        const held = findHeld(step, compared.account, envelope);
+      ...{ kind: ENTRIES_SYNC, operation: 'crossings', direction: 'bridge → bridge', section: 'R2-10' },
+      ...{ body: entriesSyncShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      on(step, compared: EntriesSync, envelope) {
+        const held = findAccountState(step, compared.account, envelope);
         if (held === null) return;
-        completeEntries(step, held, compared, envelope.from);
-        act(step);
+        onEntriesSync(step, held, compared, envelope.from);
+        runDueWork(step);
       },
     },
     {
-      ...{ kind: SETTLEMENT_TOLD, operation: 'settlement', direction: 'bridge → bridge', section: 'R2-9' },
-      ...{ body: settlementToldShape, class: REPLICATION, costUs: 200, saidBy: 'anybody' },
-      on(step, { account, statement, remittances, arrears }: SettlementTold, envelope) {
-        const held = findHeld(step, account, envelope);
+      ...{ kind: SETTLEMENT_STATUS, operation: 'settlement', direction: 'bridge → bridge', section: 'R2-9' },
+      ...{ body: settlementStatusShape, class: REPLICATION, costUs: 200, saidBy: 'anybody' },
+      on(step, { account, statement, remittances, arrears }: SettlementStatus, envelope) {
+        const held = findAccountState(step, account, envelope);
         if (held === null) return;
-        if (statement !== null) hearStatement(step, held, statement, envelope.from);
-        for (const remittance of remittances) takeRemittance(step, held, remittance);
-        if (!isOwnBridge(step, envelope.from)) hearNotice(step, held, arrears);
-        act(step);
+        if (statement !== null) onStatement(step, held, statement, envelope.from);
+        for (const remittance of remittances) acceptRemittance(step, held, remittance);
+        if (!isOwnBridge(step, envelope.from)) onArrearsNotice(step, held, arrears);
+        runDueWork(step);
       },
     },
     {
-      ...{ kind: SETTLEMENT_ASKED, operation: 'settlement', direction: 'bridge or operator → bridge' },
-      ...{ section: 'R2-9', body: settlementAskedShape, class: REPLICATION, costUs: 200, saidBy: 'anybody' },
-      on(step, asked: SettlementAsked, envelope) {
+      ...{ kind: SETTLEMENT_QUERY, operation: 'settlement', direction: 'bridge or operator → bridge' },
+      ...{ section: 'R2-9', body: settlementQueryShape, class: REPLICATION, costUs: 200, saidBy: 'anybody' },
+      on(step, asked: SettlementQuery, envelope) {
         const { node, state } = step;
         const isBridge = node.bridge !== null;
         if (!isBridge || !mayRead(step, asked.account, envelope.from)) countRefusal(node, REFUSAL_UNPEERED);
-        else tellPage(step, state?.accounts.get(keyOf(asked.account)), asked, envelope);
+        else sendPage(step, state?.accounts.get(keyOf(asked.account)), asked, envelope);
       },
     },
     {
       ...{ kind: SETTLEMENT_PAGE, operation: 'settlement', direction: 'bridge → bridge or operator' },
       ...{ section: 'R2-9', body: settlementPageShape, class: REPLICATION, costUs: 500, saidBy: 'anybody' },
       on(step, page: SettlementPage, envelope) {
-        const held = findHeld(step, page.account, envelope);
+        const held = findAccountState(step, page.account, envelope);
         if (held === null) return;
-        takePage(step, held, page, envelope.from);
-        if (page.remittance !== null) takeRemittance(step, held, page.remittance);
-        act(step);
+        onPage(step, held, page, envelope.from);
+        if (page.remittance !== null) acceptRemittance(step, held, page.remittance);
+        runDueWork(step);
       },
     },
     {
       ...{ kind: REMITTANCE, operation: 'remittance', direction: 'operator → bridge', section: 'R2-9' },
       ...{ body: remittanceShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
       on(step, remittance: Remittance, envelope) {
-        step.reply(envelope, REMITTANCE_TAKEN, { fault: bringRemittance(step, remittance) ?? '' });
+        step.reply(envelope, REMITTANCE_RESULT, { fault: submitRemittance(step, remittance) ?? '' });
       },
     },
     {
-      ...{ kind: REMITTANCE_TAKEN, operation: 'remittance', direction: 'bridge → operator', section: 'R2-9' },
-      ...{ body: remittanceTakenShape, class: CONTROL, costUs: 10 },
+      ...{
+        kind: REMITTANCE_RESULT,
+        operation: 'remittance',
+        direction: 'bridge → operator',
+        section: 'R2-9',
+      },
+      ...{ body: remittanceResultShape, class: CONTROL, costUs: 10 },
     },
   ],
   onRestored: restore,
   onReady: resume,
   nextWakeUs: ({ nextUs }) => nextUs,
-  onWake: act,
+  onWake: runDueWork,
   onKept(step, n, isKept) {
     const { state } = step;
     if (state === null || !isKept) return;
     const copied = state.copying.get(n);
     state.copying.delete(n);
     if (copied !== undefined)
-      step.send(ENTRIES_KEPT, copied.to, { account: copied.account, kept: copied.kept });
+      step.send(ENTRIES_ACK, copied.to, { account: copied.account, kept: copied.kept });
     for (const held of accountsOf(state)) {
       if (held.writing !== n) continue;
       held.writing = 0;
-      tellAll(step, held);
+      broadcastStatus(step, held);
     }
   },
   onSigned(step, n, signature) {
     onSigned(step, n, signature);
-    act(step);
+    runDueWork(step);
   },
-  onCrossed: enterCrossing,
+  onCrossed: recordCrossing,
   findExportFault({ state }, cluster, priority) {
     if (state === null || priority === LIFELINE) return null;
     for (const { account, isLimited } of state.accounts.values())
@@ -198,7 +203,7 @@ export const settlement: Feature<Settlement, Kept> = {
   },
 };
 
-function restore(step: SettlementStep, _: string, kept: Kept): void {
+function restore(step: SettlementStep, _: string, kept: SettlementRecord): void {
   // The node may have lost its bridge role since it stored this record.
   if (step.node.bridge === null) return;
   const { account, batch, page, remittance, statement } = kept;
@@ -220,15 +225,15 @@ function resume(step: SettlementStep): void {
   }
   if (step.state === null) return;
   for (const held of accountsOf(step.state)) {
-    dropBroken(step, held);
+    dropIncomplete(step, held);
     const crossedUs = [...unsettledOf(held).entries.values()].map(({ wallUs }) => wallUs);
     held.idleWallUs = held.statements.at(-1)?.wallUs ?? Math.min(held.idleWallUs, ...crossedUs);
   }
-  act(step);
+  runDueWork(step);
 }
 
 /** Runs all due work and schedules the next wake-up. */
-function act(step: SettlementStep): void {
+function runDueWork(step: SettlementStep): void {
   const { node, now, state } = step;
   if (state === null || node.bridge === null) return;
   const isRound = now.monoUs >= state.nextRoundUs;
@@ -236,9 +241,9 @@ function act(step: SettlementStep): void {
   state.nextUs = Math.min(state.nextRoundUs, nextPeriodUs(step));
   for (const held of accountsOf(state)) {
     if (now.monoUs >= held.writeUs) writeEntries(step, held);
-    if (isRound) compareWithOthers(step, held);
+    if (isRound) syncWithBridges(step, held);
     reconcile(step, held);
-    bringEntries(step, held);
+    sendEntries(step, held);
     const isBusy = held.uncopied.length > 0 || held.reading !== null || held.offer !== null;
     const againUs = isBusy ? now.monoUs + STEP_US : NEVER_US;
     state.nextUs = Math.min(state.nextUs, held.writeUs, againUs, limitOf(step, held));
@@ -246,23 +251,23 @@ function act(step: SettlementStep): void {
 }
 
 /** Returns the monotonic time at which the notice period ends. If it has ended, applies the service limit. */
-function limitOf(step: SettlementStep, held: Held): number {
+function limitOf(step: SettlementStep, held: AccountState): number {
   const { now } = step;
   if (held.arrears === null || held.isLimited) return NEVER_US;
   const leftUs = held.arrears.limitedWallUs - now.wallUs;
   if (leftUs > 0) return now.monoUs + leftUs;
-  judgeArrears(step, held);
+  updateArrears(step, held);
   return NEVER_US;
 }
 
-function compareWithOthers(step: SettlementStep, held: Held): void {
+function syncWithBridges(step: SettlementStep, held: AccountState): void {
   const { node } = step;
   const { own } = node.bridge!.agreements;
-  judgeArrears(step, held);
+  updateArrears(step, held);
   const others = rankBridges(step, held.account, own).filter((bridge) => bridge !== node.self);
   for (const to of drawSome(node.random, others, 1)) {
-    compareEntriesWith(step, held, to);
-    tell(step, held, to);
+    syncEntriesWith(step, held, to);
+    sendStatus(step, held, to);
   }
-  if (held.statements.length > 0 || held.arrears !== null) tellOtherSide(step, held);
+  if (held.statements.length > 0 || held.arrears !== null) sendToPeerCluster(step, held);
 }

@@ -70,7 +70,7 @@ const readingShape = record({
 export type Reading = Of<typeof readingShape>;
 
 /** A bridge's state for one account. */
-export const heldShape = record({
+export const accountStateShape = record({
   account: shared(accountShape),
   /** Buffered entries, which are written at `writeUs`. */
   unwritten: list(shared(entryShape), MAX_BATCH),
@@ -104,11 +104,11 @@ export const heldShape = record({
   notice: optional(arrearsShape),
   unsettled: derived<Unsettled | null>(),
 });
-export type Held = Of<typeof heldShape>;
+export type AccountState = Of<typeof accountStateShape>;
 
 export const settlementShape = record({
   /** Keyed by `keyOf`. */
-  accounts: table(text(160), heldShape),
+  accounts: table(text(160), accountStateShape),
   /** Pending signatures, and pending writes of other bridges' batches, by request id. */
   signing: table(integer, record({ statement: shared(statementShape), pages: pagesShape })),
   copying: table(integer, record({ account: shared(accountShape), kept: countedShape, to: peer })),
@@ -120,7 +120,7 @@ export type Settlement = Of<typeof settlementShape>;
 export type SettlementStep = Step<Settlement>;
 
 /** A disk record: a batch, a statement, a page of statement items or a remittance. */
-export const keptShape = record({
+export const settlementRecordShape = record({
   account: accountShape,
   batch: optional(record({ name: crossingId, entries: batchShape })),
   statement: optional(statementShape),
@@ -128,7 +128,7 @@ export const keptShape = record({
   page: optional(record({ statement: integer, items: itemsShape })),
   remittance: optional(remittanceShape),
 });
-export type Kept = Readonly<Of<typeof keptShape>>;
+export type SettlementRecord = Readonly<Of<typeof settlementRecordShape>>;
 
 export function keyOf({ left, right, currency }: Account): string {
   return `${left.slice(0, 32)}-${right.slice(0, 32)}-${currency}`;
@@ -139,7 +139,7 @@ export function accountBetween(one: string, other: string, currency: string): Ac
 }
 
 /** Returns the accounts in the same order on every node. */
-export function accountsOf({ accounts }: Settlement): Held[] {
+export function accountsOf({ accounts }: Settlement): AccountState[] {
   return [...accounts.keys()].sort(compareTexts).map((key) => accounts.get(key)!);
 }
 
@@ -153,22 +153,22 @@ export interface Unsettled {
 export const PERIODS = 3;
 
 /** Returns the time before which entries have expired. It covers statements that were fetched without items. */
-export function lapsedBeforeUs({ statements, settled }: Held): number {
+export function expiredBeforeUs({ statements, settled }: AccountState): number {
   const isForgotten = ({ number, count }: Statement): boolean => count > 0 && !settled.get(number)?.length;
   const forgottenUs = statements.findLast(isForgotten)?.wallUs ?? -1;
   return Math.max(statements.at(-PERIODS)?.wallUs ?? 0, forgottenUs + 1);
 }
 
-export function unsettledOf(held: Held): Unsettled {
+export function unsettledOf(held: AccountState): Unsettled {
   held.unsettled ??= findUnsettled(held);
   return held.unsettled;
 }
 
-function findUnsettled(held: Held): Unsettled {
+function findUnsettled(held: AccountState): Unsettled {
   const settled = new Set<string>();
   for (const pages of held.settled.values())
     for (const items of pages) for (const { id } of items) settled.add(id);
-  const sinceUs = lapsedBeforeUs(held);
+  const sinceUs = expiredBeforeUs(held);
   const entries = new Map<string, Entry>();
   for (const batch of held.batches.values())
     for (const entry of batch) {

@@ -1,9 +1,9 @@
 import { NOTE_SETTLED } from '../../schema/notes.ts';
-import { dropBatches, keep } from './crossings.ts';
+import { dropBatches, storeRecord } from './crossings.ts';
 import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Item, Statement, StatementTerms } from './documents.ts';
-import { hashItems, PERIODS, type Held, type SettlementStep } from './state.ts';
+import { hashItems, PERIODS, type AccountState, type SettlementStep } from './state.ts';
 
 /**
  * An account's statements form a hash chain. A signer that lost its disk may sign a second statement with the same
@@ -15,7 +15,7 @@ export function nameOfStatement({ node }: SettlementStep, statement: Statement):
 }
 
 /** Returns the hash of the last statement, or '' if there is none. */
-export function nameOfLast(step: SettlementStep, { statements }: Held): string {
+export function nameOfLast(step: SettlementStep, { statements }: AccountState): string {
   const last = statements.at(-1);
   return last === undefined ? '' : nameOfStatement(step, last);
 }
@@ -27,7 +27,7 @@ export function sumUp(items: readonly Item[]): Pick<StatementTerms, 'leftMicros'
 }
 
 /** Returns true if the pages match the statement's count, totals and hash. */
-export function isWhole(step: SettlementStep, statement: Statement, pages: Item[][]): boolean {
+export function matchesItems(step: SettlementStep, statement: Statement, pages: Item[][]): boolean {
   const { leftMicros, rightMicros, count } = sumUp(pages.flat());
   return (
     count === statement.count &&
@@ -38,7 +38,7 @@ export function isWhole(step: SettlementStep, statement: Statement, pages: Item[
 }
 
 /** Adopts a fully signed statement, either as the next one or as a replacement for the last. */
-export function adopt(step: SettlementStep, held: Held, statement: Statement, pages: Item[][]): void {
+export function adopt(step: SettlementStep, held: AccountState, statement: Statement, pages: Item[][]): void {
   const { account, statements, settled } = held;
   const { number } = statement;
   held.statements = [...statements.slice(0, number - 1), statement];
@@ -46,7 +46,7 @@ export function adopt(step: SettlementStep, held: Held, statement: Statement, pa
   forgetItems(step, held, number);
   settled.set(number, pages);
   pages.forEach((items, i) => {
-    keep(step, account, keyOfPage(number, i), { page: { statement: number, items } });
+    storeRecord(step, account, keyOfPage(number, i), { page: { statement: number, items } });
   });
   held.offer = null;
   dropBatches(step, held);
@@ -59,21 +59,21 @@ export function adopt(step: SettlementStep, held: Held, statement: Statement, pa
     `for ${count} answers of statement ${number}`,
   );
   // The statement is announced when this write completes.
-  held.writing = keep(step, account, keyOfStatement(number), { statement });
+  held.writing = storeRecord(step, account, keyOfStatement(number), { statement });
 }
 
 /** Rolls back the last statement, because the chain has continued from a different one. */
-export function undoLast(step: SettlementStep, held: Held): void {
+export function rollBackLast(step: SettlementStep, held: AccountState): void {
   const { account, statements } = held;
   const number = statements.length;
   held.statements = statements.slice(0, -1);
   forgetItems(step, held, number);
-  keep(step, account, keyOfStatement(number), null);
+  storeRecord(step, account, keyOfStatement(number), null);
   held.unsettled = null;
 }
 
-function forgetItems(step: SettlementStep, { account, settled }: Held, number: number): void {
-  settled.get(number)?.forEach((_, i) => keep(step, account, keyOfPage(number, i), null));
+function forgetItems(step: SettlementStep, { account, settled }: AccountState, number: number): void {
+  settled.get(number)?.forEach((_, i) => storeRecord(step, account, keyOfPage(number, i), null));
   settled.delete(number);
 }
 
@@ -81,7 +81,7 @@ function forgetItems(step: SettlementStep, { account, settled }: Held, number: n
  * After a restart, drops recent statements with missing items, so that they are fetched again. Without the items, their
  * entries would be settled twice.
  */
-export function dropBroken(step: SettlementStep, held: Held): void {
+export function dropIncomplete(step: SettlementStep, held: AccountState): void {
   const { settled, statements } = held;
   const isBroken = ({ number, items }: Statement): boolean =>
     number > statements.length - PERIODS && hashItems(step, settled.get(number) ?? []) !== items;

@@ -10,7 +10,7 @@ import { findTariff } from '../billing/tariffs.ts';
 import { gatewaysOf, keepersOf, recordsOfSubscriber, requestsOf, type Usage } from './state.ts';
 
 /** An account's status, as computed by a keeper (a gateway that stores the subscriber's usage records). */
-export interface Standing {
+export interface AccountStatus {
   readonly subscription: Subscription | null;
   /** Null on overflow. */
   readonly balanceMicros: number | null;
@@ -37,7 +37,7 @@ export function findKeepers(node: Node, subscriber: Peer): Peer[] {
   return keepersOf({ node }, gatewaysOf({ node }), subscriber);
 }
 
-export function standingOf(node: Node, subscriber: Peer, wallUs: number): Standing {
+export function accountStatusOf(node: Node, subscriber: Peer, wallUs: number): AccountStatus {
   const { parameters } = node.config;
   const records = recordsOfSubscriber(node, subscriber);
   const day = dayOf(parameters, wallUs);

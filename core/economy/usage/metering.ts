@@ -11,30 +11,30 @@ import { nameOf, nameOfStep } from '../ledger/names.ts';
 import { acceptedAt, idOfUse, rankRequest } from './quotas.ts';
 import { tokensOf } from '../ledger/records.ts';
 import {
-  broughtShape,
-  comparedShape,
-  compareUses,
-  hearHeld,
+  usesPushShape,
+  usesSyncShape,
+  onUsesSync,
+  onUsesAck,
   isOnDisk,
-  heldShape,
-  keepUses,
-  nextKeepingUs,
+  usesAckShape,
+  replicateUses,
+  nextReplicationUs,
   noteHolder,
-  onReceivedKept,
-  passOn,
+  onReceivedStored,
+  queueForKeepers,
   receiveUses,
   startRounds,
-  USES_BROUGHT,
-  USES_COMPARED,
-  USES_HELD,
-  type Brought,
-  type Compared,
-  type Held,
+  USES_PUSH,
+  USES_SYNC,
+  USES_ACK,
+  type UsesPush,
+  type UsesSync,
+  type UsesAck,
 } from './replication.ts';
 import {
   findUse,
-  takeBack,
-  takeUse,
+  retractUse,
+  insertUse,
   usageOf,
   usageShape,
   writeUse,
@@ -42,7 +42,7 @@ import {
   type Usage,
   type UsageStep,
 } from './state.ts';
-import { pageFrom, USES_ASKED, USES_PAGE, usesAskedShape, usesPageShape, type UsesAsked } from './queries.ts';
+import { pageFrom, USES_QUERY, USES_PAGE, usesQueryShape, usesPageShape, type UsesQuery } from './queries.ts';
 
 /** The signed usage record that a subscriber receives with each answer. Anyone can verify it (R2-7). */
 export const RECEIPT = kindOf('RESPONSE', 29);
@@ -58,27 +58,27 @@ export const usage: Feature<Usage, Use> = {
       ...{ body: useShape, class: REQUESTS, costUs: 5 },
     },
     {
-      ...{ kind: USES_BROUGHT, operation: 'uses', direction: 'member → gateway', section: 'R2-10' },
-      ...{ body: broughtShape, class: REPLICATION, costUs: 600, saidBy: 'members' },
-      on: (step, brought: Brought, { from }) => receiveUses(step, brought, from),
+      ...{ kind: USES_PUSH, operation: 'uses', direction: 'member → gateway', section: 'R2-10' },
+      ...{ body: usesPushShape, class: REPLICATION, costUs: 600, saidBy: 'members' },
+      on: (step, brought: UsesPush, { from }) => receiveUses(step, brought, from),
     },
     {
-      ...{ kind: USES_HELD, operation: 'uses-held', direction: 'gateway → member', section: 'R2-10' },
-      ...{ body: heldShape, class: REPLICATION, costUs: 40, saidBy: 'members' },
-      on: (step, held: Held, { from }) => {
-        hearHeld(step, held, from);
-        for (const { id } of held.uses) leave(step, id, from);
+      ...{ kind: USES_ACK, operation: 'uses-held', direction: 'gateway → member', section: 'R2-10' },
+      ...{ body: usesAckShape, class: REPLICATION, costUs: 40, saidBy: 'members' },
+      on: (step, held: UsesAck, { from }) => {
+        onUsesAck(step, held, from);
+        for (const { id } of held.uses) releaseHeldAnswer(step, id, from);
       },
     },
     {
-      ...{ kind: USES_COMPARED, operation: 'uses-held', direction: 'gateway → gateway', section: 'R2-10' },
-      ...{ body: comparedShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
-      on: (step, compared: Compared, { from }) => compareUses(step, compared, from),
+      ...{ kind: USES_SYNC, operation: 'uses-held', direction: 'gateway → gateway', section: 'R2-10' },
+      ...{ body: usesSyncShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      on: (step, compared: UsesSync, { from }) => onUsesSync(step, compared, from),
     },
     {
-      ...{ kind: USES_ASKED, operation: 'uses', direction: 'user or operator → gateway', section: 'R2-7' },
-      ...{ body: usesAskedShape, class: REPLICATION, costUs: 100, saidBy: 'anybody' },
-      on: (step, asked: UsesAsked, envelope) =>
+      ...{ kind: USES_QUERY, operation: 'uses', direction: 'user or operator → gateway', section: 'R2-7' },
+      ...{ body: usesQueryShape, class: REPLICATION, costUs: 100, saidBy: 'anybody' },
+      on: (step, asked: UsesQuery, envelope) =>
         step.reply(envelope, USES_PAGE, pageFrom(step, asked, envelope)),
     },
     {
@@ -87,13 +87,13 @@ export const usage: Feature<Usage, Use> = {
     },
   ],
   onRestored(step, _, use) {
-    takeUse(step, use);
+    insertUse(step, use);
   },
   onReady(step) {
     if (step.state !== null) startRounds(step);
   },
-  nextWakeUs: nextKeepingUs,
-  onWake: keepUses,
+  nextWakeUs: nextReplicationUs,
+  onWake: replicateUses,
   rank: rankRequest,
   holdsAnswer(step, request, answer) {
     const { origin } = request;
@@ -113,7 +113,7 @@ export const usage: Feature<Usage, Use> = {
     const isNew = findUse(step, use) === undefined;
     if (signed.pending !== null) pending.set(use.id, { ...signed.pending, use, isNew });
     store(step, use);
-    if (signed.pending === null) passOn(step, use, [], 0);
+    if (signed.pending === null) queueForKeepers(step, use, [], 0);
   },
   onKept(step, n, isKept) {
     const { node } = step;
@@ -123,12 +123,12 @@ export const usage: Feature<Usage, Use> = {
     const { use, from } = write;
     if (!isKept) {
       // The write will be retried. Meanwhile, a keeper's acknowledgement can release the waiting answer.
-      if (pending.has(use.id)) passOn(step, use, [], 0);
+      if (pending.has(use.id)) queueForKeepers(step, use, [], 0);
     } else if (from === node.self) {
       writes.delete(n);
       noteHolder(step, use.id, tokensOf(use), node.self);
-      leave(step, use.id, node.self);
-    } else onReceivedKept(step, n);
+      releaseHeldAnswer(step, use.id, node.self);
+    } else onReceivedStored(step, n);
   },
 };
 
@@ -176,14 +176,14 @@ function sign(step: UsageStep, use: Use, pending: Pending | null): void {
 function store(step: UsageStep, use: Use): void {
   const { self } = step.node;
   startRounds(step);
-  const kept = takeUse(step, use);
+  const kept = insertUse(step, use);
   if (kept !== null) writeUse(step, kept, self);
   // This gateway has already answered the same request.
-  else if (isOnDisk(step, use)) leave(step, use.id, self);
+  else if (isOnDisk(step, use)) releaseHeldAnswer(step, use.id, self);
 }
 
 /** Releases the held answer and sends the receipt, now that `holder` has the usage record on disk. */
-function leave(step: UsageStep, id: string, holder: Peer): void {
+function releaseHeldAnswer(step: UsageStep, id: string, holder: Peer): void {
   const usage = usageOf(step);
   const found = usage.pending.get(id);
   if (found === undefined) return;
@@ -193,15 +193,15 @@ function leave(step: UsageStep, id: string, holder: Peer): void {
   if (step.release({ origin: subscriber, originBoot, n })) {
     const asked = { from: subscriber, origin: subscriber, originBoot, n, attempt: 0 };
     step.reply(asked, RECEIPT, use);
-    passOn(step, use, [holder]);
-  } else if (isNew) withdraw(step, use);
+    queueForKeepers(step, use, [holder]);
+  } else if (isNew) cancelUse(step, use);
 }
 
 /** Cancels the charge for an answer that was never sent. If the record may be replicated, a zero-token one replaces it. */
-function withdraw(step: UsageStep, use: Use): void {
+function cancelUse(step: UsageStep, use: Use): void {
   if (usageOf(step).fresh.has(use.id)) {
     sign(step, { ...use, contextTokens: 0, generatedTokens: 0, signature: '' }, null);
     return;
   }
-  takeBack(step, use);
+  retractUse(step, use);
 }

@@ -8,23 +8,23 @@ import { documentId, useShape, type Use } from '../ledger/documents.ts';
 import { gatewaysOf, keepersOf, type UsageStep } from './state.ts';
 
 /** Paged reads of a node's usage records. Subscribers see their own, and operators see all. */
-export const USES_ASKED = kindOf('DISCOVER', 11);
+export const USES_QUERY = kindOf('DISCOVER', 11);
 export const USES_PAGE = kindOf('RESPONSE', 30);
 
 const MAX_PAGE = 16;
 /** A cursor: the last record of the previous page. */
-const placeShape = record({ subscriber: peer, month: integer, id: documentId });
-type Place = Readonly<Of<typeof placeShape>>;
-export const usesAskedShape = record({
+const cursorShape = record({ subscriber: peer, month: integer, id: documentId });
+type Cursor = Readonly<Of<typeof cursorShape>>;
+export const usesQueryShape = record({
   /** Null selects every subscriber that the caller may read. */
   subscriber: optional(peer),
-  after: optional(placeShape),
+  after: optional(cursorShape),
 });
-export type UsesAsked = Readonly<Of<typeof usesAskedShape>>;
+export type UsesQuery = Readonly<Of<typeof usesQueryShape>>;
 export const usesPageShape = record({
   uses: list(shared(useShape), MAX_PAGE),
   /** Null on the last page. */
-  next: optional(placeShape),
+  next: optional(cursorShape),
   /** The subscriber's keepers, which may have records that this node lacks. */
   keepers: list(peer, 2),
 });
@@ -32,7 +32,7 @@ export type UsesPage = Readonly<Of<typeof usesPageShape>>;
 
 export function pageFrom(
   step: UsageStep,
-  { subscriber, after }: UsesAsked,
+  { subscriber, after }: UsesQuery,
   { from, origin }: Pick<Envelope, 'from' | 'origin'>,
 ): UsesPage {
   const { node, state } = step;
@@ -42,7 +42,7 @@ export function pageFrom(
     return { uses: [], next: null, keepers: [] };
   const keepers = asked === null ? [] : keepersOf(step, gatewaysOf(step), asked);
   const uses: Use[] = [];
-  let next: Place | null = null;
+  let next: Cursor | null = null;
   for (const [place, use] of usesAfter(
     step,
     asked === null ? [...(state?.accounts.keys() ?? [])] : [asked],
@@ -61,8 +61,8 @@ export function pageFrom(
 function* usesAfter(
   { node, state }: UsageStep,
   subscribers: readonly Peer[],
-  after: Place | null,
-): Generator<[Place, Use]> {
+  after: Cursor | null,
+): Generator<[Cursor, Use]> {
   const { pure } = node;
   const inOrder = [...subscribers].sort((left, right) => pure.rank(left) - pure.rank(right));
   const first = after === null ? -1 : pure.rank(after.subscriber);

@@ -8,7 +8,7 @@ import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.t
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { balanceOf } from '../billing/bill.ts';
-import { smallestCoinOf } from '../billing/currencies.ts';
+import { minorUnitOf } from '../billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../ledger/names.ts';
 import {
   accountOf,
@@ -27,7 +27,7 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   const { origin, want } = request;
   const tariff = tariffAt(node, now.wallUs);
   if (tariff === null) return null;
-  if (subscriptionOf(node, origin, now.wallUs) === null) return rankStranger(step);
+  if (subscriptionOf(node, origin, now.wallUs) === null) return rankAnonymous(step);
   if (want.notAfterWallUs > now.wallUs + MAX_DEADLINE_US + WALL_SKEW_BOUND_US)
     return { priority: PAID, refused: refusal(DEADLINE_EXCEEDED, 'no request holds for so long', []) };
   const account = accountOf(usageOf(step), origin);
@@ -65,7 +65,7 @@ function dayCounted(step: UsageStep, request: AnsweredRequest): number | null {
 }
 
 /** Users without an account share one daily quota per gateway. */
-function rankStranger(step: UsageStep): Ranking {
+function rankAnonymous(step: UsageStep): Ranking {
   const { parameters } = step.node.config;
   const { strangers } = usageOf(step);
   const day = dayOf(parameters, step.now.wallUs);
@@ -80,7 +80,7 @@ function rankStranger(step: UsageStep): Ranking {
 }
 
 /** How often per day a keeper recomputes a subscriber's arrears. */
-const LOOKS_A_DAY = 24;
+const CHECKS_PER_DAY = 24;
 
 /** Returns true if a subscriber's debt is past the notice period. Keepers compute this; other nodes cache their answer. */
 export function isInArrears(step: UsageStep, subscriber: Peer, account: Account): boolean {
@@ -88,12 +88,12 @@ export function isInArrears(step: UsageStep, subscriber: Peer, account: Account)
   const { parameters } = node.config;
   const dayUs = startOfDay(parameters, 1);
   if (account.months.size === 0) return account.isInArrears;
-  if (now.wallUs < account.judgedWallUs + dayUs / LOOKS_A_DAY) return account.isInArrears;
+  if (now.wallUs < account.judgedWallUs + dayUs / CHECKS_PER_DAY) return account.isInArrears;
   account.judgedWallUs = now.wallUs;
   if (!isKeeper(step, subscriber)) return account.isInArrears;
   const untilWallUs = now.wallUs - parameters.arrearsNoticeUs;
   const known = recordsOfSubscriber(node, subscriber, untilWallUs);
-  const coin = smallestCoinOf(known.tariffs.at(-1)?.tariff.currency ?? '');
+  const coin = minorUnitOf(known.tariffs.at(-1)?.tariff.currency ?? '');
   account.isInArrears = (balanceOf(known, parameters, subscriber, untilWallUs, now.wallUs) ?? 0) <= -coin;
   return account.isInArrears;
 }

@@ -19,7 +19,7 @@ import {
   isKeeper,
   keepersOf,
   requestsOf,
-  takeUse,
+  insertUse,
   usageOf,
   writeUse,
   type Account,
@@ -32,46 +32,46 @@ import {
  * retries until both acknowledge the write. Periodic anti-entropy between keepers repairs lost disks, restored backups
  * and new keepers.
  */
-export const USES_BROUGHT = kindOf('REPLICATE', 7);
-export const USES_HELD = kindOf('REPLICATE', 8);
-export const USES_COMPARED = kindOf('DISCOVER', 15);
+export const USES_PUSH = kindOf('REPLICATE', 7);
+export const USES_ACK = kindOf('REPLICATE', 8);
+export const USES_SYNC = kindOf('DISCOVER', 15);
 
 /** Batching delay. AGAIN_US is the retry interval, and ROUND_US the anti-entropy interval. */
-const GATHER_US = 1_000_000;
-const AGAIN_US = 5_000_000;
+const BATCH_US = 1_000_000;
+const RETRY_US = 5_000_000;
 const ROUND_US = 60_000_000;
 /** Newer records may still be in transit: a request lasts up to 60 s, and clocks differ by up to 30 s. */
 const SETTLED_US = 120_000_000;
 
-const MAX_BROUGHT = 16;
+const MAX_PUSHED = 16;
 /** Maximum messages sent to one keeper at once. */
 const MAX_MESSAGES = 8;
 const ACCOUNTS_A_ROUND = 64;
 const MAX_COMPARED = 256;
 
-export const broughtShape = record({ uses: list(shared(useShape), MAX_BROUGHT) });
-export type Brought = Readonly<Of<typeof broughtShape>>;
+export const usesPushShape = record({ uses: list(shared(useShape), MAX_PUSHED) });
+export type UsesPush = Readonly<Of<typeof usesPushShape>>;
 
-const toldShape = record({ subscriber: peer, day: integer, requests: integer, isInArrears: flag });
-export const heldShape = record({
+const accountViewShape = record({ subscriber: peer, day: integer, requests: integer, isInArrears: flag });
+export const usesAckShape = record({
   /** The token count of the version that the keeper holds, which may differ from the version last sent. */
-  uses: list(record({ id: documentId, tokens: integer }), MAX_BROUGHT),
+  uses: list(record({ id: documentId, tokens: integer }), MAX_PUSHED),
   /** The keeper's view of these subscribers' accounts. */
-  accounts: list(toldShape, MAX_BROUGHT),
+  accounts: list(accountViewShape, MAX_PUSHED),
 });
-export type Held = Readonly<Of<typeof heldShape>>;
+export type UsesAck = Readonly<Of<typeof usesAckShape>>;
 
 const monthShape = record({ subscriber: peer, month: integer, sum: text(16) });
-export const comparedShape = record({
+export const usesSyncShape = record({
   /** The checksums exclude later records. */
   untilWallUs: integer,
   months: list(monthShape, MAX_COMPARED),
   /** 0 for the initial message, 1 for the reply, which ends the exchange. */
   step: upTo(1),
 });
-export type Compared = Readonly<Of<typeof comparedShape>>;
+export type UsesSync = Readonly<Of<typeof usesSyncShape>>;
 
-export function nextKeepingUs({ nextBringUs, nextRoundUs }: Usage): number {
+export function nextReplicationUs({ nextBringUs, nextRoundUs }: Usage): number {
   return Math.min(nextBringUs, nextRoundUs);
 }
 
@@ -81,7 +81,7 @@ export function startRounds(step: UsageStep): void {
 }
 
 /** Queues a usage record to be sent to its keepers after `inUs`. */
-export function passOn(step: UsageStep, use: Use, heldBy: readonly Peer[], inUs = GATHER_US): void {
+export function queueForKeepers(step: UsageStep, use: Use, heldBy: readonly Peer[], inUs = BATCH_US): void {
   const usage = usageOf(step);
   const fresh = usage.fresh.get(use.id);
   const known = fresh !== undefined && tokensOf(fresh.use) === tokensOf(use) ? fresh.heldBy : [];
@@ -96,13 +96,13 @@ export function noteHolder(step: UsageStep, id: string, tokens: number, holder: 
     fresh.heldBy.push(holder);
 }
 
-export function keepUses(step: UsageStep): void {
+export function replicateUses(step: UsageStep): void {
   const usage = usageOf(step);
-  if (step.now.monoUs >= usage.nextBringUs) bring(step, usage);
-  if (step.now.monoUs >= usage.nextRoundUs) compareAccounts(step, usage);
+  if (step.now.monoUs >= usage.nextBringUs) pushFresh(step, usage);
+  if (step.now.monoUs >= usage.nextRoundUs) syncAccounts(step, usage);
 }
 
-function bring(step: UsageStep, usage: Usage): void {
+function pushFresh(step: UsageStep, usage: Usage): void {
   const gateways = gatewaysOf(step);
   const { self } = step.node;
   const missing = new Map<Peer, Use[]>();
@@ -120,11 +120,11 @@ function bring(step: UsageStep, usage: Usage): void {
     for (const keeper of lacking) if (keeper !== self) append(missing, keeper, use);
   }
   for (const keeper of [...missing.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right))) {
-    const uses = missing.get(keeper)!.slice(0, MAX_MESSAGES * MAX_BROUGHT);
-    for (let i = 0; i < uses.length; i += MAX_BROUGHT)
-      step.send(USES_BROUGHT, keeper, { uses: uses.slice(i, i + MAX_BROUGHT) });
+    const uses = missing.get(keeper)!.slice(0, MAX_MESSAGES * MAX_PUSHED);
+    for (let i = 0; i < uses.length; i += MAX_PUSHED)
+      step.send(USES_PUSH, keeper, { uses: uses.slice(i, i + MAX_PUSHED) });
   }
-  usage.nextBringUs = usage.fresh.size === 0 ? NEVER_US : step.now.monoUs + AGAIN_US;
+  usage.nextBringUs = usage.fresh.size === 0 ? NEVER_US : step.now.monoUs + RETRY_US;
 }
 
 function rankOf({ node }: UsageStep, peer: Peer): number {
@@ -132,18 +132,18 @@ function rankOf({ node }: UsageStep, peer: Peer): number {
 }
 
 /** Stores records from another member, and acknowledges them once they are on disk. */
-export function receiveUses(step: UsageStep, { uses }: Brought, from: Peer): void {
+export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): void {
   const { pure, config } = step.node;
   const usage = usageOf(step);
   startRounds(step);
   const stored: Use[] = [];
   for (const use of uses) {
     if (!pure.verify(use.gateway, nameOf(pure, 'use', use), use.signature)) continue;
-    const kept = usage.uses < config.parameters.maxUses ? takeUse(step, use) : null;
+    const kept = usage.uses < config.parameters.maxUses ? insertUse(step, use) : null;
     if (kept !== null) writeUse(step, kept, from);
     else if (isOnDisk(step, use)) stored.push(use);
   }
-  tellHeld(step, from, stored);
+  sendAck(step, from, stored);
 }
 
 export function isOnDisk(step: UsageStep, use: Use): boolean {
@@ -154,40 +154,40 @@ export function isOnDisk(step: UsageStep, use: Use): boolean {
 }
 
 /** Handles a finished write of a received record. Acknowledges when all of that sender's writes are done. */
-export function onReceivedKept(step: UsageStep, n: number): void {
+export function onReceivedStored(step: UsageStep, n: number): void {
   const { writes } = usageOf(step);
   const { use, from } = writes.get(n)!;
   writes.set(n, { use, from, isKept: true });
   const ofPeer = [...writes].filter(([, write]) => write.from === from);
   if (ofPeer.some(([, { isKept }]) => !isKept)) return;
   for (const [asked] of ofPeer) writes.delete(asked);
-  tellHeld(
+  sendAck(
     step,
     from,
     ofPeer.sort(([left], [right]) => left - right).map(([, write]) => write.use),
   );
 }
 
-function tellHeld(step: UsageStep, to: Peer, uses: readonly Use[]): void {
-  for (let i = 0; i < uses.length; i += MAX_BROUGHT) {
-    const some = uses.slice(i, i + MAX_BROUGHT);
+function sendAck(step: UsageStep, to: Peer, uses: readonly Use[]): void {
+  for (let i = 0; i < uses.length; i += MAX_PUSHED) {
+    const some = uses.slice(i, i + MAX_PUSHED);
     const subscribers = [...new Set(some.map(({ subscriber }) => subscriber))];
     const accounts = subscribers.map((subscriber) => {
       const account = accountOf(usageOf(step), subscriber);
       const { day } = account;
-      const requests = Math.max(0, account.requests - countUntold(step, subscriber, day, to));
+      const requests = Math.max(0, account.requests - countUnacked(step, subscriber, day, to));
       return { subscriber, day, requests, isInArrears: isInArrears(step, subscriber, account) };
     });
     const held = some.map((use) => ({
       id: use.id,
       tokens: tokensOf(findUse(step, use) ?? use),
     }));
-    step.send(USES_HELD, to, { uses: held, accounts });
+    step.send(USES_ACK, to, { uses: held, accounts });
   }
 }
 
 /** Counts a member's unacknowledged records for a day. That member still counts them itself. */
-function countUntold(step: UsageStep, subscriber: Peer, day: number, member: Peer): number {
+function countUnacked(step: UsageStep, subscriber: Peer, day: number, member: Peer): number {
   const { parameters } = step.node.config;
   let count = 0;
   for (const { use, from } of usageOf(step).writes.values())
@@ -197,7 +197,7 @@ function countUntold(step: UsageStep, subscriber: Peer, day: number, member: Pee
 }
 
 /** Handles a keeper's acknowledgement and its view of the accounts. */
-export function hearHeld(step: UsageStep, { uses, accounts }: Held, from: Peer): void {
+export function onUsesAck(step: UsageStep, { uses, accounts }: UsesAck, from: Peer): void {
   const usage = usageOf(step);
   for (const { id, tokens } of uses) noteHolder(step, id, tokens, from);
   for (const { subscriber, day, requests, isInArrears } of accounts) {
@@ -231,53 +231,54 @@ function countOwn({ node }: UsageStep, { months, day }: Account): number {
 }
 
 /** Runs anti-entropy for the next batch of accounts, and hands over accounts that belong to other keepers. */
-function compareAccounts(step: UsageStep, usage: Usage): void {
+function syncAccounts(step: UsageStep, usage: Usage): void {
   const { self } = step.node;
   const gateways = gatewaysOf(step);
   const untilWallUs = step.now.wallUs - SETTLED_US;
-  const told = new Map<Peer, Compared['months']>();
+  const told = new Map<Peer, UsesSync['months']>();
   const inOrder = [...usage.accounts.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right));
   const from = usage.roundFrom === null ? 0 : Math.max(0, inOrder.indexOf(usage.roundFrom));
   for (const subscriber of inOrder.slice(from, from + ACCOUNTS_A_ROUND)) {
     const { months } = usage.accounts.get(subscriber)!;
     const keepers = keepersOf(step, gateways, subscriber);
     for (const month of [...months.keys()].sort((left, right) => left - right)) {
-      if (!keepers.includes(self)) bringMonth(step, months.get(month)!, untilWallUs);
+      if (!keepers.includes(self)) pushMonth(step, months.get(month)!, untilWallUs);
       else
         for (const keeper of keepers)
           if (keeper !== self) append(told, keeper, sumOf(step, subscriber, month, untilWallUs));
     }
   }
   for (const keeper of [...told.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right)))
-    tellSums(step, keeper, told.get(keeper)!, untilWallUs, 0);
+    sendChecksums(step, keeper, told.get(keeper)!, untilWallUs, 0);
   usage.roundFrom = inOrder[from + ACCOUNTS_A_ROUND] ?? null;
   usage.nextRoundUs = step.now.monoUs + ROUND_US;
 }
 
-function tellSums(
+function sendChecksums(
   step: UsageStep,
   to: Peer,
-  months: Compared['months'],
+  months: UsesSync['months'],
   untilWallUs: number,
   at: number,
 ): void {
   for (let i = 0; i < months.length; i += MAX_COMPARED)
-    step.send(USES_COMPARED, to, { untilWallUs, months: months.slice(i, i + MAX_COMPARED), step: at });
+    step.send(USES_SYNC, to, { untilWallUs, months: months.slice(i, i + MAX_COMPARED), step: at });
 }
 
 /** Handles another keeper's checksums. For each month that differs, both keepers resend their records. */
-export function compareUses(step: UsageStep, { untilWallUs, months, step: at }: Compared, from: Peer): void {
+export function onUsesSync(step: UsageStep, { untilWallUs, months, step: at }: UsesSync, from: Peer): void {
   const differing = months
     .map(({ subscriber, month, sum }) => ({ sum, own: sumOf(step, subscriber, month, untilWallUs) }))
     .filter(({ sum, own }) => own.sum !== sum)
     .map(({ own }) => own);
   for (const { subscriber, month } of differing)
-    bringMonth(step, step.state?.accounts.get(subscriber)?.months.get(month), untilWallUs);
-  if (at === 0) tellSums(step, from, differing, untilWallUs, 1);
+    pushMonth(step, step.state?.accounts.get(subscriber)?.months.get(month), untilWallUs);
+  if (at === 0) sendChecksums(step, from, differing, untilWallUs, 1);
 }
 
-function bringMonth(step: UsageStep, uses: ReadonlyMap<string, Use> | undefined, untilWallUs: number): void {
-  for (const use of uses?.values() ?? []) if (use.wallUs <= untilWallUs) passOn(step, use, [step.node.self]);
+function pushMonth(step: UsageStep, uses: ReadonlyMap<string, Use> | undefined, untilWallUs: number): void {
+  for (const use of uses?.values() ?? [])
+    if (use.wallUs <= untilWallUs) queueForKeepers(step, use, [step.node.self]);
 }
 
 function sumOf(
@@ -285,7 +286,7 @@ function sumOf(
   subscriber: Peer,
   month: number,
   untilWallUs: number,
-): Compared['months'][number] {
+): UsesSync['months'][number] {
   const uses = state?.accounts.get(subscriber)?.months.get(month);
   const { total, terms } = uses === undefined ? beginSum() : sumUp(uses, beginSum, addToSum);
   const sum = Object.assign(new Digest(), total);

@@ -9,7 +9,7 @@ import type { Step } from '../../feature/feature.ts';
 import { recordsOf } from '../ledger/accounts.ts';
 import { dayOf, monthOf } from '../billing/calendar.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
-import { joinUse, joinUses, tokensOf, type Records } from '../ledger/records.ts';
+import { mergeUse, mergeUses, tokensOf, type Records } from '../ledger/records.ts';
 
 const accountShape = record({
   /** Usage records, stored or being written, by month and id. */
@@ -100,12 +100,12 @@ export function findUse(
 }
 
 /** Merges in a usage record (R2-7). Returns null if this node already has it or a version that supersedes it. */
-export function takeUse(step: UsageStep, use: Use): Use | null {
+export function insertUse(step: UsageStep, use: Use): Use | null {
   const usage = usageOf(step);
   const { pure, config } = step.node;
   const account = accountOf(usage, use.subscriber);
   const known = findUse(step, use);
-  const kept = known === undefined ? use : joinUse(pure, known, use);
+  const kept = known === undefined ? use : mergeUse(pure, known, use);
   if (kept === known) return null;
   const month = monthOf(config.parameters, kept.wallUs);
   if (known === undefined) usage.uses++;
@@ -138,7 +138,7 @@ function countRequests(account: Account, day: number, more: number): void {
 }
 
 /** Deletes the record of an answer that was never sent. */
-export function takeBack(step: UsageStep, use: Use): void {
+export function retractUse(step: UsageStep, use: Use): void {
   const account = accountOf(usageOf(step), use.subscriber);
   const held = findUse(step, use) ?? use;
   countRequests(account, dayOf(step.node.config.parameters, held.wallUs), -requestsOf(held));
@@ -202,5 +202,5 @@ export function recordsOfSubscriber(
   const uses: Use[] = [];
   for (const month of usage?.accounts.get(subscriber)?.months.values() ?? [])
     for (const use of month.values()) if (use.wallUs <= untilWallUs) uses.push(use);
-  return { ...recordsOf(node), uses: new Map([[subscriber, joinUses(node.pure, uses)]]) };
+  return { ...recordsOf(node), uses: new Map([[subscriber, mergeUses(node.pure, uses)]]) };
 }

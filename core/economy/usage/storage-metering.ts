@@ -10,7 +10,7 @@ import { countUse, usage } from './metering.ts';
 import { nameOfPodDay } from '../ledger/names.ts';
 
 /** Pods metered per step. PAUSE_US is the delay between steps. */
-const AT_ONCE = 64;
+const BATCH_SIZE = 64;
 const PAUSE_US = 100_000;
 const MIB = 1_048_576;
 
@@ -43,10 +43,10 @@ export function startCounting(step: StorageStep): void {
   if (pods === null || step.state !== null) return;
   const documents = (features['ledger'] as Ledger | null)?.documents.values() ?? [];
   if ([...documents].every(({ tariff }) => (tariff?.storageMicros ?? null) === null)) return;
-  waitForNight(step);
+  waitForDayEnd(step);
 }
 
-function waitForNight(step: StorageStep): void {
+function waitForDayEnd(step: StorageStep): void {
   const { node, now } = step;
   const { parameters } = node.config;
   const day = dayOf(parameters, now.wallUs);
@@ -61,9 +61,9 @@ function countPods(step: StorageStep): void {
   // The clock may have jumped. Meter only the day that just ended, because earlier sizes are unknown.
   const isOver = dayOf(parameters, now.wallUs) === day + 1;
   const isPriced = (tariffAt(node, wallUs)?.storageMicros ?? null) !== null;
-  const entries = isOver && isPriced ? entriesInOrder(node.pods!, after, AT_ONCE) : [];
+  const entries = isOver && isPriced ? entriesInOrder(node.pods!, after, BATCH_SIZE) : [];
   for (const entry of entries) countPod(step, entry, day, wallUs);
-  if (entries.length < AT_ONCE) waitForNight(step);
+  if (entries.length < BATCH_SIZE) waitForDayEnd(step);
   else step.state = { day, after: entries.at(-1)!.pod, nextUs: now.monoUs + PAUSE_US };
 }
 

@@ -3,7 +3,7 @@ import { flag, integer, list, optional, peer, record, upTo, type Of } from '../.
 import { NEVER_US } from '../../kernel/time.ts';
 import { MAX_OPERATORS } from '../../schema/admission-documents.ts';
 import { documentId, offerTermsShape, voteTermsShape, type Vote } from '../documents/documents.ts';
-import { liarsAmong } from './quorum.ts';
+import { maxByzantine } from './quorum.ts';
 import { NONE, VoteGroups, type OfferTerms } from './vote-groups.ts';
 
 /**
@@ -38,7 +38,7 @@ export const PRECOMMIT = 2;
 const answerShape = record({ operator: peer, round: integer });
 
 /** A validator's consensus state for its current height. */
-export const closingShape = record({
+export const consensusShape = record({
   height: integer,
   round: integer,
   /** The last step that it took in this round. */
@@ -59,11 +59,11 @@ export const closingShape = record({
   /** During recovery: the operators that have sent all their documents since this boot, and their rounds. */
   answers: list(answerShape, MAX_OPERATORS),
 });
-export type Closing = Readonly<Of<typeof closingShape>>;
-type Draft = Of<typeof closingShape>;
+export type ConsensusState = Readonly<Of<typeof consensusShape>>;
+type Draft = Of<typeof consensusShape>;
 
 /** The input to consensus. Offers and votes belong to this height and are verified and on disk. */
-export interface Sight {
+export interface ConsensusInput {
   readonly chain: string;
   /** Sorted by rank, so all validators have the same order. */
   readonly operators: readonly Peer[];
@@ -81,7 +81,7 @@ export interface Sight {
 }
 
 export interface Progress {
-  readonly closing: Closing;
+  readonly closing: ConsensusState;
   /** The decided entry and the precommits that prove it. */
   readonly decided: { readonly entry: string; readonly votes: readonly Vote[] } | null;
   /** The operators to ask for their round and documents during recovery. */
@@ -90,7 +90,7 @@ export interface Progress {
 }
 
 /** Starts a height. `wholeFrom` is the previous height's value, null after state loss, or 0 for a new validator. */
-export function beginHeight(height: number, wholeFrom: number | null): Closing {
+export function beginHeight(height: number, wholeFrom: number | null): ConsensusState {
   const isWhole = wholeFrom !== null && height >= wholeFrom;
   return {
     height,
@@ -117,21 +117,21 @@ export function trustsDisk(operators: number): boolean {
 }
 
 /** Prepares stored consensus state for use after a restart. */
-export function resumeHeight(closing: Closing, operators: number): Closing {
+export function resumeHeight(closing: ConsensusState, operators: number): ConsensusState {
   const awake = { ...closing, stepEndsUs: null, roundEndsUs: null };
   if (trustsDisk(operators) && closing.isWhole) return awake;
   return { ...awake, isWhole: false, entriesFrom: null, wholeFrom: null, answers: [] };
 }
 
 /** Records a recovery answer whose documents have all arrived. `round` is the sender's stored round at this height, or 0. */
-export function hearAnswer(closing: Closing, operator: Peer, round: number): Closing {
+export function addRecoveryAnswer(closing: ConsensusState, operator: Peer, round: number): ConsensusState {
   if (closing.isWhole) return closing;
   const others = closing.answers.filter((answer) => answer.operator !== operator);
   return { ...closing, answers: [...others, { operator, round }] };
 }
 
 /** Advances consensus. The caller must store the new state before it signs offers and votes or reveals the round. */
-export function advanceHeight(before: Closing, sight: Sight, nowUs: number): Progress {
+export function advanceHeight(before: ConsensusState, sight: ConsensusInput, nowUs: number): Progress {
   const groups = new VoteGroups(sight.operators, sight.offers, sight.votes);
   const carried = groups.carried(true).find(({ entry }) => sight.isValid(entry) === true);
   if (carried !== undefined) {
@@ -142,29 +142,29 @@ export function advanceHeight(before: Closing, sight: Sight, nowUs: number): Pro
   recover(closing, sight, groups);
   const isDeciding = isAnythingToDecide(sight);
   if (isDeciding) {
-    passRounds(closing, sight, groups, nowUs);
+    advanceRounds(closing, sight, groups, nowUs);
     if (closing.step === OFFER) offerAndPrevote(closing, sight, groups, nowUs);
     if (closing.step === PREVOTE) precommit(closing, sight, groups, nowUs);
   }
-  dropSaid(closing, sight);
+  dropSigned(closing, sight);
   const { stepEndsUs, roundEndsUs } = closing;
   const wakeAtUs = isDeciding ? Math.min(stepEndsUs ?? NEVER_US, roundEndsUs ?? NEVER_US) : NEVER_US;
-  return { closing, decided: null, ask: whomToAsk(closing, sight, groups), wakeAtUs };
+  return { closing, decided: null, ask: operatorsToAsk(closing, sight, groups), wakeAtUs };
 }
 
 /** Rounds run only if a valid entry exists. Otherwise one Byzantine vote would keep all validators busy forever. */
-function isAnythingToDecide({ entry, offers, isValid }: Sight): boolean {
+function isAnythingToDecide({ entry, offers, isValid }: ConsensusInput): boolean {
   return entry !== null || offers.some((offer) => isValid(offer.entry) === true);
 }
 
 /** Returns the number of answers that recovery needs: a quorum minus one, or all others for up to three operators. */
-function othersToHear({ operators }: Sight): number {
-  return operators.length - 1 - liarsAmong(operators.length);
+function answersNeeded({ operators }: ConsensusInput): number {
+  return operators.length - 1 - maxByzantine(operators.length);
 }
 
-function recover(closing: Draft, sight: Sight, groups: VoteGroups): void {
+function recover(closing: Draft, sight: ConsensusInput, groups: VoteGroups): void {
   if (closing.isWhole) return;
-  const needed = othersToHear(sight);
+  const needed = answersNeeded(sight);
   const answers = closing.answers.filter(({ operator }) => isOther(sight, operator));
   if (closing.entriesFrom === null) {
     if (answers.length < needed) return;
@@ -182,12 +182,12 @@ function recover(closing: Draft, sight: Sight, groups: VoteGroups): void {
   if (latest !== undefined && latest.round >= (closing.locked?.round ?? 0)) closing.locked = latest;
 }
 
-function isOther({ operators, self }: Sight, operator: Peer): boolean {
+function isOther({ operators, self }: ConsensusInput, operator: Peer): boolean {
   return operator !== self && operators.includes(operator);
 }
 
 /** Returns the operators that have not answered, or that have reached `entriesFrom` since they answered. */
-function whomToAsk(closing: Draft, sight: Sight, { latest }: VoteGroups): Peer[] {
+function operatorsToAsk(closing: Draft, sight: ConsensusInput, { latest }: VoteGroups): Peer[] {
   if (closing.isWhole) return [];
   const from = closing.entriesFrom;
   return sight.operators.filter((operator) => {
@@ -198,11 +198,11 @@ function whomToAsk(closing: Draft, sight: Sight, { latest }: VoteGroups): Peer[]
   });
 }
 
-function passRounds(closing: Draft, sight: Sight, groups: VoteGroups, nowUs: number): void {
+function advanceRounds(closing: Draft, sight: ConsensusInput, groups: VoteGroups, nowUs: number): void {
   const shared = groups.sharedRound();
   if (shared > closing.round) beginRound(closing, shared);
   if (!groups.isQuorum(closing.round, true)) return;
-  closing.roundEndsUs ??= nowUs + waitOf(closing, sight);
+  closing.roundEndsUs ??= nowUs + timeoutOf(closing, sight);
   if (nowUs >= closing.roundEndsUs) beginRound(closing, closing.round + 1);
 }
 
@@ -213,12 +213,12 @@ function beginRound(closing: Draft, round: number): void {
   closing.roundEndsUs = null;
 }
 
-function waitOf({ round }: Draft, { waitUs, growthUs }: Sight): number {
+function timeoutOf({ round }: Draft, { waitUs, growthUs }: ConsensusInput): number {
   return waitUs + round * growthUs;
 }
 
-function offerAndPrevote(closing: Draft, sight: Sight, groups: VoteGroups, nowUs: number): void {
-  closing.stepEndsUs ??= nowUs + waitOf(closing, sight);
+function offerAndPrevote(closing: Draft, sight: ConsensusInput, groups: VoteGroups, nowUs: number): void {
+  closing.stepEndsUs ??= nowUs + timeoutOf(closing, sight);
   if (!votesForEntries(closing)) return vote(closing, sight, PREVOTE, NONE);
   if (proposerOf(closing, sight) === sight.self) offer(closing, sight, groups);
   const choice = choose(closing, sight, groups);
@@ -230,11 +230,11 @@ function votesForEntries({ isWhole, entriesFrom, round }: Draft): boolean {
   return isWhole && entriesFrom !== null && round >= entriesFrom;
 }
 
-function proposerOf({ height, round }: Draft, { operators }: Sight): Peer {
+function proposerOf({ height, round }: Draft, { operators }: ConsensusInput): Peer {
   return operators[(height + round) % operators.length];
 }
 
-function offer(closing: Draft, sight: Sight, groups: VoteGroups): void {
+function offer(closing: Draft, sight: ConsensusInput, groups: VoteGroups): void {
   const { chain, self } = sight;
   const { height, round } = closing;
   const isOwn = (one: OfferTerms): boolean => one.operator === self && one.round === round;
@@ -247,20 +247,20 @@ function offer(closing: Draft, sight: Sight, groups: VoteGroups): void {
 }
 
 /** Returns the entry to prevote, NONE if the offers are unacceptable, or null if it cannot tell yet. */
-function choose(closing: Draft, sight: Sight, groups: VoteGroups): string | null {
+function choose(closing: Draft, sight: ConsensusInput, groups: VoteGroups): string | null {
   const proposer = proposerOf(closing, sight);
   const offers = sight.offers.filter((one) => one.round === closing.round && one.operator === proposer);
-  const verdicts = offers.map((one) => judge(one, closing, sight, groups));
+  const verdicts = offers.map((one) => checkOffer(one, closing, sight, groups));
   const good = offers.filter((_, i) => verdicts[i] === true).map(({ entry }) => entry);
   // If a Byzantine proposer made several offers, choose one independently of arrival order.
   if (good.length > 0) return good.reduce((least, entry) => (entry < least ? entry : least));
   return offers.length === 0 || verdicts.includes(null) ? null : NONE;
 }
 
-function judge(
+function checkOffer(
   { entry, validRound, round }: OfferTerms,
   { locked }: Draft,
-  { isValid }: Sight,
+  { isValid }: ConsensusInput,
   groups: VoteGroups,
 ): boolean | null {
   const isSound = isValid(entry);
@@ -271,7 +271,7 @@ function judge(
   return locked === null || locked.entry === entry || locked.round <= validRound;
 }
 
-function precommit(closing: Draft, sight: Sight, groups: VoteGroups, nowUs: number): void {
+function precommit(closing: Draft, sight: ConsensusInput, groups: VoteGroups, nowUs: number): void {
   const { round } = closing;
   const carried = groups
     .carried(false)
@@ -282,11 +282,11 @@ function precommit(closing: Draft, sight: Sight, groups: VoteGroups, nowUs: numb
   }
   if (groups.isQuorum(round, false, NONE)) return vote(closing, sight, PRECOMMIT, NONE);
   if (!groups.isQuorum(round, false)) return;
-  closing.stepEndsUs ??= nowUs + waitOf(closing, sight);
+  closing.stepEndsUs ??= nowUs + timeoutOf(closing, sight);
   if (nowUs >= closing.stepEndsUs) vote(closing, sight, PRECOMMIT, NONE);
 }
 
-function vote(closing: Draft, { chain, self }: Sight, step: number, entry: string): void {
+function vote(closing: Draft, { chain, self }: ConsensusInput, step: number, entry: string): void {
   const { height, round } = closing;
   const terms = { chain, height, round, operator: self, isPrecommit: step === PRECOMMIT, entry };
   closing.votes = [...closing.votes, terms];
@@ -295,7 +295,7 @@ function vote(closing: Draft, { chain, self }: Sight, step: number, entry: strin
 }
 
 /** Drops pending offers and votes that are already in the archive or older than the previous round. */
-function dropSaid(closing: Draft, { offers, votes, self }: Sight): void {
+function dropSigned(closing: Draft, { offers, votes, self }: ConsensusInput): void {
   const isRecent = ({ round }: { readonly round: number }): boolean => round >= closing.round - 1;
   closing.offers = closing.offers.filter(
     (own) => isRecent(own) && !offers.some((one) => one.operator === self && one.round === own.round),

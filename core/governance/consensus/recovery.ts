@@ -1,7 +1,7 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { openInOrder, openOf } from '../documents/archive.ts';
-import { hearAnswer } from './consensus.ts';
-import { MAX_IN_SIGHT, type Position } from '../documents/documents.ts';
+import { addRecoveryAnswer } from './consensus.ts';
+import { MAX_LISTED_VOTES, type Position } from '../documents/documents.ts';
 import { sign, type Governance, type GovernanceStep } from '../state.ts';
 
 /**
@@ -10,13 +10,13 @@ import { sign, type Governance, type GovernanceStep } from '../state.ts';
  */
 
 /** Asks all other validators for their round and documents. */
-export function askOthers(step: GovernanceStep, state: Governance, operator: Peer): void {
+export function requestRecovery(step: GovernanceStep, state: Governance, operator: Peer): void {
   const isAsking = [...state.signing.values()].some(({ position }) => position?.isQuestion === true);
   if (!isAsking) sign(step, state, { position: newPosition(step, state, operator, true) });
 }
 
 /** Answers new recovery questions, and processes answers to this validator's own question. */
-export function comparePositions(step: GovernanceStep, state: Governance, operator: Peer): void {
+export function exchangePositions(step: GovernanceStep, state: Governance, operator: Peer): void {
   answer(step, state, operator);
   const { open, chain } = state.archive;
   if (state.closing?.height !== chain.height + 1) return;
@@ -26,7 +26,7 @@ export function comparePositions(step: GovernanceStep, state: Governance, operat
     const isKnown = state.closing.answers.some((one) => one.operator === other && one.round === round);
     // An answer counts only once every document that it lists has arrived.
     if (!isQuestion && isToThis && !isKnown && has.every((name) => open.has(name)))
-      state.closing = hearAnswer(state.closing, other, round);
+      state.closing = addRecoveryAnswer(state.closing, other, round);
   }
 }
 
@@ -47,7 +47,7 @@ function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
     position: {
       ...position,
       round: closing?.height === position.height ? closing.round : 0,
-      has: inSight.slice(0, MAX_IN_SIGHT).map(([name]) => name),
+      has: inSight.slice(0, MAX_LISTED_VOTES).map(([name]) => name),
       heard: questions.map(({ operator: by, boot, version }) => ({ operator: by, boot, version })),
     },
   });

@@ -6,23 +6,30 @@ import { isCounted, timesOf, trackOf, type Chain } from '../log/chain.ts';
 import {
   advanceHeight,
   beginHeight,
-  closingShape,
+  consensusShape,
   trustsDisk,
-  type Closing,
-  type Sight,
+  type ConsensusState,
+  type ConsensusInput,
 } from './consensus.ts';
 import { rivalsOf } from '../log/decisions.ts';
-import { answeredWallUs, owedUs } from '../documents/validation.ts';
+import { extensionEndWallUs, minOpenUs } from '../documents/validation.ts';
 import type { Entry, Offer, Poll, Proposal, Vote } from '../documents/documents.ts';
-import { isValidEntry, makeEntry, makeRoster, type Heard } from '../log/entries.ts';
-import { findNamed } from '../log/evidence.ts';
-import { keptOf, placeOf, sign, take, type Governance, type GovernanceStep } from '../state.ts';
+import { isValidEntry, makeEntry, makeRoster, type EntryEvidence } from '../log/entries.ts';
+import { findEvidence } from '../log/evidence.ts';
+import {
+  governanceRecordOf,
+  logKeyOf,
+  sign,
+  ingestDocument,
+  type Governance,
+  type GovernanceStep,
+} from '../state.ts';
 import { nameOf } from '../documents/hashes.ts';
-import { askOthers, comparePositions } from './recovery.ts';
+import { requestRecovery, exchangePositions } from './recovery.ts';
 import type { Seat } from '../rules/rules.ts';
 import { isOfCluster } from '../rules/scopes.ts';
 import { isProven, isSeating } from '../councils/seating.ts';
-import { isSettled } from '../voting/tally.ts';
+import { isCertainToPass } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
 
 /** The duties of a validator (teller): the node that counts ballots and runs consensus for one operator. */
@@ -31,33 +38,33 @@ import type { Track } from '../rules/tracks.ts';
 const WAIT_US = 2_000_000;
 const GROWTH_US = 1_000_000;
 /** Longest sleep while waiting for a wall-clock time, because the clock may jump. */
-const LOOK_US = 30_000_000;
+const MAX_SLEEP_US = 30_000_000;
 /** Interval between recovery questions within a cluster. */
 const ASK_US = 2_000_000;
 /** Interval between recovery questions across clusters. */
-const ASK_AFAR_US = 10_000_000;
+const ASK_REMOTE_US = 10_000_000;
 /** A ballot that a poll lists is presumed lost or invented if it has not arrived after this long. */
 const LOST_US = 20_000_000;
 /** Retry delay after a failed write. */
 const RETRY_US = 1_000_000;
 
 /** Signs polls for finished ballots and runs consensus on the next entry. Returns the next wake-up time. */
-export function tellAsTeller(step: GovernanceStep, state: Governance): number {
+export function runValidator(step: GovernanceStep, state: Governance): number {
   const { chain } = state.archive;
   const seat = chain.electorate.find(({ teller }) => teller === step.node.self);
   if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
   if (state.closing === null)
-    remember(step, state, beginHeight(chain.height + 1, hasNeverCounted(step, state, seat) ? 0 : null));
-  comparePositions(step, state, seat.operator);
+    storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
+  exchangePositions(step, state, seat.operator);
   const lookUs = signPolls(step, state, seat.operator);
-  return Math.min(lookUs, close(step, state, seat.operator));
+  return Math.min(lookUs, runConsensus(step, state, seat.operator));
 }
 
 /**
  * Returns true if this validator cannot have voted before: it was appointed in this boot, or it trusts its disk and the
  * disk dates from the appointment or earlier, so any vote would be on it.
  */
-function hasNeverCounted({ node }: GovernanceStep, state: Governance, { boot }: Seat): boolean {
+function hasNeverVoted({ node }: GovernanceStep, state: Governance, { boot }: Seat): boolean {
   if (boot === node.bootCount) return true;
   const { epoch, sinceBoot, archive } = state;
   const isOldEnough = epoch === node.epoch && sinceBoot !== null && sinceBoot <= boot;
@@ -81,7 +88,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const { earlyWallUs, closesWallUs } = timesOf(chain, id, proposal, track);
     const ballots = allBallots.filter((ballot) => ballot.proposal === id);
     const endsWallUs = endOf(archive, id, proposal, track);
-    const isOver = now.wallUs >= endsWallUs || isSettled(track, electorate, ballots);
+    const isOver = now.wallUs >= endsWallUs || isCertainToPass(track, electorate, ballots);
     const isEarly = !isOver && earlyWallUs !== null && now.wallUs >= earlyWallUs;
     // A poll signed when the outcome seemed certain may not have been enough, so sign again at the end.
     const hasEnded = now.wallUs >= endsWallUs;
@@ -90,7 +97,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const isLost = (poll: Poll): boolean =>
       now.wallUs >= lostWallUs &&
       now.wallUs > poll.wallUs &&
-      findNamed([poll], electorate, { ballots, delegations: openOf(archive, 'delegation') }) === null;
+      findEvidence([poll], electorate, { ballots, delegations: openOf(archive, 'delegation') }) === null;
     const isSaid = polls.some(
       (poll) =>
         poll.proposal === id &&
@@ -120,7 +127,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
   }
   return nextWallUs === NEVER_US
     ? NEVER_US
-    : now.monoUs + Math.min(LOOK_US, Math.max(0, nextWallUs - now.wallUs));
+    : now.monoUs + Math.min(MAX_SLEEP_US, Math.max(0, nextWallUs - now.wallUs));
 }
 
 /** Returns when the vote ends for this node. */
@@ -128,7 +135,7 @@ function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track:
   const { discussionUs, ballotUs, extensionUs } = track;
   const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
   const { closesWallUs } = timesOf(chain, id, proposal, track);
-  return Math.max(closesWallUs, heard.get(id)! + owedUs(wholeUs), answeredWallUs(chain, id, track));
+  return Math.max(closesWallUs, heard.get(id)! + minOpenUs(wholeUs), extensionEndWallUs(chain, id, track));
 }
 
 /** Returns the entry that this validator would offer next, or null if there is nothing to decide. */
@@ -155,7 +162,12 @@ function makeNext(step: GovernanceStep, state: Governance): Entry | null {
 }
 
 /** Once LOST_US has passed after the vote, builds an entry without the polls that list missing ballots. */
-function makeLate(step: GovernanceStep, state: Governance, proposal: Proposal, heard: Heard): Entry | null {
+function makeLate(
+  step: GovernanceStep,
+  state: Governance,
+  proposal: Proposal,
+  heard: EntryEvidence,
+): Entry | null {
   const { archive } = state;
   const { chain } = archive;
   const { pure } = step.node;
@@ -165,14 +177,14 @@ function makeLate(step: GovernanceStep, state: Governance, proposal: Proposal, h
   if (step.now.wallUs < endOf(archive, id, proposal, track) + LOST_US) return null;
   const operators = chain.electorate.map(({ operator }) => operator);
   const ballots = heard.ballots.filter((one) => one.proposal === id);
-  const isFound = (poll: Poll): boolean => findNamed([poll], operators, { ...heard, ballots }) !== null;
+  const isFound = (poll: Poll): boolean => findEvidence([poll], operators, { ...heard, ballots }) !== null;
   return makeEntry(pure, chain, proposal, {
     ...heard,
     polls: heard.polls.filter((poll) => poll.proposal === id && isFound(poll)),
   });
 }
 
-function close(step: GovernanceStep, state: Governance, self: Peer): number {
+function runConsensus(step: GovernanceStep, state: Governance, self: Peer): number {
   const { node, now } = step;
   const { pure } = node;
   const { chain } = state.archive;
@@ -182,40 +194,40 @@ function close(step: GovernanceStep, state: Governance, self: Peer): number {
   const before = atHeight(state.closing!, height);
   const isIdle = next === null && offers.length === 0 && openOf(state.archive, 'vote').length === 0;
   if (isIdle && before.isWhole) return NEVER_US;
-  const sight: Sight = {
+  const sight: ConsensusInput = {
     chain: chain.id,
     operators: byRank(step, chain),
     self,
     offers,
     votes: openOf(state.archive, 'vote'),
     entry: next === null ? null : nameOf(pure, 'entry', next),
-    isValid: (entry) => judge(step, state, offers, entry),
+    isValid: (entry) => checkOfferedEntry(step, state, offers, entry),
     waitUs: WAIT_US,
     growthUs: GROWTH_US,
   };
   const { closing, decided, ask: unheard, wakeAtUs } = advanceHeight(before, sight, now.monoUs);
   if (decided !== null) {
     const { content } = offers.find(({ entry }) => entry === decided.entry)!;
-    take(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
+    ingestDocument(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
     return now.monoUs;
   }
   const whom = unheard.filter((operator) => isWorthAsking(closing, sight.votes, operator));
   if (whom.length > 0 && now.monoUs >= state.nextAskUs) {
-    state.nextAskUs = now.monoUs + (isOfCluster(chain.charter) ? ASK_US : ASK_AFAR_US);
-    askOthers(step, state, self);
+    state.nextAskUs = now.monoUs + (isOfCluster(chain.charter) ? ASK_US : ASK_REMOTE_US);
+    requestRecovery(step, state, self);
   }
-  remember(step, state, closing);
+  storeConsensus(step, state, closing);
   if (state.storing === null) signVotes(step, state, next);
   return whom.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);
 }
 
 /** Questions are gossiped to all, so repeat one only for an operator that has reached `entriesFrom`. */
-function isWorthAsking({ entriesFrom }: Closing, votes: readonly Vote[], operator: Peer): boolean {
+function isWorthAsking({ entriesFrom }: ConsensusState, votes: readonly Vote[], operator: Peer): boolean {
   if (entriesFrom === null) return true;
   return votes.some((vote) => vote.operator === operator && vote.round >= entriesFrom);
 }
 
-function atHeight(closing: Closing, height: number): Closing {
+function atHeight(closing: ConsensusState, height: number): ConsensusState {
   return closing.height === height ? closing : beginHeight(height, closing.wholeFrom);
 }
 
@@ -226,7 +238,7 @@ function byRank({ node }: GovernanceStep, { electorate }: Chain): Peer[] {
     .sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
-function judge(
+function checkOfferedEntry(
   step: GovernanceStep,
   state: Governance,
   offers: readonly Offer[],
@@ -245,23 +257,23 @@ function judge(
 export const UNSTORED = 0;
 
 /** Stores the consensus state. Nothing derived from it may be signed until the write completes. */
-function remember(step: GovernanceStep, state: Governance, closing: Closing): void {
+function storeConsensus(step: GovernanceStep, state: Governance, closing: ConsensusState): void {
   const isSame = state.closing !== null && isEqual(state.closing, closing);
   state.closing = closing;
   if (!isSame || state.storing === UNSTORED)
     state.storing = step.keep(
-      `${placeOf(state.archive)}/closing`,
-      keptOf({ closing, epoch: step.node.epoch }),
+      `${logKeyOf(state.archive)}/closing`,
+      governanceRecordOf({ closing, epoch: step.node.epoch }),
     );
 }
 
 /** Ignores timeouts, which are valid for one boot only and so need no write. */
-function isEqual(left: Closing, right: Closing): boolean {
+function isEqual(left: ConsensusState, right: ConsensusState): boolean {
   const timeless = { stepEndsUs: null, roundEndsUs: null };
-  return diffValues(closingShape, { ...left, ...timeless }, { ...right, ...timeless }, 1).length === 0;
+  return diffValues(consensusShape, { ...left, ...timeless }, { ...right, ...timeless }, 1).length === 0;
 }
 
-export function onClosingKept(state: Governance, n: number, isKept: boolean, nowUs: number): void {
+export function onConsensusStored(state: Governance, n: number, isKept: boolean, nowUs: number): void {
   if (n !== state.storing) return;
   state.storing = isKept ? null : UNSTORED;
   state.nextLookUs = isKept ? nowUs : nowUs + RETRY_US;
@@ -285,9 +297,9 @@ export function onSigned(step: GovernanceStep, state: Governance, n: number, sig
   if (document === undefined) return;
   state.signing.delete(n);
   const { proposal, poll, offer, vote, position } = document;
-  if (proposal !== null) take(step, state, documentOf({ proposal: { ...proposal, signature } }));
-  if (poll !== null) take(step, state, documentOf({ poll: { ...poll, signature } }));
-  if (offer !== null) take(step, state, documentOf({ offer: { ...offer, signature } }));
-  if (vote !== null) take(step, state, documentOf({ vote: { ...vote, signature } }));
-  if (position !== null) take(step, state, documentOf({ position: { ...position, signature } }));
+  if (proposal !== null) ingestDocument(step, state, documentOf({ proposal: { ...proposal, signature } }));
+  if (poll !== null) ingestDocument(step, state, documentOf({ poll: { ...poll, signature } }));
+  if (offer !== null) ingestDocument(step, state, documentOf({ offer: { ...offer, signature } }));
+  if (vote !== null) ingestDocument(step, state, documentOf({ vote: { ...vote, signature } }));
+  if (position !== null) ingestDocument(step, state, documentOf({ position: { ...position, signature } }));
 }

@@ -1,7 +1,7 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Of } from '../../kernel/shape.ts';
 import type { offerTermsShape, Vote, voteTermsShape } from '../documents/documents.ts';
-import { liarsAmong, quorumOf } from './quorum.ts';
+import { maxByzantine, quorumOf } from './quorum.ts';
 
 export type OfferTerms = Readonly<Of<typeof offerTermsShape>>;
 export type VoteTerms = Readonly<Of<typeof voteTermsShape>>;
@@ -61,7 +61,7 @@ export class VoteGroups {
   /** Returns the latest round that at least one correct validator must have reached. */
   sharedRound(): number {
     const rounds = [...this.latest.values()].sort((left, right) => right - left);
-    return Math.max(0, rounds[liarsAmong(this.operators.length)]);
+    return Math.max(0, rounds[maxByzantine(this.operators.length)]);
   }
 
   /** Returns one precommit for the entry from each operator that signed one in that round. */
@@ -98,7 +98,7 @@ function addVote(rounds: Rounds, round: number, operator: Peer, entry: string): 
  * Finds equivocation: pairs of votes by one operator for different entries in the same step and round. Nil votes are
  * ignored, because a correct validator that lost its state may sign both nil and an entry.
  */
-export function contradictionsIn<T extends VoteTerms>(votes: readonly T[]): [T, T][] {
+export function findEquivocations<T extends VoteTerms>(votes: readonly T[]): [T, T][] {
   const first = new Map<string, T>();
   const found: [T, T][] = [];
   for (const vote of votes) {

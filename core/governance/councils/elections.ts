@@ -7,32 +7,32 @@ import { lotOf } from '../log/lottery.ts';
 import type { Effect, Rules } from '../rules/rules.ts';
 import { controllerOfSeat, regionsOf, SEATS_OF_REGION } from '../rules/scopes.ts';
 import { SITS, STANDS, WITHDRAWN, type Candidate } from './seats.ts';
-import { heardBy, type Heard } from '../voting/tally.ts';
+import { listedIn, type CountedBallots } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
-import { weighBallots, type Paper } from '../voting/delegation.ts';
+import { weighBallots, type WeightedBallot } from '../voting/delegation.ts';
 
 /** A region's election to its council (R8.2-9). The proposal lists candidates, and ballots rank them by index. */
 
 /** An election's ballots. They are kept to fill seats that fall vacant later. */
-export interface Returns {
+export interface ElectionBallots {
   readonly candidates: readonly Change[];
   /** Whether each candidate has agreed to stand, by naming itself on its own ballot. */
   readonly stands: readonly boolean[];
-  readonly papers: readonly Paper[];
+  readonly papers: readonly WeightedBallot[];
 }
 
 export function isElection({ changes }: Proposal): boolean {
   return changes.some(({ what }) => CHANGES[what] === 'stand');
 }
 
-export function readReturns(
+export function readElection(
   { electorate }: Chain,
   { changes }: Proposal,
   polls: readonly Poll[],
-  contrary: Heard,
-): Returns {
+  contrary: CountedBallots,
+): ElectionBallots {
   const operators = electorate.map(({ operator }) => operator);
-  const { ballots, delegations } = heardBy(polls, operators, contrary);
+  const { ballots, delegations } = listedIn(polls, operators, contrary);
   const isOnOwn = ({ subject }: Change, place: number): boolean =>
     ballots.some(({ operator, choice }) => operator === subject && choice.includes(place));
   const isFirst = ({ subject }: Change, place: number): boolean =>
@@ -47,8 +47,12 @@ export function readReturns(
   };
 }
 
-export function countElection({ electorate }: Chain, track: Track, { papers, stands }: Returns): Count {
-  const sumOf = (some: readonly Paper[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
+export function countElection(
+  { electorate }: Chain,
+  track: Track,
+  { papers, stands }: ElectionBallots,
+): Count {
+  const sumOf = (some: readonly WeightedBallot[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
   const yes = sumOf(papers.filter(({ choice }) => choice.length > 0));
   const abstained = sumOf(papers) - yes;
   const isQuorum = (yes + abstained) * 1_000_000 >= track.quorumPpm * electorate.length;
@@ -69,7 +73,7 @@ export function fillSeats(
   pure: Pure,
   chain: Chain,
   rules: Rules,
-  { candidates, stands, papers }: Returns,
+  { candidates, stands, papers }: ElectionBallots,
   terms: Omit<Effect, 'change' | 'untilWallUs'>,
   untilWallUs: (order: number) => number,
 ): Effect[] {
@@ -107,7 +111,7 @@ export function fillSeats(
 }
 
 /** Returns the election results with one candidate withdrawn. */
-export function withdraw(returns: Returns, subject: Peer | null): Returns {
+export function withdraw(returns: ElectionBallots, subject: Peer | null): ElectionBallots {
   const stands = returns.stands.map((one, place) => one && returns.candidates[place].subject !== subject);
   return { ...returns, stands };
 }

@@ -2,7 +2,7 @@ import { CHANGES, numberOfChange, type ChangeName } from '../rules/changes.ts';
 import { CLUSTER } from '../documents/documents.ts';
 import { followedOf } from './following.ts';
 import type { Scopes } from '../state.ts';
-import { keepWithin, type InForce, type Settled } from '../effects.ts';
+import { clampToLimit, type InForce, type DecidedSetting } from '../effects.ts';
 import { releaseOf } from './model-reviews.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
 
@@ -19,8 +19,8 @@ const ACTING: readonly ChangeName[] = [
 
 /** A cluster decision that differs from the council's. The cluster's decision wins (R8.2-4). */
 export interface Divergence {
-  readonly own: Settled;
-  readonly council: Settled;
+  readonly own: DecidedSetting;
+  readonly council: DecidedSetting;
 }
 
 /** Returns the cluster's decisions, with the council's as defaults. Null if the cluster has no charter. */
@@ -42,18 +42,18 @@ export function findDivergences(state: Scopes, region: string): Divergence[] {
 }
 
 /** Returns true if a council decision applies here, because the cluster has not overridden it. */
-export function doesCouncilSettle(state: Scopes, council: Settled): boolean {
+export function doesCouncilApply(state: Scopes, council: DecidedSetting): boolean {
   return isActing(council) && findOwn(state, council).length === 0;
 }
 
 /** Returns the cluster's decisions on the same subject, or outside the council's limit. */
-function findOwn({ scopes }: Scopes, council: Settled): Settled[] {
+function findOwn({ scopes }: Scopes, council: DecidedSetting): DecidedSetting[] {
   const settled = scopes.get(CLUSTER)?.inForce.settled ?? [];
   return settled.filter((one) => isActing(one) && (isSameThing(one, council) || isBeyond(one, council)));
 }
 
 /** Returns the council's decisions for a region. A model version on trial may run only in the trial region. */
-function settledByCouncil(state: Scopes, region: string): Settled[] {
+function settledByCouncil(state: Scopes, region: string): DecidedSetting[] {
   const council = followedOf(state).find(({ archive }) => isOfCouncil(archive.charter));
   return (council?.inForce.settled ?? []).filter(isActing).map((one) => {
     const release = CHANGES[one.what] === 'release' ? releaseOf(one.name) : null;
@@ -63,15 +63,15 @@ function settledByCouncil(state: Scopes, region: string): Settled[] {
   });
 }
 
-function isActing({ what, value }: Settled): boolean {
+function isActing({ what, value }: DecidedSetting): boolean {
   return value !== null && ACTING.includes(CHANGES[what]);
 }
 
-function isSameThing(one: Settled, other: Settled): boolean {
+function isSameThing(one: DecidedSetting, other: DecidedSetting): boolean {
   return one.what === other.what && one.name === other.name;
 }
 
-function isBeyond({ what, name, value }: Settled, limit: Settled): boolean {
+function isBeyond({ what, name, value }: DecidedSetting, limit: DecidedSetting): boolean {
   const isAbout = CHANGES[what] === 'parameter' && CHANGES[limit.what] === 'limit';
-  return isAbout && limit.name.split('.')[0] === name && keepWithin(limit, value!) !== value;
+  return isAbout && limit.name.split('.')[0] === name && clampToLimit(limit, value!) !== value;
 }

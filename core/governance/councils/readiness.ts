@@ -10,14 +10,14 @@ import { MAX_OPEN } from '../documents/intake.ts';
 const READY = numberOfChange('ready');
 
 /** Declares to a council the protocol changes that this release supports and the cluster's operators approved. */
-export function tellReadiness(step: GovernanceStep, council: Governance): void {
+export function declareReadiness(step: GovernanceStep, council: Governance): void {
   const { now, node } = step;
   const { chain } = council.archive;
   if (chain.rfcs.size === 0) return;
   const cluster = clusterOf(chain.rules, node.self);
   const track = chain.rules.tracks.find(({ decides }) => decides.includes(READY));
   if (cluster === undefined || track === undefined) return;
-  const said = saidBy(council, node.self);
+  const said = proposalsBy(council, node.self);
   for (const [name, { ready }] of chain.rfcs) {
     const isReady = isCapability(name) && hasDecided(step, name);
     const change = {
@@ -44,7 +44,7 @@ export function tellReadiness(step: GovernanceStep, council: Governance): void {
   }
 }
 
-function saidBy({ archive, signing }: Governance, node: Peer): Proposal[] {
+function proposalsBy({ archive, signing }: Governance, node: Peer): Proposal[] {
   const unsigned = [...signing.values()].flatMap(({ proposal }) => proposal ?? []);
   return [...openOf(archive, 'proposal'), ...unsigned]
     .filter(({ author }) => author === node)

@@ -72,16 +72,18 @@ export class Seats {
   /** Returns true if excluding a candidate leaves as many seats fillable, given the limit per controller. */
   canSpare(place: number): boolean {
     if (this.isCrowded(place)) return true;
-    const seatable = this.contenders.filter((one) => this.comradesOf(one).indexOf(one) < this.roomOf(one));
+    const seatable = this.contenders.filter(
+      (one) => this.withSameController(one).indexOf(one) < this.roomOf(one),
+    );
     return seatable.length > this.vacant;
   }
 
   /** Returns true if the candidate's controller has more candidates than available seats. */
   private isCrowded(place: number): boolean {
-    return this.comradesOf(place).length > this.roomOf(place);
+    return this.withSameController(place).length > this.roomOf(place);
   }
 
-  private comradesOf(place: number): number[] {
+  private withSameController(place: number): number[] {
     const { controller } = this.candidates[place];
     return this.contenders.filter((other) => this.candidates[other].controller === controller);
   }

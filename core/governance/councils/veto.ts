@@ -1,4 +1,4 @@
-import { heardBy, type Heard } from '../voting/tally.ts';
+import { listedIn, type CountedBallots } from '../voting/tally.ts';
 import type { Chain } from '../log/chain.ts';
 import { CHANGES, type Change, type ChangeName } from '../rules/changes.ts';
 import { NO, type Poll, type Proposal } from '../documents/documents.ts';
@@ -18,12 +18,12 @@ export function isVetoed(
   { changes }: Proposal,
   track: Track,
   polls: readonly Poll[],
-  contrary: Heard,
+  contrary: CountedBallots,
 ): boolean {
   const { charter, electorate } = chain;
   if (!isOfCouncil(charter) || track.endsEarly || !changes.some((change) => isSovereign(chain, change)))
     return false;
-  const { ballots, delegations } = heardBy(
+  const { ballots, delegations } = listedIn(
     polls,
     electorate.map(({ operator }) => operator),
     contrary,

@@ -12,7 +12,7 @@ import {
   type Charter,
   type GovernanceDocument,
 } from './documents.ts';
-import { nameOf, type Sort } from './hashes.ts';
+import { nameOf, type DocumentKind } from './hashes.ts';
 
 /** Maximum entries per log, enough for years of decisions. */
 const MAX_HEIGHT = 1 << 16;
@@ -61,7 +61,7 @@ export function documentOf(one: Partial<GovernanceDocument>): GovernanceDocument
 }
 
 /** An archive with the context needed to modify it in one step. */
-export interface Keeper {
+export interface ArchiveContext {
   readonly pure: Pure;
   readonly now: Now;
   readonly archive: Archive;
@@ -94,27 +94,36 @@ export function documentsIn(archive: Archive, from = 0, most = Infinity): Govern
   ];
 }
 
-export function sortOf(document: GovernanceDocument): Sort | 'decision' {
+export function documentKindOf(document: GovernanceDocument): DocumentKind | 'decision' {
   return SORTS.find((sort) => document[sort] !== null) ?? 'charter';
 }
-const SORTS = Object.keys(NO_DOCUMENT) as (Sort & keyof GovernanceDocument)[];
+const SORTS = Object.keys(NO_DOCUMENT) as (DocumentKind & keyof GovernanceDocument)[];
 
 /** Returns the hash that identifies a document and that its author signed. */
 export function nameOfDocument(pure: Pure, document: GovernanceDocument): string {
-  const sort = sortOf(document);
+  const sort = documentKindOf(document);
   return sort === 'decision'
     ? nameOf(pure, 'entry', document.decision!.entry)
     : nameOf(pure, sort, document[sort as keyof GovernanceDocument] as never);
 }
 
 /** Adds an open document and writes it to disk. */
-export function put({ archive, keep, now }: Keeper, name: string, document: GovernanceDocument): void {
-  open(archive, name, document, now.wallUs);
+export function storeDocument(
+  { archive, keep, now }: ArchiveContext,
+  name: string,
+  document: GovernanceDocument,
+): void {
+  addDocument(archive, name, document, now.wallUs);
   keep(`open/${name}`, document);
 }
 
 /** Adds an open document in memory only. */
-export function open(archive: Archive, name: string, document: GovernanceDocument, wallUs: number): void {
+export function addDocument(
+  archive: Archive,
+  name: string,
+  document: GovernanceDocument,
+  wallUs: number,
+): void {
   archive.open.set(name, document);
   if (document.proposal !== null) archive.heard.set(name, wallUs);
   reorder(archive, name, document);
@@ -122,7 +131,7 @@ export function open(archive: Archive, name: string, document: GovernanceDocumen
 
 /** Updates the sorted lists incrementally. Sorting after each change is too slow with many voters. */
 function reorder(archive: Archive, name: string, document: GovernanceDocument): void {
-  const sort = sortOf(document) as keyof GovernanceDocument;
+  const sort = documentKindOf(document) as keyof GovernanceDocument;
   const order = { named: new Map(archive.order.named), said: new Map(archive.order.said) };
   const now: Named[] = archive.open.has(name) ? [[name, document]] : [];
   for (const which of ['all', sort] as const) {
@@ -172,7 +181,7 @@ export function openOf<S extends keyof GovernanceDocument>(
   return said as readonly NonNullable<GovernanceDocument[S]>[];
 }
 
-export function drop({ archive, keep }: Keeper, name: string): void {
+export function dropDocument({ archive, keep }: ArchiveContext, name: string): void {
   const document = archive.open.get(name);
   archive.open.delete(name);
   archive.heard.delete(name);

@@ -27,7 +27,7 @@ export const MAX_CHANGES = 8;
 /** Maximum options per ballot. */
 export const MAX_OPTIONS = 16;
 /** Two per operator, to leave room for contradictory documents. */
-const MAX_SAID = 2 * MAX_OPERATORS;
+const MAX_EVIDENCE = 2 * MAX_OPERATORS;
 
 /** An operator's validator. `boot` is the boot in which it was appointed, so it needs no recovery in that boot. */
 const seatShape = record({ operator: peer, teller: peer, boot: integer });
@@ -110,8 +110,8 @@ const pollTerms = {
   /** Signing time, by the validator's clock. */
   wallUs: integer,
   /** Abbreviated ballots and delegations. The log entry supplies their signatures where needed. */
-  ballots: list(record({ operator: peer, choice }), MAX_SAID),
-  delegations: list(record({ operator: peer, to: optional(peer), version: integer }), MAX_SAID),
+  ballots: list(record({ operator: peer, choice }), MAX_EVIDENCE),
+  delegations: list(record({ operator: peer, to: optional(peer), version: integer }), MAX_EVIDENCE),
 };
 export const pollTermsShape = record(pollTerms);
 /** A validator's signed list of the ballots and delegations that it had when a vote ended. */
@@ -143,8 +143,8 @@ export const entryShape = record({
   before: documentId,
   proposal: optional(proposalShape),
   polls: list(pollShape, 2 * MAX_OPERATORS),
-  ballots: list(ballotShape, MAX_SAID),
-  delegations: list(delegationShape, MAX_SAID),
+  ballots: list(ballotShape, MAX_EVIDENCE),
+  delegations: list(delegationShape, MAX_EVIDENCE),
   appointments: list(appointmentShape, MAX_OPERATORS),
   count: optional(countShape),
   /** The median time of the entry's polls. Without polls, the time of the previous entry. */
@@ -192,7 +192,7 @@ export const resolutionShape = record({ ...resolutionTerms, signature });
 export type Resolution = Readonly<Of<typeof resolutionShape>>;
 
 /** Maximum offers and votes that a position can list. */
-export const MAX_IN_SIGHT = 1_024;
+export const MAX_LISTED_VOTES = 1_024;
 const positionTerms = {
   chain: documentId,
   height: integer,
@@ -205,7 +205,7 @@ const positionTerms = {
   boot: integer,
   /** The validator's stored round. `has` lists its offers and votes, and `heard` the questions being answered. */
   round: integer,
-  has: list(documentId, MAX_IN_SIGHT),
+  has: list(documentId, MAX_LISTED_VOTES),
   heard: list(record({ operator: peer, boot: integer, version: integer }), MAX_OPERATORS),
 };
 export const positionTermsShape = record(positionTerms);

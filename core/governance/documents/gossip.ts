@@ -1,5 +1,5 @@
 import { Digest } from '../../kernel/digest.ts';
-import { takeNews } from '../../kernel/gossip-queue.ts';
+import { takeGossip } from '../../kernel/gossip-queue.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { integer, list, record, shared, text, upTo, type Of } from '../../kernel/shape.ts';
 import { NEVER_US } from '../../kernel/time.ts';
@@ -10,19 +10,19 @@ import { findDocument, type Governance, type GovernanceStep } from '../state.ts'
 import { isOfCluster } from '../rules/scopes.ts';
 
 /** Members gossip new documents (GOVERNANCE_TOLD) and run periodic anti-entropy (GOVERNANCE_HELD). */
-export const GOVERNANCE_TOLD = kindOf('REPLICATE', 2);
-export const GOVERNANCE_HELD = kindOf('REPLICATE', 3);
+export const GOVERNANCE_GOSSIP = kindOf('REPLICATE', 2);
+export const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
 
-const PASS_US = 200_000;
+const GOSSIP_US = 200_000;
 const ROUND_US = 5_000_000;
 /** Maximum documents per message. */
-export const MAX_TOLD = 32;
+export const MAX_PER_MESSAGE = 32;
 const MAX_HELD = 4_096;
 
-export const toldShape = record({ documents: list(shared(documentShape), MAX_TOLD) });
-export type Told = Readonly<Of<typeof toldShape>>;
+export const documentBatchShape = record({ documents: list(shared(documentShape), MAX_PER_MESSAGE) });
+export type DocumentBatch = Readonly<Of<typeof documentBatchShape>>;
 
-export const heldShape = record({
+export const governanceSyncShape = record({
   chain: documentId,
   /** Length of the sender's log, including the charter. */
   entries: integer,
@@ -33,19 +33,19 @@ export const heldShape = record({
   /** An exchange has at most three steps, so it ends even if each side rejects the other's documents. */
   step: upTo(2),
 });
-export type Held = Readonly<Of<typeof heldShape>>;
+export type GovernanceSync = Readonly<Of<typeof governanceSyncShape>>;
 
 /** Anti-entropy steps: a checksum, then the peer's hashes on a mismatch, then the initiator's hashes if it lacks any. */
 const SUM = 0;
 const NAMES = 1;
-const NAMES_TOO = 2;
+const NAMES_REPLY = 2;
 
 /** Returns the reply for an unknown log, which makes the peer send it from the start. */
-export function holdNothingOf({ chain }: Held): Held {
+export function emptySyncFor({ chain }: GovernanceSync): GovernanceSync {
   return { chain, entries: 0, sum: '', names: [], step: NAMES };
 }
 
-function heldBy({ archive }: Governance, at: number): Held {
+function syncMessageOf({ archive }: Governance, at: number): GovernanceSync {
   const { chain } = archive;
   const names = openInOrder(archive).map(([name]) => name);
   const sum = new Digest().text(chain.head);
@@ -55,45 +55,54 @@ function heldBy({ archive }: Governance, at: number): Held {
     entries: chain.names.length,
     sum: sum.hex(),
     step: at,
-    names: at === SUM ? [] : [...chain.names.slice(-MAX_TOLD), ...names].slice(0, MAX_HELD),
+    names: at === SUM ? [] : [...chain.names.slice(-MAX_PER_MESSAGE), ...names].slice(0, MAX_HELD),
   };
 }
 
-export function spread(step: GovernanceStep, state: Governance): void {
+export function gossipDocuments(step: GovernanceStep, state: Governance): void {
   const { now, node } = step;
   const { gossipNodes } = node.config.parameters;
   const isOwn = isOfCluster(state.archive.charter);
   if (now.monoUs >= state.nextPassUs) {
-    const { told, left } = takeNews(state.fresh, MAX_TOLD);
+    const { told, left } = takeGossip(state.fresh, MAX_PER_MESSAGE);
     const documents = told.flatMap((name) => findDocument(state, name) ?? []);
-    for (const to of [...step.drawMembers(gossipNodes), ...drawAbroad(step, isOwn)])
-      tell(step, to, documents);
+    for (const to of [...step.drawMembers(gossipNodes), ...drawPeerBridges(step, isOwn)])
+      sendDocuments(step, to, documents);
     state.fresh = left;
-    state.nextPassUs = left.length === 0 ? NEVER_US : now.monoUs + PASS_US;
+    state.nextPassUs = left.length === 0 ? NEVER_US : now.monoUs + GOSSIP_US;
   }
   if (now.monoUs >= state.nextRoundUs) {
     state.nextRoundUs = now.monoUs + ROUND_US;
-    for (const to of [...step.drawMembers(1), ...drawAbroad(step, isOwn)])
-      step.send(GOVERNANCE_HELD, to, heldBy(state, SUM));
+    for (const to of [...step.drawMembers(1), ...drawPeerBridges(step, isOwn)])
+      step.send(GOVERNANCE_SYNC, to, syncMessageOf(state, SUM));
   }
 }
 
 /** A cluster's own log is never sent to other clusters. */
-function drawAbroad(step: GovernanceStep, isOwn: boolean): readonly Peer[] {
+function drawPeerBridges(step: GovernanceStep, isOwn: boolean): readonly Peer[] {
   return isOwn ? [] : step.drawPeeredBridges();
 }
 
-export function tell(step: GovernanceStep, to: Peer, documents: readonly GovernanceDocument[]): void {
-  if (documents.length > 0) step.send(GOVERNANCE_TOLD, to, { documents });
+export function sendDocuments(
+  step: GovernanceStep,
+  to: Peer,
+  documents: readonly GovernanceDocument[],
+): void {
+  if (documents.length > 0) step.send(GOVERNANCE_GOSSIP, to, { documents });
 }
 
 /** Handles one anti-entropy step, sending the peer the documents that it lacks. */
-export function compare(step: GovernanceStep, state: Governance, from: Peer, held: Held): void {
+export function onGovernanceSync(
+  step: GovernanceStep,
+  state: Governance,
+  from: Peer,
+  held: GovernanceSync,
+): void {
   const { archive } = state;
-  const own = heldBy(state, held.step === SUM ? NAMES : NAMES_TOO);
+  const own = syncMessageOf(state, held.step === SUM ? NAMES : NAMES_REPLY);
   if (held.sum === own.sum) return;
   if (held.step === SUM) {
-    step.send(GOVERNANCE_HELD, from, own);
+    step.send(GOVERNANCE_SYNC, from, own);
     return;
   }
   const theirs = new Set(held.names);
@@ -103,11 +112,11 @@ export function compare(step: GovernanceStep, state: Governance, from: Peer, hel
   const { names } = archive.chain;
   const common = names.findLastIndex((name, height) => height < held.entries && theirs.has(name));
   const first = common < 0 ? held.entries : common + 1;
-  const entries = chain.slice(first, first + MAX_TOLD).map(documentOf);
-  tell(step, from, [...entries, ...lacks.sort(byDependence)].slice(0, MAX_TOLD));
+  const entries = chain.slice(first, first + MAX_PER_MESSAGE).map(documentOf);
+  sendDocuments(step, from, [...entries, ...lacks.sort(byDependence)].slice(0, MAX_PER_MESSAGE));
   const hasMore =
     held.entries > own.entries || held.names.some((name) => !archive.open.has(name) && !names.includes(name));
-  if (held.step === NAMES && hasMore) step.send(GOVERNANCE_HELD, from, own);
+  if (held.step === NAMES && hasMore) step.send(GOVERNANCE_SYNC, from, own);
 }
 
 /** Proposals go first, because other documents refer to them. */

@@ -32,7 +32,7 @@ const TERMS = {
   /** Not a separate document: the signature is embedded in a proposal. See rfcs.ts. */
   implementation: record({ chain: documentId, protocol: text(32), program: text(64), maker: peer }),
 };
-export type Sort = keyof typeof TERMS;
+export type DocumentKind = keyof typeof TERMS;
 
 /** Returns a document's name: the hash that identifies it and that its author signs. */
 export const nameOf = nameBy(TERMS);

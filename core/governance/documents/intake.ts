@@ -1,5 +1,13 @@
-import { drop, KNOWN, nameOfDocument, openInOrder, put, sortOf, type Keeper } from './archive.ts';
-import { dropWhatIsOver, settle, takeDecision } from '../log/decisions.ts';
+import {
+  dropDocument,
+  KNOWN,
+  nameOfDocument,
+  openInOrder,
+  storeDocument,
+  documentKindOf,
+  type ArchiveContext,
+} from './archive.ts';
+import { dropObsolete, appendKnown, acceptDecision } from '../log/decisions.ts';
 import { findDocumentFault } from './validation.ts';
 import type { GovernanceDocument } from './documents.ts';
 
@@ -11,41 +19,41 @@ const MAX_VOTES = 128;
 const MAX_COMMENTS = 32;
 
 /** Validates and stores a document from any source. Returns null, an error, or KNOWN for a duplicate. */
-export function takeDocument(keeper: Keeper, document: GovernanceDocument): string | null {
+export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocument): string | null {
   const { pure, archive } = keeper;
   const name = nameOfDocument(pure, document);
   if (archive.open.has(name)) return KNOWN;
   if (document.charter !== null) return name === archive.chain.id ? KNOWN : 'the cluster has another charter';
-  if (document.decision !== null) return takeDecision(keeper, name, document.decision);
+  if (document.decision !== null) return acceptDecision(keeper, name, document.decision);
   const fault = findDocumentFault(keeper, name, document);
   if (fault !== null) return fault;
-  const crowd = crowdOf(document);
-  const sort = sortOf(document) as keyof GovernanceDocument;
-  const others = openInOrder(archive, sort).filter((other) => crowdOf(other[1]).of === crowd.of);
+  const crowd = groupOf(document);
+  const sort = documentKindOf(document) as keyof GovernanceDocument;
+  const others = openInOrder(archive, sort).filter((other) => groupOf(other[1]).of === crowd.of);
   const all = [...others, [name, document] as const].sort((left, right) => compare(left, right));
-  const latest = Math.max(...all.map(([, one]) => crowdOf(one).version));
-  const left = all.filter(([, one]) => crowdOf(one).version === latest).slice(0, crowd.most);
+  const latest = Math.max(...all.map(([, one]) => groupOf(one).version));
+  const left = all.filter(([, one]) => groupOf(one).version === latest).slice(0, crowd.most);
   if (!left.some(([one]) => one === name)) return 'there are enough of its kind';
-  for (const [one] of others) if (!left.some(([kept]) => kept === one)) drop(keeper, one);
-  put(keeper, name, document);
+  for (const [one] of others) if (!left.some(([kept]) => kept === one)) dropDocument(keeper, one);
+  storeDocument(keeper, name, document);
   // If a proposal was evicted, drop the documents that refer to it.
-  if (document.proposal !== null && left.length < all.length) dropWhatIsOver(keeper);
+  if (document.proposal !== null && left.length < all.length) dropObsolete(keeper);
   // This may be the last resolution needed to end a fork.
-  if (document.resolution !== null) settle(keeper);
+  if (document.resolution !== null) appendKnown(keeper);
   return null;
 }
 
 type Named = readonly [name: string, document: GovernanceDocument];
 
 function compare([leftName, left]: Named, [rightName, right]: Named): number {
-  return crowdOf(left).place - crowdOf(right).place || (leftName < rightName ? -1 : 1);
+  return groupOf(left).place - groupOf(right).place || (leftName < rightName ? -1 : 1);
 }
 
 /**
  * A quota group. Every node keeps the same `most` documents of a group: those with the highest version, then the lowest
  * `place`. Two documents are enough to prove a contradiction.
  */
-interface Crowd {
+interface QuotaGroup {
   readonly of: string;
   readonly most: number;
   readonly version: number;
@@ -53,18 +61,23 @@ interface Crowd {
 }
 
 /** A cache. Documents are immutable, and each is compared with every later one. */
-const crowds = new WeakMap<GovernanceDocument, Crowd>();
+const groupCache = new WeakMap<GovernanceDocument, QuotaGroup>();
 
-function crowdOf(document: GovernanceDocument): Crowd {
-  let crowd = crowds.get(document);
-  if (crowd === undefined) crowds.set(document, (crowd = findCrowd(document)));
+function groupOf(document: GovernanceDocument): QuotaGroup {
+  let crowd = groupCache.get(document);
+  if (crowd === undefined) groupCache.set(document, (crowd = findGroup(document)));
   return crowd;
 }
 
-function findCrowd(document: GovernanceDocument): Crowd {
+function findGroup(document: GovernanceDocument): QuotaGroup {
   const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
     document;
-  const crowd = (of: string, most: number, place = 0, version = 0): Crowd => ({ of, most, place, version });
+  const crowd = (of: string, most: number, place = 0, version = 0): QuotaGroup => ({
+    of,
+    most,
+    place,
+    version,
+  });
   if (proposal !== null) return crowd(`proposal ${proposal.author}`, MAX_OPEN, proposal.wallUs);
   if (ballot !== null) return crowd(`ballot ${ballot.operator} ${ballot.proposal}`, 2);
   if (delegation !== null) return crowd(`delegation ${delegation.operator}`, 2, 0, delegation.version);

@@ -1,10 +1,10 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
-import { openOf, type Archive, type Keeper } from './archive.ts';
+import { openOf, type Archive, type ArchiveContext } from './archive.ts';
 import { isCounted, timesOf, trackOf, type Chain } from '../log/chain.ts';
 import type { GovernanceDocument, Poll, Proposal } from './documents.ts';
-import { findProposalFault, isOfOperator, isOfTeller } from '../log/entries.ts';
+import { findProposalFault, isSignedByOperator, isSignedByValidator } from '../log/entries.ts';
 import { nameOf } from './hashes.ts';
-import { isSettled } from '../voting/tally.ts';
+import { isCertainToPass } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
 
 /** Upper bound on the clock skew between correct nodes. */
@@ -13,7 +13,7 @@ export const FORGED = 'it is not signed by whom it names, or that one has no say
 
 /** Validates a document against the current head of the log. Returns the error, or null. */
 export function findDocumentFault(
-  { pure, archive, now }: Keeper,
+  { pure, archive, now }: ArchiveContext,
   name: string,
   document: GovernanceDocument,
 ): string | null {
@@ -27,35 +27,39 @@ export function findDocumentFault(
   if (comment !== null) {
     if (!isDiscussed(pure, archive, comment.proposal)) return 'there is no such proposal, or it was long ago';
     if (comment.text.trim() === '') return 'it says nothing';
-    const isOfOne = isOfSeated(chain, comment) && comment.wallUs <= now.wallUs + SKEW_US;
-    return isOfOne && isOfOperator(pure, 'comment', comment) ? null : FORGED;
+    const isOfOne = isByOperator(chain, comment) && comment.wallUs <= now.wallUs + SKEW_US;
+    return isOfOne && isSignedByOperator(pure, 'comment', comment) ? null : FORGED;
   }
   if (ballot !== null || poll !== null) {
     const about = open.get((ballot ?? poll)!.proposal)?.proposal;
     if (!about) return 'there is no such open proposal';
     if (ballot !== null)
-      return isOfVoter(chain, ballot) && isOfOperator(pure, 'ballot', ballot) ? null : FORGED;
-    const isInTime = poll!.wallUs <= now.wallUs + SKEW_US && isOfTime(chain, about, poll!);
-    return isInTime && isOfTeller(pure, chain, 'poll', poll!) ? null : FORGED;
+      return isByVoter(chain, ballot) && isSignedByOperator(pure, 'ballot', ballot) ? null : FORGED;
+    const isInTime = poll!.wallUs <= now.wallUs + SKEW_US && isPollTimely(chain, about, poll!);
+    return isInTime && isSignedByValidator(pure, chain, 'poll', poll!) ? null : FORGED;
   }
   const { chain: of } = (delegation ?? appointment ?? offer ?? vote ?? resolution ?? position)!;
   if (of !== chain.id) return 'it is for another chain of decisions';
   if (delegation !== null)
-    return isOfVoter(chain, delegation) && isOfOperator(pure, 'delegation', delegation) ? null : FORGED;
+    return isByVoter(chain, delegation) && isSignedByOperator(pure, 'delegation', delegation) ? null : FORGED;
   if (appointment !== null) {
     if (appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0))
       return 'a later one counts';
-    return isOfSeated(chain, appointment) && isOfOperator(pure, 'appointment', appointment) ? null : FORGED;
+    return isByOperator(chain, appointment) && isSignedByOperator(pure, 'appointment', appointment)
+      ? null
+      : FORGED;
   }
   if (resolution !== null) {
     if (resolution.height > chain.height + 1) return 'entries before it are missing';
-    return hasBeenOperator(chain, resolution) && isOfOperator(pure, 'resolution', resolution) ? null : FORGED;
+    return hasBeenOperator(chain, resolution) && isSignedByOperator(pure, 'resolution', resolution)
+      ? null
+      : FORGED;
   }
   if ((offer ?? vote ?? position)!.height !== chain.height + 1) return 'it is of another height';
-  if (vote !== null) return isOfTeller(pure, chain, 'vote', vote) ? null : FORGED;
-  if (position !== null) return isOfTeller(pure, chain, 'position', position) ? null : FORGED;
+  if (vote !== null) return isSignedByValidator(pure, chain, 'vote', vote) ? null : FORGED;
+  if (position !== null) return isSignedByValidator(pure, chain, 'position', position) ? null : FORGED;
   const isWhole = nameOf(pure, 'entry', offer!.content) === offer!.entry;
-  return isWhole && isOfTeller(pure, chain, 'offer', offer!) ? null : FORGED;
+  return isWhole && isSignedByValidator(pure, chain, 'offer', offer!) ? null : FORGED;
 }
 
 /** Number of recently counted proposals that still accept comments. */
@@ -72,11 +76,11 @@ export function isDiscussed(pure: Pure, archive: Archive, proposal: string): boo
   );
 }
 
-function isOfSeated({ rules }: Chain, { operator }: { readonly operator: Peer }): boolean {
+function isByOperator({ rules }: Chain, { operator }: { readonly operator: Peer }): boolean {
   return rules.seats.some((seat) => seat.operator === operator);
 }
 
-function isOfVoter({ electorate }: Chain, { operator }: { readonly operator: Peer }): boolean {
+function isByVoter({ electorate }: Chain, { operator }: { readonly operator: Peer }): boolean {
   return electorate.some((seat) => seat.operator === operator);
 }
 
@@ -89,29 +93,29 @@ function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly o
 }
 
 /** Returns true if a poll was not signed too early, taking any extension of the vote into account. */
-export function isOfTime(chain: Chain, proposal: Proposal, poll: Poll): boolean {
+export function isPollTimely(chain: Chain, proposal: Proposal, poll: Poll): boolean {
   const track = trackOf(chain, proposal);
   if (track === undefined) return false;
   const { earlyWallUs, closesWallUs } = timesOf(chain, poll.proposal, proposal, track);
   if (poll.isEarly) return earlyWallUs !== null && poll.wallUs >= earlyWallUs;
   const operators = chain.electorate.map(({ operator }) => operator);
-  const fromWallUs = Math.max(closesWallUs, answeredWallUs(chain, poll.proposal, track));
-  return poll.wallUs >= fromWallUs || isSettled(track, operators, poll.ballots);
+  const fromWallUs = Math.max(closesWallUs, extensionEndWallUs(chain, poll.proposal, track));
+  return poll.wallUs >= fromWallUs || isCertainToPass(track, operators, poll.ballots);
 }
 
 /**
  * Returns the earliest end of an extended vote, or 0 without an extension (R8.2-9). If the first count is late, its
  * polls could otherwise also serve as the second count, leaving no time to respond.
  */
-export function answeredWallUs({ extended }: Chain, proposal: string, { extensionUs }: Track): number {
+export function extensionEndWallUs({ extended }: Chain, proposal: string, { extensionUs }: Track): number {
   const wallUs = extended.get(proposal);
-  return wallUs === undefined ? 0 : wallUs + owedUs(extensionUs);
+  return wallUs === undefined ? 0 : wallUs + minOpenUs(extensionUs);
 }
 
 /**
  * Returns how long a vote stays open after a node first sees it, so that backdating a proposal cannot end the vote
  * before others learn of it. The result is below `wholeUs` to allow for clock skew and gossip delay.
  */
-export function owedUs(wholeUs: number): number {
+export function minOpenUs(wholeUs: number): number {
   return Math.max(Math.floor(wholeUs / 2), wholeUs - SKEW_US);
 }

@@ -6,8 +6,14 @@ import { countSigners } from '../../trust/signatures.ts';
 import { findChangeFault } from '../rules/change-validation.ts';
 import { CHANGES } from '../rules/changes.ts';
 import { EXTENDED, PASSED, type Charter, type Decision, type Proposal } from '../documents/documents.ts';
-import { fillSeats, isElection, readReturns, withdraw, type Returns } from '../councils/elections.ts';
-import { findContrary } from './evidence.ts';
+import {
+  fillSeats,
+  isElection,
+  readElection,
+  withdraw,
+  type ElectionBallots,
+} from '../councils/elections.ts';
+import { findConflicting } from './evidence.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { quorumOf } from '../consensus/quorum.ts';
 import { endTrials, releaseEffects } from '../councils/model-reviews.ts';
@@ -41,7 +47,7 @@ export interface Chain extends Founding {
   /** For each extended vote, the time of the entry that extended it. */
   readonly extended: ReadonlyMap<string, number>;
   /** For a region, the ballots of its last council election. */
-  readonly returns: Returns | null;
+  readonly returns: ElectionBallots | null;
   /** For a council, the protocol changes that it has signed off, by name. */
   readonly rfcs: Rfcs;
   /** The rules and voters as of `wallUs`. The next entry is validated against them. */
@@ -80,7 +86,7 @@ export function beginChain(pure: Pure, { threshold }: Pick<Genesis, 'threshold'>
   const id = nameOf(pure, 'charter', charter);
   const begun = { id, charter, threshold, height: 0, head: id };
   const at = { names: [id], wallUs: charter.wallUs };
-  return settle({
+  return withRules({
     ...begun,
     ...at,
     appointed: new Map(),
@@ -92,7 +98,7 @@ export function beginChain(pure: Pure, { threshold }: Pick<Genesis, 'threshold'>
   });
 }
 
-function settle(chain: Omit<Chain, 'rules' | 'electorate'>): Chain {
+function withRules(chain: Omit<Chain, 'rules' | 'electorate'>): Chain {
   const rules = rulesAt(chain, chain.effects, chain.wallUs);
   return { ...chain, rules, electorate: electorateOf(rules, chain.wallUs) };
 }
@@ -114,14 +120,17 @@ export function extendChain(pure: Pure, chain: Chain, { entry }: Decision): Chai
       ? new Map(chain.extended).set(nameOf(pure, 'proposal', proposal!), wallUs)
       : chain.extended;
   const next = { ...chain, height, names, head, wallUs, appointed, outcomes, extended };
-  if (proposal === null || count!.outcome !== PASSED) return settle(next);
+  if (proposal === null || count!.outcome !== PASSED) return withRules(next);
   const operators = chain.electorate.map(({ operator }) => operator);
   const returns = isElection(proposal)
-    ? readReturns(chain, proposal, polls, findContrary(entry, operators))
+    ? readElection(chain, proposal, polls, findConflicting(entry, operators))
     : chain.returns;
-  const decided = settle({ ...next, ...decide(pure, { ...chain, returns }, head, height, wallUs, proposal) });
+  const decided = withRules({
+    ...next,
+    ...decide(pure, { ...chain, returns }, head, height, wallUs, proposal),
+  });
   const enacted = enact(decided);
-  return enacted === null ? decided : settle({ ...decided, ...enacted });
+  return enacted === null ? decided : withRules({ ...decided, ...enacted });
 }
 
 function decide(

@@ -2,26 +2,26 @@ import type { Peer, Pure } from '../../kernel/peers.ts';
 import { HOUR_US } from '../../kernel/time.ts';
 import {
   documentOf,
-  drop,
+  dropDocument,
   KNOWN,
   openInOrder,
   openOf,
-  put,
+  storeDocument,
   type Archive,
-  type Keeper,
+  type ArchiveContext,
 } from '../documents/archive.ts';
 import { beginChain, extendChain, isCounted, type Chain } from './chain.ts';
 import { EXTENDED, type Decision, type GovernanceDocument } from '../documents/documents.ts';
-import { FORGED, isDiscussed, isOfTime } from '../documents/validation.ts';
-import { findProposalFault, isOfTeller, isValidDecision } from './entries.ts';
+import { FORGED, isDiscussed, isPollTimely } from '../documents/validation.ts';
+import { findProposalFault, isSignedByValidator, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
-import { contradictionsIn } from '../consensus/vote-groups.ts';
+import { findEquivocations } from '../consensus/vote-groups.ts';
 
 /** A conflicting entry that arrives after this long no longer changes the log (R8.2-5). */
 const CONTESTABLE_US = 30 * 24 * HOUR_US;
 
 /** Adds a decided entry, handling forks. Returns the error, or null. */
-export function takeDecision(keeper: Keeper, name: string, decision: Decision): string | null {
+export function acceptDecision(keeper: ArchiveContext, name: string, decision: Decision): string | null {
   const { pure, archive, now } = keeper;
   const { chain, decisions } = archive;
   const { height } = decision.entry;
@@ -35,17 +35,17 @@ export function takeDecision(keeper: Keeper, name: string, decision: Decision): 
   if (!isValidDecision(pure, before, decision)) return FORGED;
   if (height > chain.height && rivalsOf(archive).length === 0) {
     append(keeper, decision);
-    settle(keeper);
+    appendKnown(keeper);
     return null;
   }
   if (held !== undefined) {
     // A fork: neither entry is in force until the operators choose one.
     if (findChosen(keeper, before, [held, decision]) === held) return 'operators have chosen another';
-    cutBack(keeper, before);
+    truncateLog(keeper, before);
   }
-  put(keeper, name, documentOf({ decision }));
-  settle(keeper);
-  if (held !== undefined) dropWhatIsOver(keeper);
+  storeDocument(keeper, name, documentOf({ decision }));
+  appendKnown(keeper);
+  if (held !== undefined) dropObsolete(keeper);
   return null;
 }
 
@@ -61,41 +61,41 @@ function decisionKey(height: number): string {
   return `decision/${String(height).padStart(6, '0')}`;
 }
 
-function append(keeper: Keeper, decision: Decision): void {
+function append(keeper: ArchiveContext, decision: Decision): void {
   const { archive, pure } = keeper;
   archive.decisions.push(decision);
   archive.chain = extendChain(pure, archive.chain, decision);
   keeper.keep(decisionKey(archive.chain.height), documentOf({ decision }));
-  if (archive.open.has(archive.chain.head)) drop(keeper, archive.chain.head);
+  if (archive.open.has(archive.chain.head)) dropDocument(keeper, archive.chain.head);
   const { proposal, count } = decision.entry;
   if (count?.outcome === EXTENDED) {
     // Reset the proposal's first-seen time, so that operators get the full extension even if the count was late.
     const id = nameOf(pure, 'proposal', proposal!);
-    if (archive.open.has(id)) put(keeper, id, documentOf({ proposal }));
+    if (archive.open.has(id)) storeDocument(keeper, id, documentOf({ proposal }));
   }
-  dropWhatIsOver(keeper);
+  dropObsolete(keeper);
 }
 
 /** Drops obsolete documents. Call it after the log changes, and at startup in case a crash interrupted it. */
-export function dropWhatIsOver(keeper: Keeper): void {
+export function dropObsolete(keeper: ArchiveContext): void {
   const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
   const all = openInOrder(keeper.archive);
   // Check proposals first, because dropping one makes the documents about it obsolete.
   for (const [name, document] of [...all.filter(isProposal), ...all.filter((one) => !isProposal(one))])
-    if (isOver(keeper, name, document)) drop(keeper, name);
+    if (isObsolete(keeper, name, document)) dropDocument(keeper, name);
 }
 
-function cutBack(keeper: Keeper, to: Chain): void {
+function truncateLog(keeper: ArchiveContext, to: Chain): void {
   const { archive } = keeper;
   for (let height = archive.chain.height; height > to.height; height--) {
     keeper.keep(decisionKey(height), null);
-    put(keeper, archive.chain.names[height], documentOf({ decision: archive.decisions.pop()! }));
+    storeDocument(keeper, archive.chain.names[height], documentOf({ decision: archive.decisions.pop()! }));
   }
   archive.chain = to;
 }
 
 /** Returns true if the current log makes a document obsolete. */
-function isOver({ pure, archive }: Keeper, name: string, document: GovernanceDocument): boolean {
+function isObsolete({ pure, archive }: ArchiveContext, name: string, document: GovernanceDocument): boolean {
   const { chain, open } = archive;
   const { proposal, ballot, appointment, poll, offer, vote, position, comment } = document;
   const height = (offer ?? vote ?? position)?.height;
@@ -109,7 +109,9 @@ function isOver({ pure, archive }: Keeper, name: string, document: GovernanceDoc
   const id = (ballot ?? poll)!.proposal;
   const about = open.get(id)?.proposal;
   if (!about || isCounted(chain, id)) return true;
-  return poll !== null && !(isOfTime(chain, about, poll) && isOfTeller(pure, chain, 'poll', poll));
+  return (
+    poll !== null && !(isPollTimely(chain, about, poll) && isSignedByValidator(pure, chain, 'poll', poll))
+  );
 }
 
 /** Returns the known decisions that directly extend the head. More than one means a fork. */
@@ -118,13 +120,13 @@ export function rivalsOf(archive: Archive): Decision[] {
 }
 
 /** Appends known decisions until there are no more or a fork is unresolved. */
-export function settle(keeper: Keeper): void {
+export function appendKnown(keeper: ArchiveContext): void {
   const { archive, pure } = keeper;
   for (;;) {
     const rivals = rivalsOf(archive);
     const next = rivals.length > 1 ? findChosen(keeper, archive.chain, rivals) : rivals[0];
     if (next === undefined || !isValidDecision(pure, archive.chain, next)) return;
-    for (const rival of rivals) if (rival !== next) drop(keeper, nameOf(pure, 'entry', rival.entry));
+    for (const rival of rivals) if (rival !== next) dropDocument(keeper, nameOf(pure, 'entry', rival.entry));
     append(keeper, next);
   }
 }
@@ -134,12 +136,12 @@ export function settle(keeper: Keeper): void {
  * sole operator that restored a backup, all must choose.
  */
 function findChosen(
-  { archive, pure }: Keeper,
+  { archive, pure }: ArchiveContext,
   before: Chain,
   rivals: readonly Decision[],
 ): Decision | undefined {
   const liars = new Set(
-    contradictionsIn(rivals.flatMap(({ votes }) => votes)).map(([{ operator }]) => operator),
+    findEquivocations(rivals.flatMap(({ votes }) => votes)).map(([{ operator }]) => operator),
   );
   const others = before.electorate.filter(({ operator }) => !liars.has(operator));
   const judges = others.length > 0 ? others : before.electorate;

@@ -13,17 +13,17 @@ import {
   type Poll,
   type Proposal,
 } from '../documents/documents.ts';
-import { countElection, isElection, readReturns } from '../councils/elections.ts';
-import { findContrary, findNamed } from './evidence.ts';
+import { countElection, isElection, readElection } from '../councils/elections.ts';
+import { findConflicting, findEvidence } from './evidence.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { drawReviewers, isReview } from '../councils/model-reviews.ts';
 import { clusterOf, countDeclaration, findRfcFault, isDeclaration } from '../councils/rfcs.ts';
 import { findSeatsFault, isSeating, makeSeating } from '../councils/seating.ts';
-import { countPolls, heardBy, isSettled } from '../voting/tally.ts';
+import { countPolls, listedIn, isCertainToPass } from '../voting/tally.ts';
 import { isVetoed } from '../councils/veto.ts';
 
 /** The verified documents available for an entry. They may include ballots and delegations that do not count. */
-export interface Heard {
+export interface EntryEvidence {
   readonly polls: readonly Poll[];
   readonly ballots: readonly Ballot[];
   readonly delegations: readonly Delegation[];
@@ -48,11 +48,11 @@ export function findProposalFault(pure: Pure, chain: Chain, proposal: Proposal):
 /** Returns true if an entitled author signed the proposal. */
 function isGenuine(pure: Pure, chain: Chain, proposal: Proposal): boolean {
   const { author, signature } = proposal;
-  return isOfSeat(chain, proposal) && pure.verify(author, nameOf(pure, 'proposal', proposal), signature);
+  return mayPropose(chain, proposal) && pure.verify(author, nameOf(pure, 'proposal', proposal), signature);
 }
 
 /** Returns true if the author is an operator, a newly elected member, or a cluster's node making a declaration. */
-export function isOfSeat(chain: Chain, proposal: Proposal): boolean {
+export function mayPropose(chain: Chain, proposal: Proposal): boolean {
   const { author, changes } = proposal;
   if (chain.rules.seats.some(({ operator }) => operator === author)) return true;
   if (isDeclaration(chain, proposal)) return clusterOf(chain.rules, author) !== undefined;
@@ -60,10 +60,10 @@ export function isOfSeat(chain: Chain, proposal: Proposal): boolean {
 }
 
 /** Builds the entry that counts a proposal. Returns null until a quorum's final polls and their ballots have arrived. */
-export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: Heard): Entry | null {
+export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: EntryEvidence): Entry | null {
   const id = nameOf(pure, 'proposal', proposal);
   const track = trackOf(chain, proposal);
-  if (track === undefined || isCounted(chain, id) || !isOfSeat(chain, proposal)) return null;
+  if (track === undefined || isCounted(chain, id) || !mayPropose(chain, proposal)) return null;
   if (isSeating(chain, proposal))
     return findProposalFault(pure, chain, proposal) === null ? makeSeating(chain, proposal) : null;
   const operators = chain.electorate.map(({ operator }) => operator);
@@ -73,23 +73,24 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: H
     delegations: heard.delegations,
   };
   const all = pollsOf(operators, id, heard.polls, false);
-  const named = track.endsEarly ? findNamed(all, operators, known) : null;
+  const named = track.endsEarly ? findEvidence(all, operators, known) : null;
   const isDone =
-    named !== null && isSettled(track, operators, [...heardBy(all, operators).ballots, ...named.ballots]);
+    named !== null &&
+    isCertainToPass(track, operators, [...listedIn(all, operators).ballots, ...named.ballots]);
   const last = isDone ? all : all.filter(({ wallUs }) => wallUs >= closesWallUs);
   const tellers = last.map(({ operator }) => operator);
   if (last.length < quorumOfChain(chain)) return null;
   const early = earlyWallUs === null ? [] : pollsOf(tellers, id, heard.polls, true);
   const polls = [...early, ...last];
-  const found = findNamed(polls, operators, known);
+  const found = findEvidence(polls, operators, known);
   if (found === null) return null;
-  const contrary = findContrary({ polls, ...found }, operators);
+  const contrary = findConflicting({ polls, ...found }, operators);
   const voters = isReview(proposal) ? drawReviewers(pure, chain, proposal) : operators;
   const wallUs = Math.max(chain.wallUs, medianOf(last.map((poll) => poll.wallUs)));
   const count = isDeclaration(chain, proposal)
     ? countDeclaration(pure, chain, proposal, wallUs)
     : isElection(proposal)
-      ? countElection(chain, track, readReturns(chain, proposal, polls, contrary))
+      ? countElection(chain, track, readElection(chain, proposal, polls, contrary))
       : countPolls(track, operators, polls, earlyWallUs === null, voters, contrary);
   return {
     chain: chain.id,
@@ -97,8 +98,8 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: H
     before: chain.head,
     proposal,
     polls,
-    ballots: inPlace(operators, found.ballots, ({ choice }) => choice.join()),
-    delegations: inPlace(
+    ballots: sortCanonically(operators, found.ballots, ({ choice }) => choice.join()),
+    delegations: sortCanonically(
       operators,
       found.delegations,
       ({ version, to }) => `${version} ${to === null ? '' : pure.idOf(to)}`,
@@ -122,7 +123,7 @@ function pollsOf(operators: readonly Peer[], id: string, polls: readonly Poll[],
 }
 
 /** Sorts canonically. Peer numbers differ between nodes, so they cannot be used. */
-function inPlace<T extends { readonly operator: Peer }>(
+function sortCanonically<T extends { readonly operator: Peer }>(
   operators: readonly Peer[],
   items: readonly T[],
   textOf: (item: T) => string,
@@ -168,24 +169,22 @@ export function isValidEntry(pure: Pure, chain: Chain, entry: Entry): boolean {
   if (made === null || nameOf(pure, 'entry', made) !== nameOf(pure, 'entry', entry)) return false;
   return (
     (proposal === null || isGenuine(pure, chain, proposal)) &&
-    polls.every((poll) => isOfTeller(pure, chain, 'poll', poll)) &&
-    ballots.every((ballot) => isOfOperator(pure, 'ballot', ballot)) &&
-    delegations.every((one) => one.chain === chain.id && isOfOperator(pure, 'delegation', one)) &&
-    appointments.every((one) => one.chain === chain.id && isOfOperator(pure, 'appointment', one))
+    polls.every((poll) => isSignedByValidator(pure, chain, 'poll', poll)) &&
+    ballots.every((ballot) => isSignedByOperator(pure, 'ballot', ballot)) &&
+    delegations.every((one) => one.chain === chain.id && isSignedByOperator(pure, 'delegation', one)) &&
+    appointments.every((one) => one.chain === chain.id && isSignedByOperator(pure, 'appointment', one))
   );
 }
 
 /** Returns true if the document's operator signed it. */
-export function isOfOperator<S extends 'ballot' | 'delegation' | 'appointment' | 'resolution' | 'comment'>(
-  pure: Pure,
-  sort: S,
-  document: NonNullable<GovernanceDocument[S]>,
-): boolean {
+export function isSignedByOperator<
+  S extends 'ballot' | 'delegation' | 'appointment' | 'resolution' | 'comment',
+>(pure: Pure, sort: S, document: NonNullable<GovernanceDocument[S]>): boolean {
   return pure.verify(document.operator, nameOf(pure, sort, document as never), document.signature);
 }
 
 /** Returns true if the operator's validator signed the document. */
-export function isOfTeller<S extends 'poll' | 'offer' | 'vote' | 'position'>(
+export function isSignedByValidator<S extends 'poll' | 'offer' | 'vote' | 'position'>(
   pure: Pure,
   chain: Chain,
   sort: S,
@@ -208,7 +207,7 @@ export function isValidDecision(pure: Pure, chain: Chain, { entry, votes }: Deci
       vote.chain === chain.id &&
       vote.height === chain.height + 1 &&
       vote.round === votes[0].round &&
-      isOfTeller(pure, chain, 'vote', vote),
+      isSignedByValidator(pure, chain, 'vote', vote),
   );
   return isForIt && operators.size >= quorumOfChain(chain) && isValidEntry(pure, chain, entry);
 }

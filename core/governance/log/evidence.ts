@@ -1,7 +1,7 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Ballot, Delegation, Poll } from '../documents/documents.ts';
-import { heardBy, isSameDelegation, type Heard } from '../voting/tally.ts';
-import { isSameChoice, type SaidBallot, type SaidDelegation } from '../voting/delegation.ts';
+import { listedIn, isSameDelegation, type CountedBallots } from '../voting/tally.ts';
+import { isSameChoice, type ListedBallot, type ListedDelegation } from '../voting/delegation.ts';
 
 /**
  * The signed ballots and delegations that back an entry's polls. Nodes keep only two ballots and the latest delegation
@@ -15,7 +15,7 @@ interface Signed {
 }
 
 /** Returns the listed ballot, or two others by the same operator. Null if neither has arrived. */
-function findBallots(all: readonly Ballot[], named: SaidBallot): readonly Ballot[] | null {
+function findBallots(all: readonly Ballot[], named: ListedBallot): readonly Ballot[] | null {
   const own = all.filter(({ operator }) => operator === named.operator);
   const same = own.find(({ choice }) => isSameChoice(choice, named.choice));
   if (same !== undefined) return [same];
@@ -23,7 +23,7 @@ function findBallots(all: readonly Ballot[], named: SaidBallot): readonly Ballot
 }
 
 /** Returns the listed delegation, a later one, or two others with the same version. */
-function findDelegations(all: readonly Delegation[], named: SaidDelegation): readonly Delegation[] | null {
+function findDelegations(all: readonly Delegation[], named: ListedDelegation): readonly Delegation[] | null {
   const own = all.filter(({ operator, version }) => operator === named.operator && version >= named.version);
   const same = own.find((one) => isSameDelegation(one, named));
   if (same !== undefined) return [same];
@@ -33,25 +33,29 @@ function findDelegations(all: readonly Delegation[], named: SaidDelegation): rea
 }
 
 /** Returns the evidence that these polls need, or null if some is missing. Former voters are ignored. */
-export function findNamed(polls: readonly Poll[], operators: readonly Peer[], known: Signed): Signed | null {
-  const named = heardBy(polls, operators);
+export function findEvidence(
+  polls: readonly Poll[],
+  operators: readonly Peer[],
+  known: Signed,
+): Signed | null {
+  const named = listedIn(polls, operators);
   const hasVote = ({ operator }: { readonly operator: Peer }): boolean => operators.includes(operator);
   const ballots = named.ballots.filter(hasVote).map((one) => findBallots(known.ballots, one));
   const delegations = named.delegations.filter(hasVote).map((one) => findDelegations(known.delegations, one));
-  if (!isWhole(ballots) || !isWhole(delegations)) return null;
+  if (!hasNoNulls(ballots) || !hasNoNulls(delegations)) return null;
   return { ballots: [...new Set(ballots.flat())], delegations: [...new Set(delegations.flat())] };
 }
 
-function isWhole<T>(items: readonly (T | null)[]): items is T[] {
+function hasNoNulls<T>(items: readonly (T | null)[]): items is T[] {
   return !items.includes(null);
 }
 
 /** Returns an entry's evidence that its polls do not list. It voids the votes of its signers. */
-export function findContrary(
+export function findConflicting(
   { polls, ballots, delegations }: Signed & { readonly polls: readonly Poll[] },
   operators: readonly Peer[],
-): Heard {
-  const named = heardBy(polls, operators);
+): CountedBallots {
+  const named = listedIn(polls, operators);
   const isNamed = (one: Ballot): boolean =>
     named.ballots.some((other) => other.operator === one.operator && isSameChoice(other.choice, one.choice));
   return {

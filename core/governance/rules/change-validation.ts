@@ -22,7 +22,7 @@ function limitOf(name: string): { readonly least: number; readonly most: number 
 }
 
 /** Rejects a seat change that is older than the last one applied. Within one decision, a recall precedes a seating. */
-function findLateness(change: Change, { effects }: Rules): string | null {
+function findStaleSeatFault(change: Change, { effects }: Rules): string | null {
   const orderOf = ({ what, name }: Change): number =>
     2 * decisionOfSeat(name) + (CHANGES[what] === 'seat' ? 1 : 0);
   const last = effects.get(`seat ${placeOfSeat(change.name)}`);
@@ -103,10 +103,10 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     if (change.subject === null || change.teller === null)
       return 'whoever is elected and the node that counts for it are needed';
     if (isControllerFull(change, rules)) return `whoever runs it has ${SEATS_OF_CONTROLLER} seats already`;
-    return findLateness(change, rules);
+    return findStaleSeatFault(change, rules);
   },
   recall(change, rules) {
-    if (rules.seats.some(({ place }) => place !== '')) return findLateness(change, rules);
+    if (rules.seats.some(({ place }) => place !== '')) return findStaleSeatFault(change, rules);
     const last = rules.effects.get(`seat ${change.name}`);
     return last !== undefined && CHANGES[last.change.what] === 'seat'
       ? null

@@ -79,13 +79,13 @@ export function rulesAt(
     rules.effects.set(keyOf(change), effect);
     APPLY[CHANGES[change.what]]?.(rules, effect);
   }
-  rules.seats = withTellers(rules.seats, appointed);
+  rules.seats = withValidators(rules.seats, appointed);
   rules.threshold = Math.min(rules.threshold, rules.seats.length);
   return rules;
 }
 
 /** Applies appointments. If two operators share a validator, the earlier one cannot vote until it appoints another. */
-function withTellers(seats: readonly Seat[], appointed: Founding['appointed']): Seat[] {
+function withValidators(seats: readonly Seat[], appointed: Founding['appointed']): Seat[] {
   const latest = [...appointed.keys()];
   const counted = seats.map((seat) => {
     const { teller, boot } = appointed.get(seat.operator) ?? seat;

@@ -2,11 +2,11 @@ import type { Peer } from '../../kernel/peers.ts';
 import type { Ballot, Delegation } from '../documents/documents.ts';
 
 /** The fields of a ballot and of a delegation that a poll lists. */
-export type SaidBallot = Pick<Ballot, 'operator' | 'choice'>;
-export type SaidDelegation = Pick<Delegation, 'operator' | 'to' | 'version'>;
+export type ListedBallot = Pick<Ballot, 'operator' | 'choice'>;
+export type ListedDelegation = Pick<Delegation, 'operator' | 'to' | 'version'>;
 
 /** A ballot's choice with its weight in votes. */
-export interface Paper {
+export interface WeightedBallot {
   readonly choice: readonly number[];
   readonly votes: number;
 }
@@ -14,7 +14,7 @@ export interface Paper {
 /** No delegate. Other values are indices into the electorate. */
 const NOBODY = -1;
 /** The operator signed two conflicting delegations. */
-const TORN = -2;
+const CONFLICTING = -2;
 
 /**
  * Weights each ballot with the votes of non-voters that delegate to its operator (R8.2-2, R8.2-8). An operator that
@@ -22,9 +22,9 @@ const TORN = -2;
  */
 export function weighBallots(
   electorate: readonly Peer[],
-  ballots: readonly SaidBallot[],
-  delegations: readonly SaidDelegation[],
-): Paper[] {
+  ballots: readonly ListedBallot[],
+  delegations: readonly ListedDelegation[],
+): WeightedBallot[] {
   const places = new Map<Peer, number>();
   for (let i = 0; i < electorate.length; i++) places.set(electorate[i], i);
   const said = findBallots(places, ballots);
@@ -39,7 +39,7 @@ export function weighBallots(
       if (said[i] === undefined && delegate >= 0 && votes[delegate] < most) votes[delegate]++;
     }
   }
-  const papers: Paper[] = [];
+  const papers: WeightedBallot[] = [];
   for (let i = 0; i < votes.length; i++) {
     const ballot = said[i];
     if (ballot) papers.push({ choice: ballot.choice, votes: votes[i] });
@@ -55,7 +55,7 @@ export function delegateLimit(electorate: number): number {
 /** Maps each delegating operator to its current delegate. */
 export function listDelegates(
   electorate: readonly Peer[],
-  delegations: readonly SaidDelegation[],
+  delegations: readonly ListedDelegation[],
 ): Map<Peer, Peer> {
   const places = new Map(electorate.map((operator, place) => [operator, place]));
   return new Map(
@@ -66,10 +66,10 @@ export function listDelegates(
 }
 
 /** Each operator's ballot: undefined if it has none, null if it has conflicting ones. */
-type Said = (SaidBallot | null | undefined)[];
+type BallotsByOperator = (ListedBallot | null | undefined)[];
 
-function findBallots(places: ReadonlyMap<Peer, number>, ballots: readonly SaidBallot[]): Said {
-  const said: Said = new Array<undefined>(places.size).fill(undefined);
+function findBallots(places: ReadonlyMap<Peer, number>, ballots: readonly ListedBallot[]): BallotsByOperator {
+  const said: BallotsByOperator = new Array<undefined>(places.size).fill(undefined);
   for (const ballot of ballots) {
     const place = places.get(ballot.operator);
     if (place === undefined) continue;
@@ -85,7 +85,10 @@ export function isSameChoice(one: readonly number[], other: readonly number[]): 
 }
 
 /** Returns each operator's delegate, according to its delegation with the highest version. */
-function findDelegates(places: ReadonlyMap<Peer, number>, delegations: readonly SaidDelegation[]): number[] {
+function findDelegates(
+  places: ReadonlyMap<Peer, number>,
+  delegations: readonly ListedDelegation[],
+): number[] {
   const delegates = new Array<number>(places.size).fill(NOBODY);
   const versions = new Array<number>(places.size).fill(-1);
   for (const { operator, to, version } of delegations) {
@@ -93,14 +96,14 @@ function findDelegates(places: ReadonlyMap<Peer, number>, delegations: readonly 
     if (place === undefined || version < versions[place]) continue;
     const delegate = (to === null ? undefined : places.get(to)) ?? NOBODY;
     if (version > versions[place]) delegates[place] = delegate;
-    else if (delegates[place] !== delegate) delegates[place] = TORN;
+    else if (delegates[place] !== delegate) delegates[place] = CONFLICTING;
     versions[place] = version;
   }
   return delegates;
 }
 
 /** Resolves each delegation chain to the operator that voted. Path compression keeps this linear. */
-function followChains(said: Said, delegates: number[]): void {
+function followChains(said: BallotsByOperator, delegates: number[]): void {
   const walks = new Array<number>(delegates.length).fill(NOBODY);
   for (let start = 0; start < delegates.length; start++) {
     let end = start;

@@ -1,7 +1,7 @@
 import { mixInteger } from '../../kernel/rng.ts';
 import { PLURALITY, Seats, TRANSFERABLE, type Candidate, type Election } from '../councils/seats.ts';
 import { firstOf, NOBODY, TransferCount, type Stage } from './transferable-vote.ts';
-import type { Paper } from './delegation.ts';
+import type { WeightedBallot } from './delegation.ts';
 
 export interface Result {
   /** Indices of the winners, in order of election. Seats stay vacant if too few candidates are eligible. */
@@ -17,7 +17,7 @@ export interface Result {
 export function elect(
   election: Election,
   candidates: readonly Candidate[],
-  papers: readonly Paper[],
+  papers: readonly WeightedBallot[],
   lot: number,
 ): Result {
   const seats = new Seats(election, candidates);

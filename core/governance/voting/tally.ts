@@ -10,28 +10,28 @@ import {
   type Poll,
 } from '../documents/documents.ts';
 import type { Track } from '../rules/tracks.ts';
-import { isSameChoice, weighBallots, type SaidBallot, type SaidDelegation } from './delegation.ts';
+import { isSameChoice, weighBallots, type ListedBallot, type ListedDelegation } from './delegation.ts';
 
 /** Shares are compared as products of integers, which are exact for up to 90,000 voters. */
 const MILLION = 1_000_000;
 
 /** The ballots and delegations that count. */
-export interface Heard {
-  readonly ballots: readonly SaidBallot[];
-  readonly delegations: readonly SaidDelegation[];
+export interface CountedBallots {
+  readonly ballots: readonly ListedBallot[];
+  readonly delegations: readonly ListedDelegation[];
 }
 
-const NOTHING_CONTRARY: Heard = { ballots: [], delegations: [] };
+const NOTHING_CONTRARY: CountedBallots = { ballots: [], delegations: [] };
 
 /**
  * Returns the ballots and delegations listed in more than a third of the operators' polls, or in any poll if there are
  * at most three operators (R8.2-5). `contrary` adds conflicting documents; see evidence.ts.
  */
-export function heardBy(
+export function listedIn(
   polls: readonly Poll[],
   operators: readonly Peer[],
   contrary = NOTHING_CONTRARY,
-): Heard {
+): CountedBallots {
   const known = new Set(operators);
   // Group polls by validator, so that each validator counts once per ballot.
   const sorted = polls
@@ -39,15 +39,15 @@ export function heardBy(
     .sort((left, right) => left.operator - right.operator);
   const least = operators.length <= 3 ? 1 : Math.floor(operators.length / 3) + 1;
   return {
-    ballots: [...findHeard(sorted, ({ ballots }) => ballots, isSameBallot, least), ...contrary.ballots],
+    ballots: [...findListed(sorted, ({ ballots }) => ballots, isSameBallot, least), ...contrary.ballots],
     delegations: [
-      ...findHeard(sorted, ({ delegations }) => delegations, isSameDelegation, least),
+      ...findListed(sorted, ({ delegations }) => delegations, isSameDelegation, least),
       ...contrary.delegations,
     ],
   };
 }
 
-function findHeard<T extends { readonly operator: Peer }>(
+function findListed<T extends { readonly operator: Peer }>(
   polls: readonly Poll[],
   listOf: (poll: Poll) => readonly T[],
   isSame: (one: T, other: T) => boolean,
@@ -69,11 +69,11 @@ function findHeard<T extends { readonly operator: Peer }>(
   return heard;
 }
 
-function isSameBallot(one: SaidBallot, other: SaidBallot): boolean {
+function isSameBallot(one: ListedBallot, other: ListedBallot): boolean {
   return isSameChoice(one.choice, other.choice);
 }
 
-export function isSameDelegation(one: SaidDelegation, other: SaidDelegation): boolean {
+export function isSameDelegation(one: ListedDelegation, other: ListedDelegation): boolean {
   return one.to === other.to && one.version === other.version;
 }
 
@@ -81,8 +81,8 @@ export function isSameDelegation(one: SaidDelegation, other: SaidDelegation): bo
 export function countBallots(
   track: Track,
   electorate: readonly Peer[],
-  ballots: readonly SaidBallot[],
-  delegations: readonly SaidDelegation[],
+  ballots: readonly ListedBallot[],
+  delegations: readonly ListedDelegation[],
 ): Count {
   let yes = 0;
   let no = 0;
@@ -134,7 +134,7 @@ export function countPolls(
   contrary = NOTHING_CONTRARY,
 ): Count {
   const countHeard = (some: readonly Poll[]): Count => {
-    const { ballots, delegations } = heardBy(some, electorate, contrary);
+    const { ballots, delegations } = listedIn(some, electorate, contrary);
     return countBallots(track, voters, ballots, delegations);
   };
   const tellers = new Set(polls.filter(({ isEarly }) => !isEarly).map(({ operator }) => operator));
@@ -149,10 +149,10 @@ export function countPolls(
 }
 
 /** Returns true if a vote is certain to pass and may end early. Delegations are ignored, as delegators may still vote. */
-export function isSettled(
+export function isCertainToPass(
   track: Track,
   electorate: readonly Peer[],
-  ballots: readonly SaidBallot[],
+  ballots: readonly ListedBallot[],
 ): boolean {
   if (!track.endsEarly) return false;
   const { yes } = countBallots(track, electorate, ballots, []);

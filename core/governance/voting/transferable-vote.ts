@@ -1,5 +1,5 @@
 import type { Seats } from '../councils/seats.ts';
-import type { Paper } from './delegation.ts';
+import type { WeightedBallot } from './delegation.ts';
 
 /** Fixed-point units per vote. Remainders are discarded, as in Scottish council elections. */
 export const PARTS = 100_000;
@@ -24,7 +24,7 @@ export class TransferCount {
   readonly stages: Stage[] = [];
   readonly quota: number;
   private readonly seats: Seats;
-  private readonly papers: readonly Paper[];
+  private readonly papers: readonly WeightedBallot[];
   private readonly draws: readonly number[];
   private readonly votes: number[];
   /** For each ballot, its current candidate and its value per vote. */
@@ -32,7 +32,7 @@ export class TransferCount {
   private readonly values: number[];
 
   /** `draws` breaks ties that persist through all stages; the lowest wins. */
-  constructor(seats: Seats, papers: readonly Paper[], draws: readonly number[]) {
+  constructor(seats: Seats, papers: readonly WeightedBallot[], draws: readonly number[]) {
     const places = [...seats.contenders, ...seats.sitting];
     this.seats = seats;
     this.papers = papers;

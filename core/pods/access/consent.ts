@@ -5,7 +5,7 @@ import type { Envelope, Outbox } from '../../kernel/envelope.ts';
 import { POD_CONSENTED } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { reply } from '../../base/send.ts';
-import { findLogFault, isEmptyLog, joinLogs, pruneLog, visibleLog } from '../../consent/consent-log.ts';
+import { findLogFault, isEmptyLog, mergeLogs, pruneLog, visibleLog } from '../../consent/consent-log.ts';
 import {
   consentLogShape,
   EMPTY_CONSENT_LOG,
@@ -24,14 +24,14 @@ import {
   OVERLOADED,
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { joinCopies } from '../replication/merge.ts';
+import { mergeReplicas } from '../replication/merge.ts';
 import { fault, GONE, refuse, type Fault } from '../errors.ts';
 import { consentedFor } from './reads.ts';
-import { goneFault, isOver, learnMetadata } from '../metadata/metadata.ts';
+import { goneFault, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
-import { CONSENTING, isHeld, type PodEntry, type PodHost } from '../state.ts';
+import { CONSENTING, hasLegalHold, type PodEntry, type PodHost } from '../state.ts';
 import { createOperation } from '../operations/operations.ts';
-import { goOnWhenStored } from '../operations/progress.ts';
+import { continueWhenStored } from '../operations/progress.ts';
 
 /**
  * Handles a consent update or query from a proposer, owner or delegate (R6.2-4). As with a policy, an update is
@@ -58,12 +58,12 @@ export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, e
   }
   if (said.taken.length > 0 && entry.wanted !== null) {
     const taking = { ...EMPTY_COPY, taken: said.taken };
-    entry.wanted = joinCopies(node, entry.wanted, taking, isHeld(entry.law)) as PodEntry['wanted'];
+    entry.wanted = mergeReplicas(node, entry.wanted, taking, hasLegalHold(entry.law)) as PodEntry['wanted'];
   }
   const operation = createOperation(pods, now, envelope, CONSENTING, pod, said);
   operation.lawVersion = entry.lawSeq;
   operation.said = hashOf(node, said.told);
-  goOnWhenStored(node, pods, entry, operation, now, out);
+  continueWhenStored(node, pods, entry, operation, now, out);
 }
 
 /** Returns a hash that identifies retries of an update. A targeted withdrawal is permanent, so its date is ignored. */
@@ -84,37 +84,37 @@ function findFault(
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
     return fault(DEADLINE_EXCEEDED, 'it was to be said earlier');
   const isAsking = isEmptyLog(told) && taken.length === 0;
-  if (isAsking && origin !== owner && !hasPart(node, entry, owner, origin)) return STRANGE;
+  if (isAsking && origin !== owner && !isInvolved(node, entry, owner, origin)) return NOT_INVOLVED;
   if (entry === undefined || (entry.law.policy === null && entry.law.deletion === null))
     return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
-  if (isOver(entry, now)) return goneFault(node, entry, now);
+  if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   if (origin === owner && entry.copy === null)
     return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, nor receipts of its uses');
   const isOwners = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;
   if (isOwners && origin !== owner) return fault(NOT_ADMITTED, 'only the owner of a pod says this of it');
   const delegates = entry.law.book.patterns.map(({ terms }) => terms.delegate);
   for (const request of told.matters) {
-    const strange = findStranger(request, owner, origin, delegates);
+    const strange = findSignerFault(request, owner, origin, delegates);
     if (strange !== null) return fault(NOT_ADMITTED, strange);
     if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
       return fault(NO_ELIGIBLE_NODE, 'nothing is authorised for more than a year');
   }
   const log = pruneLog(entry.law.book, now.wallUs);
-  const full = findLogFault(log, told, joinLogs(node.pure, owner, log, told));
+  const full = findLogFault(log, told, mergeLogs(node.pure, owner, log, told));
   return full === null ? null : fault(OVERLOADED, full);
 }
 
 /** The reply to unrelated callers. It does not reveal whether the pod exists. */
-const STRANGE = fault(CONSENT_REQUIRED, 'the owner was not asked');
+const NOT_INVOLVED = fault(CONSENT_REQUIRED, 'the owner was not asked');
 
 /** Returns true if the caller has made a proposal for the pod or is named in one of its patterns. */
-function hasPart(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
+function isInvolved(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
   const { matters, patterns } = visibleLog(node.pure, owner, entry?.law.book ?? EMPTY_CONSENT_LOG, asker);
   return matters.length + patterns.length > 0;
 }
 
 /** Checks that only the owner or a delegate signed the locks, and that the sender signed part of the request. */
-function findStranger(
+function findSignerFault(
   { proposal, understood, decided }: ConsentRequest,
   owner: Peer,
   origin: Peer,

@@ -29,11 +29,17 @@ import {
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mayExport } from '../replication/exports.ts';
 import { diskFault, fault, GONE, refuse, type Fault } from '../errors.ts';
-import { mayTakeIn } from '../metadata/lease.ts';
+import { mayAcceptReplica } from '../metadata/lease.ts';
 import { findUseFault, foundFor } from './reads.ts';
-import { isOver, learnMetadata, letGo, NO_CONSENT_LOG, save } from '../metadata/metadata.ts';
+import {
+  isDeletedOrExpired,
+  learnMetadata,
+  dropReplica,
+  NO_CONSENT_LOG,
+  save,
+} from '../metadata/metadata.ts';
 import { placesOfPeerHosts, mayHaveKey, mayHold, ownPlace, type Place } from '../replication/placement.ts';
-import { lastOf } from '../../schema/pod-version.ts';
+import { currentVersionsOf } from '../../schema/pod-version.ts';
 import {
   ALL_VERSIONS,
   KEPT,
@@ -44,16 +50,16 @@ import {
   type PodRead,
 } from '../../schema/pod-records.ts';
 import {
-  createOther,
+  createReplicaPeer,
   createEntry,
   entriesInOrder,
-  FINDING,
-  GIVING,
-  HANDING,
+  KEY_FOR_READ,
+  KEY_FOR_GATEWAY,
+  KEY_FOR_HOST,
   ruleOf,
-  TAKING,
+  KEY_IMPORT,
   WAITING,
-  type KeyAsk,
+  type KeyRequest,
   type PodEntry,
   type PodHost,
 } from '../state.ts';
@@ -68,7 +74,7 @@ import { replyTo, replyAddressOf, type ReplyAddress } from '../../base/reply-add
  */
 
 /** Retry interval for sending a key to another host. */
-const AGAIN_US = 1_000_000;
+const RETRY_US = 1_000_000;
 
 /** Asks the KEYS device for its keys. It is the only authority on which keys this host has. */
 export function startKeys(node: Node, out: Outbox): void {
@@ -94,7 +100,7 @@ export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, nex
   pods.areKeysListed = true;
   for (const entry of entriesInOrder(pods)) {
     if (entry.law.deletion === null) continue;
-    letGo(node, pods, entry, out);
+    dropReplica(node, pods, entry, out);
     if (entry.wanted !== entry.copy && entry.storing === 0) save(node, entry, out);
   }
 }
@@ -114,7 +120,7 @@ export function keysOf(copy: PodCopy | null): number[] {
 }
 
 /** Checks the owner's consent for this gateway to decrypt the pod (R6.2-4). Returns the error, or null. */
-export function findOpeningFault(
+export function findDecryptFault(
   node: Node,
   now: Now,
   { opening, region }: Pick<PodKeyWanted, 'opening' | 'region'>,
@@ -143,8 +149,8 @@ export function onPodKey(node: Node, pods: PodHost, now: Now, out: Outbox, envel
     return;
   }
   const { from: to, origin, originBoot, n, attempt } = envelope;
-  const ask: KeyAsk = {
-    what: GIVING,
+  const ask: KeyRequest = {
+    what: KEY_FOR_GATEWAY,
     pod,
     keyId: entry.keys[0] ?? 0,
     to,
@@ -184,19 +190,19 @@ function findKeyFault(
     return fault(OVERLOADED, 'as many keys as it can give are asked for');
   const rule = ruleOf({ pod, policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, `the gateway ${ALLOWS_NOTHING}`);
-  return findOpeningFault(node, now, wanted, terms.owner, pod, envelope);
+  return findDecryptFault(node, now, wanted, terms.owner, pod, envelope);
 }
 
-function askWrap(node: Node, pods: PodHost, out: Outbox, ask: KeyAsk): void {
+function askWrap(node: Node, pods: PodHost, out: Outbox, ask: KeyRequest): void {
   const { pod, keyId, agreement } = ask;
   pods.keyAsks.set(askKeys(node, out, WRAP, { pod, keyId, agreement }), ask);
 }
 
 /**
  * Sends a reader the pod's contents, with their keys wrapped for the requesting node. The caller has just authorised
- * the read. Wrapping is asynchronous, so `giveOn` authorises it again after each key.
+ * the read. Wrapping is asynchronous, so `continueRead` authorises it again after each key.
  */
-export function giveFound(
+export function sendFound(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -204,7 +210,7 @@ export function giveFound(
   entry: PodEntry,
   address: ReplyAddress,
   read: PodRead,
-  wrapped: KeyAsk['wrapped'] = [],
+  wrapped: KeyRequest['wrapped'] = [],
 ): void {
   const found =
     address.origin === read.owner
@@ -227,12 +233,12 @@ export function giveFound(
     const { to, origin, originBoot, n, attempt } = address;
     const id = { pod: entry.pod, keyId: next, to, origin, originBoot, n, attempt };
     askWrap(node, pods, out, {
-      what: FINDING,
+      what: KEY_FOR_READ,
       ...id,
       agreement,
       byWallUs: 0,
       wrapped,
-      read: read as KeyAsk['read'],
+      read: read as KeyRequest['read'],
     });
     return;
   }
@@ -244,7 +250,7 @@ export function giveFound(
 }
 
 function copyForOwner({ copy }: PodEntry, { plan }: PodRead): PodCopy {
-  return plan === ALL_VERSIONS ? copy! : { ...copy!, versions: lastOf(copy!.versions) };
+  return plan === ALL_VERSIONS ? copy! : { ...copy!, versions: currentVersionsOf(copy!.versions) };
 }
 
 /** Sends the pod's keys to the target hosts that have not acknowledged them. */
@@ -263,15 +269,15 @@ export function pushKeys(
     const agreement = pods.peerHosts.get(peer)?.agreement ?? '';
     const other = entry.others.get(peer);
     const lacking = entry.keys.filter((keyId) => other === undefined || !other.keys.includes(keyId));
-    const isTold = other !== undefined && other.keyToldUs > 0 && now.monoUs - other.keyToldUs < AGAIN_US;
+    const isTold = other !== undefined && other.keyToldUs > 0 && now.monoUs - other.keyToldUs < RETRY_US;
     if (!mayHaveKey(place) || lacking.length === 0 || isTold) continue;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) continue;
-    entry.others.set(peer, { ...(other ?? createOther()), keyToldUs: now.monoUs });
+    entry.others.set(peer, { ...(other ?? createReplicaPeer()), keyToldUs: now.monoUs });
     for (const keyId of lacking) {
       if (pods.keyAsks.size >= node.config.parameters.maxPodRequests) return;
       const id = { to: peer, origin: node.self, originBoot: node.bootCount, n: node.nextN++, attempt: 0 };
       askWrap(node, pods, out, {
-        what: HANDING,
+        what: KEY_FOR_HOST,
         pod: entry.pod,
         keyId,
         ...id,
@@ -295,23 +301,23 @@ export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, e
   const isWelcome =
     entry !== null &&
     rule !== null &&
-    !isOver(entry, now) &&
+    !isDeletedOrExpired(entry, now) &&
     pods.areKeysListed &&
     entry.destroying === 0 &&
     mayHold(rule, own) &&
     mayHaveKey(own) &&
-    mayTakeIn(node, pods, now, isAsked) &&
+    mayAcceptReplica(node, pods, now, isAsked) &&
     pods.keyAsks.size < node.config.parameters.maxPodRequests;
   const address = replyAddressOf(envelope);
   if (!isWelcome || entry.keys.includes(key.keyId)) {
-    sayKeys(node, out, address, pod, entry, isWelcome ? KEPT : NOT_KEPT);
+    acknowledgeKeys(node, out, address, pod, entry, isWelcome ? KEPT : NOT_KEPT);
     return;
   }
   const { keyId, wrapped } = key;
   const asked = askKeys(node, out, TAKE_KEY, { pod, keyId, wrapped });
   pods.keyAsks.set(asked, {
     ...address,
-    what: TAKING,
+    what: KEY_IMPORT,
     pod,
     keyId,
     agreement: '',
@@ -321,7 +327,7 @@ export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, e
   });
 }
 
-function sayKeys(
+function acknowledgeKeys(
   node: Node,
   out: Outbox,
   address: ReplyAddress,
@@ -343,7 +349,7 @@ export function onKeyed(node: Node, pods: PodHost, out: Outbox, { n, body }: Env
   if (ask !== undefined) {
     pods.keyAsks.delete(n);
     if (keyId !== 0) addKey(entry, keyId);
-    sayKeys(node, out, ask, pod, entry, keyId === 0 ? NOT_KEPT : KEPT);
+    acknowledgeKeys(node, out, ask, pod, entry, keyId === 0 ? NOT_KEPT : KEPT);
     return null;
   }
   if (entry.minting !== n) return null;
@@ -353,7 +359,7 @@ export function onKeyed(node: Node, pods: PodHost, out: Outbox, { n, body }: Env
   for (const [waiting, one] of asks) {
     if (one.what !== WAITING || one.pod !== pod) continue;
     pods.keyAsks.delete(waiting);
-    if (keyId !== 0) askWrap(node, pods, out, { ...one, what: GIVING, keyId });
+    if (keyId !== 0) askWrap(node, pods, out, { ...one, what: KEY_FOR_GATEWAY, keyId });
     else {
       const refused = { retryAfterUs: 0, ...diskFault(DISK_FULL), struck: [] };
       replyTo(node, out, one, REFUSED, refused);
@@ -370,8 +376,8 @@ export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n,
   const { wrapped } = body as Wrapped;
   const entry = pods.entries.get(ask.pod);
   const { keyId, byWallUs } = ask;
-  const isGone = entry === undefined || entry.law.policy === null || isOver(entry, now);
-  if (ask.what === HANDING) {
+  const isGone = entry === undefined || entry.law.policy === null || isDeletedOrExpired(entry, now);
+  if (ask.what === KEY_FOR_HOST) {
     if (isGone || wrapped === null) return;
     const place = placesOfPeerHosts(pods.peerHosts, now).find(({ peer }) => peer === ask.to);
     if (place === undefined || !mayHaveKey(place)) return;
@@ -384,16 +390,23 @@ export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n,
   } else if (isGone || wrapped === null) {
     const { code, detail } = isGone ? GONE : fault(NOT_READY, 'the key cannot be wrapped');
     replyTo(node, out, ask, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
-  } else if (ask.what === GIVING)
+  } else if (ask.what === KEY_FOR_GATEWAY)
     replyTo(node, out, ask, POD_KEY_GIVEN, { pod: ask.pod, key: { keyId, wrapped } });
-  else giveOn(node, pods, now, out, entry, { ...ask, wrapped: [...ask.wrapped, { keyId, wrapped }] });
+  else continueRead(node, pods, now, out, entry, { ...ask, wrapped: [...ask.wrapped, { keyId, wrapped }] });
 }
 
 /** Authorises a read again after a key was wrapped, and continues it. */
-function giveOn(node: Node, pods: PodHost, now: Now, out: Outbox, entry: PodEntry, ask: KeyAsk): void {
+function continueRead(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  out: Outbox,
+  entry: PodEntry,
+  ask: KeyRequest,
+): void {
   const read = ask.read as PodRead;
   const wrong = findUseFault(node, pods, now, read, ask, entry, true);
-  if (wrong === null) giveFound(node, pods, now, out, entry, ask, read, ask.wrapped);
+  if (wrong === null) sendFound(node, pods, now, out, entry, ask, read, ask.wrapped);
   else {
     const refused = { code: wrong.code, retryAfterUs: 500_000, detail: wrong.detail, struck: [] };
     replyTo(node, out, ask, REFUSED, refused);

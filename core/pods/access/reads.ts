@@ -24,10 +24,10 @@ import {
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { confirmedTime, QUARANTINED } from '../metadata/absence.ts';
-import { hasSealed, SEALED_AT_HOST } from '../replication/exports.ts';
+import { hasCiphertext, SEALED_AT_HOST } from '../replication/exports.ts';
 import { fault, GONE, type Fault } from '../errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
-import { goneFault, isOver } from '../metadata/metadata.ts';
+import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
 import { numberReceipt } from '../replication/counters.ts';
 import { sharersOf } from '../replication/placement.ts';
 import { canCount, hasRoom, shareOf, spentAt } from './receipts.ts';
@@ -41,7 +41,7 @@ import type {
   Receipt,
 } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
-import { lastOf, type Version } from '../../schema/pod-version.ts';
+import { currentVersionsOf, type Version } from '../../schema/pod-version.ts';
 
 /** The id of a read request. */
 export interface Asker {
@@ -60,7 +60,7 @@ function readerOf(node: Node, { use, permission }: PodCheck, origin: Peer): Peer
 }
 
 /** Checks consent for a use (R6.2-4). With `isCounted`, the use is already counted, so usage limits are skipped. */
-function judgeUse(
+function checkUse(
   node: Node,
   now: Now,
   entry: PodEntry | undefined,
@@ -78,14 +78,14 @@ function judgeUse(
   return decideUse(pure, { wallUs: now.wallUs, emergencyUs }, asked, permission, book, spent);
 }
 
-function shutFault(verdict: UseVerdict): Fault | null {
+function lockFault(verdict: UseVerdict): Fault | null {
   if (verdict.shut === 0) return null;
   const lock = verdict.shut === FIRST_LOCK ? 'first' : 'second';
   return fault(CONSENT_REQUIRED, `the ${lock} lock is shut: ${verdict.reason}`);
 }
 
 /** Returns the error for an unauthorised reader, which does not reveal whether the pod exists. Null if authorised. */
-function findStrangerFault(
+function findOutsiderFault(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -95,9 +95,9 @@ function findStrangerFault(
 ): Fault | null {
   // A reader that is authorised in some region may learn why this read failed.
   const [region = ''] = read.permission?.proposal.terms.regions ?? [];
-  if (judgeUse(node, now, entry, { ...read, region }, origin, true).shut === 0) return null;
-  if (!hasLease(node, pods, now)) return UNSURE;
-  return shutFault(judgeUse(node, now, entry, read, origin, true));
+  if (checkUse(node, now, entry, { ...read, region }, origin, true).shut === 0) return null;
+  if (!hasLease(node, pods, now)) return NO_LEASE;
+  return lockFault(checkUse(node, now, entry, read, origin, true));
 }
 
 /** Whether a running job may continue to use a pod. Returns null if this host cannot be sure, because it holds no lease. */
@@ -109,15 +109,15 @@ export function checkRunningUse(
   origin: Peer,
 ): PodChecked | null {
   const entry = pods.entries.get(podIdOf(node.pure, check.owner, check.number));
-  const shut = shutFault(judgeUse(node, now, entry, check, origin, true));
+  const shut = lockFault(checkUse(node, now, entry, check, origin, true));
   if (shut !== null) return { refusal: shut };
   if (entry === undefined) return null;
-  if (isOver(entry, now)) return { refusal: GONE };
+  if (isDeletedOrExpired(entry, now)) return { refusal: GONE };
   if (pods.isQuarantined) return null;
   return hasLease(node, pods, now) ? { refusal: null } : null;
 }
 
-const UNSURE = fault(NOT_READY, 'this host cannot be sure of what the owner has said just now');
+const NO_LEASE = fault(NOT_READY, 'this host cannot be sure of what the owner has said just now');
 
 /** Returns why a read is denied, or null. It runs before the receipt is written and again before data is sent. */
 export function findUseFault(
@@ -129,12 +129,12 @@ export function findUseFault(
   entry: PodEntry | undefined,
   isCounted = false,
 ): Fault | null {
-  const said = decideGiving(node, pods, now, read, asker, entry, isCounted);
+  const said = authoriseRead(node, pods, now, read, asker, entry, isCounted);
   return said !== null && 'code' in said ? said : null;
 }
 
 /** Like `findUseFault`, but returns the grounds if the read is allowed, or null for the owner's own read. */
-export function decideGiving(
+export function authoriseRead(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -143,14 +143,14 @@ export function decideGiving(
   entry: PodEntry | undefined,
   isCounted: boolean,
 ): Fault | UseGrounds | null {
-  const said = decideKnown(node, pods, now, read, asker, entry, isCounted);
+  const said = authoriseKnownRead(node, pods, now, read, asker, entry, isCounted);
   const isTelling = said !== null && 'code' in said && said.code !== CONSENT_REQUIRED;
   if (!isTelling || asker.origin === read.owner) return said;
-  return findStrangerFault(node, pods, now, read, asker.origin, entry) ?? said;
+  return findOutsiderFault(node, pods, now, read, asker.origin, entry) ?? said;
 }
 
-/** Like `decideGiving`, but its errors may reveal whether the pod exists. */
-function decideKnown(
+/** Like `authoriseRead`, but its errors may reveal whether the pod exists. */
+function authoriseKnownRead(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -165,18 +165,18 @@ function decideKnown(
     return fault(DEADLINE_EXCEEDED, 'it was to be read earlier');
   if (entry === undefined) return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
   if (pods.isQuarantined) return QUARANTINED;
-  if (isOver(entry, now)) return goneFault(node, entry, now);
+  if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   const rule = ruleOf(entry.law);
   if (rule === null || entry.copy === null || entry.wanted === null)
     return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here');
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, `whoever is given it ${ALLOWS_NOTHING}`);
   if (origin === owner) return null;
-  const verdict = judgeUse(node, now, entry, read, origin, isCounted);
-  if (verdict.shut !== 0) return shutFault(verdict);
+  const verdict = checkUse(node, now, entry, read, origin, isCounted);
+  if (verdict.shut !== 0) return lockFault(verdict);
   const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
-  if (isExposed && hasSealed(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_AT_HOST);
-  if (!hasLease(node, pods, now)) return UNSURE;
-  if (isCounted && isWrittenOver(entry.wanted, node.self, asker))
+  if (isExposed && hasCiphertext(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_AT_HOST);
+  if (!hasLease(node, pods, now)) return NO_LEASE;
+  if (isCounted && isOverwritten(entry.wanted, node.self, asker))
     return fault(NOT_READY, 'what its receipt names has been written over meanwhile: ask for it anew');
   const reader = readerOf(node, read, origin);
   const spent = isCounted
@@ -242,7 +242,7 @@ export function receiptOf(
 /** Returns the current versions that a permission covers. */
 function versionsFor({ versions }: PodCopy, { permission }: PodRead): Version[] {
   const byWallUs = permission!.proposal.terms.writtenByWallUs;
-  return lastOf(versions).filter(({ wallUs }) => wallUs <= byWallUs);
+  return currentVersionsOf(versions).filter(({ wallUs }) => wallUs <= byWallUs);
 }
 
 /** Finds the receipt that a host wrote for a request. */
@@ -258,10 +258,10 @@ function isNamed({ versions }: Receipt, { dot: { host, epoch, n } }: Version): b
 }
 
 /** Returns true if every version in the request's receipt has been overwritten. */
-function isWrittenOver(copy: PodCopy, host: Peer, asker: Asker): boolean {
+function isOverwritten(copy: PodCopy, host: Peer, asker: Asker): boolean {
   const receipt = receiptFor(copy, host, asker);
   if (receipt === undefined || receipt.versions.length === 0) return false;
-  return !lastOf(copy.versions).some((version) => isNamed(receipt, version));
+  return !currentVersionsOf(copy.versions).some((version) => isNamed(receipt, version));
 }
 
 /** Builds the reply for a non-owner: only the versions in its receipt, and the time within which use must start. */
@@ -288,5 +288,5 @@ export function consentedFor(node: Node, { pod, law, copy }: PodEntry, asker: Pe
   if (owner === null) return { ...none, book: law.book };
   const book = visibleLog(node.pure, owner, law.book, asker) as PodConsented['book'];
   if (asker !== owner || copy === null) return { ...none, book };
-  return { pod, book, receipts: copy.receipts, taken: copy.taken, hasSealed: hasSealed(copy) };
+  return { pod, book, receipts: copy.receipts, taken: copy.taken, hasSealed: hasCiphertext(copy) };
 }

@@ -1,6 +1,6 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { compareTexts } from '../../kernel/texts.ts';
-import { endOfCount, isCountedUnder, type Limit } from '../../consent/authorisation.ts';
+import { counterExpiryOf, isCountedUnder, type Limit } from '../../consent/authorisation.ts';
 import {
   MAX_OPEN_RECEIPTS,
   MAX_SPENT,
@@ -11,7 +11,7 @@ import {
 import {
   compareDots,
   countOf,
-  joinVectors,
+  mergeVectors,
   nextDotOf,
   type Dot,
   type Vector,
@@ -22,15 +22,15 @@ import {
  * owner can acknowledge the receipts that it has seen with one version vector (`taken`).
  */
 
-type Accounts = Pick<PodCopy, 'receipts' | 'taken' | 'spent'>;
+type ReceiptState = Pick<PodCopy, 'receipts' | 'taken' | 'spent'>;
 type Order = Pick<Pure, 'rank'>;
 
 /**
  * Merges two replicas' receipts and counters, dropping acknowledged receipts. If a host lost a receipt and reused its
  * number for another request, both are kept.
  */
-export function joinAccounts(pure: Order, left: Accounts | null, right: Accounts): Accounts {
-  const taken = joinVectors(pure, left?.taken ?? [], right.taken);
+export function mergeReceipts(pure: Order, left: ReceiptState | null, right: ReceiptState): ReceiptState {
+  const taken = mergeVectors(pure, left?.taken ?? [], right.taken);
   const receipts: Receipt[] = [];
   for (const receipt of [...(left?.receipts ?? []), ...right.receipts]) {
     const at = receipts.findIndex((one) => compareReceipts(pure, one, receipt) === 0);
@@ -39,7 +39,7 @@ export function joinAccounts(pure: Order, left: Accounts | null, right: Accounts
     else if (at >= 0 && receipt.wallUs < receipts[at].wallUs) receipts[at] = receipt;
   }
   receipts.sort((one, other) => compareReceipts(pure, one, other));
-  return { receipts, taken, spent: joinSpent(pure, left?.spent ?? [], right.spent) } as Accounts;
+  return { receipts, taken, spent: mergeSpent(pure, left?.spent ?? [], right.spent) } as ReceiptState;
 }
 
 /** Orders by number, then by caller and request id. */
@@ -50,7 +50,7 @@ function compareReceipts(pure: Order, left: Receipt, right: Receipt): number {
   return left.askerBoot - right.askerBoot || left.n - right.n;
 }
 
-function joinSpent(pure: Order, left: readonly SpentAtHost[], right: readonly SpentAtHost[]): SpentAtHost[] {
+function mergeSpent(pure: Order, left: readonly SpentAtHost[], right: readonly SpentAtHost[]): SpentAtHost[] {
   const joined = [...left];
   for (const one of right) {
     const at = joined.findIndex((other) => isSameAccount(one, other));
@@ -68,7 +68,7 @@ function joinSpent(pure: Order, left: readonly SpentAtHost[], right: readonly Sp
 }
 
 function compareEnds(one: SpentAtHost, other: SpentAtHost): number {
-  const [left, right] = [endOfCount(one.under), endOfCount(other.under)];
+  const [left, right] = [counterExpiryOf(one.under), counterExpiryOf(other.under)];
   return left === right ? 0 : left - right;
 }
 
@@ -77,7 +77,7 @@ function isSameAccount(one: SpentAtHost, other: SpentAtHost): boolean {
 }
 
 /** Returns an unused receipt number for a host. */
-export function nextReceiptDot({ receipts, taken }: Accounts, host: Peer, epoch: number): Dot {
+export function nextReceiptDot({ receipts, taken }: ReceiptState, host: Peer, epoch: number): Dot {
   return nextDotOf(
     taken,
     receipts.map(({ dot }) => dot),
@@ -89,17 +89,17 @@ export function nextReceiptDot({ receipts, taken }: Accounts, host: Peer, epoch:
 /** Adds a receipt and increments its usage counters. */
 export function addUse(
   pure: Order,
-  accounts: Accounts,
+  accounts: ReceiptState,
   receipt: Receipt,
   limits: readonly Limit[],
-): Accounts {
+): ReceiptState {
   const { host, epoch } = receipt.dot;
   const spent = limits.map(({ under }) => {
     const none = { under, host, epoch, uses: 0 };
     const known = accounts.spent.find((one) => isSameAccount(one, none)) ?? none;
     return { ...known, uses: known.uses + 1 };
   });
-  return joinAccounts(pure, accounts, { receipts: [receipt], taken: [], spent } as unknown as Accounts);
+  return mergeReceipts(pure, accounts, { receipts: [receipt], taken: [], spent } as unknown as ReceiptState);
 }
 
 /**
@@ -121,21 +121,21 @@ export function spentAt(spent: readonly SpentAtHost[], of: string, at: Peer): nu
 }
 
 /** Returns true if the reader's receipts are fewer than the free slots. This leaves room for other readers. */
-export function hasRoom({ receipts }: Accounts, reader: Peer): boolean {
+export function hasRoom({ receipts }: ReceiptState, reader: Peer): boolean {
   const own = receipts.filter((receipt) => receipt.reader === reader).length;
   return own < MAX_OPEN_RECEIPTS - receipts.length;
 }
 
 /** Returns true if there is room for the counters. Those that expire by `overWallUs` do not count. */
-export function canCount({ spent }: Accounts, limits: readonly Limit[], overWallUs: number): boolean {
-  const kept = spent.filter(({ under }) => endOfCount(under) > overWallUs);
+export function canCount({ spent }: ReceiptState, limits: readonly Limit[], overWallUs: number): boolean {
+  const kept = spent.filter(({ under }) => counterExpiryOf(under) > overWallUs);
   return kept.length + limits.length <= MAX_SPENT;
 }
 
 /** Advances the owner's acknowledgement vector over these receipts, stopping at the first gap. */
-export function takenWith(pure: Order, taken: Vector, receipts: readonly Receipt[]): Dot[] {
+export function acknowledgeReceipts(pure: Order, taken: Vector, receipts: readonly Receipt[]): Dot[] {
   let all = [...taken];
   for (const { dot } of [...receipts].sort((one, other) => compareDots(pure, one.dot, other.dot)))
-    if (dot.n === countOf(all, dot) + 1) all = joinVectors(pure, all, [dot]);
+    if (dot.n === countOf(all, dot) + 1) all = mergeVectors(pure, all, [dot]);
   return all;
 }

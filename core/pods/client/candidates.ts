@@ -5,11 +5,11 @@ import { compilePolicy, isDurablePlace } from '../../schema/location-policy.ts';
 import { NO_ELIGIBLE_NODE, NOT_READY, TRUST_TOO_LOW } from '../../schema/outcomes.ts';
 import { fault, type Fault } from '../errors.ts';
 import {
-  countUnheard,
+  countUnreported,
   placesOfPeerHosts,
   isAlive,
   mayHold,
-  mayLead,
+  mayBePrimary,
   ownPlace,
   rankPlaces,
   type Place,
@@ -31,11 +31,11 @@ export function candidatesFor(
   if (kind !== POD_WRITE) return ranked;
   const { homeRegion, policy } = (body as PodWrite).policy.terms;
   const rule = compilePolicy(homeRegion, policy);
-  return ranked.filter((place) => mayHold(rule, place) && mayLead(rule, place));
+  return ranked.filter((place) => mayHold(rule, place) && mayBePrimary(rule, place));
 }
 
 /** Explains why there is no candidate. The error is retryable if a suitable host may still respond. */
-export function explainNobody(
+export function explainNoHost(
   node: Node,
   peerHosts: PeerHosts,
   now: Now,
@@ -43,7 +43,7 @@ export function explainNobody(
   body: unknown,
 ): Fault {
   const known = placesOfPeerHosts(peerHosts, now);
-  const unheard = countUnheard(node, peerHosts);
+  const unheard = countUnreported(node, peerHosts);
   if (kind !== POD_WRITE || known.length === 0)
     return known.length + unheard === 0
       ? fault(NO_ELIGIBLE_NODE, 'this cluster has no pod host')
@@ -51,16 +51,16 @@ export function explainNobody(
   const { homeRegion, policy } = (body as PodWrite).policy.terms;
   const rule = compilePolicy(homeRegion, policy);
   const near = known.filter(({ region }) => isDurablePlace(rule, region));
-  if (near.some((place) => mayHold(rule, place) && mayLead(rule, place)))
+  if (near.some((place) => mayHold(rule, place) && mayBePrimary(rule, place)))
     return fault(NOT_READY, 'no pod host answers that may be its primary');
-  if (unheard > 0) return fault(NOT_READY, UNHEARD);
+  if (unheard > 0) return fault(NOT_READY, HOSTS_UNKNOWN);
   if (near.length === 0)
     return fault(NO_ELIGIBLE_NODE, 'no pod host of this cluster lies where its policy wants its primary');
-  const verified = near.filter((place) => mayLead(rule, place));
+  const verified = near.filter((place) => mayBePrimary(rule, place));
   const of = `of ${near.length} pod hosts where its policy wants its primary none`;
   if (verified.length === 0) return fault(TRUST_TOO_LOW, `${of} is verified`);
   return fault(NO_ELIGIBLE_NODE, `${of} that is verified ${rule.isSealed ? 'can seal it' : 'stays'}`);
 }
 
 /** Error detail while some pod hosts have not reported their region. */
-export const UNHEARD = 'not every pod host of this cluster has said yet where it lies';
+export const HOSTS_UNKNOWN = 'not every pod host of this cluster has said yet where it lies';

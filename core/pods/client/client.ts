@@ -16,10 +16,17 @@ import {
   UNKNOWN_OUTCOME,
 } from '../../schema/outcomes.ts';
 import { MAX_DEADLINE_US } from '../../schema/request-spec.ts';
-import { candidatesFor, explainNobody } from './candidates.ts';
-import { AT_HOST, KEYING, OPENING, SEALING, type PendingRequest, type PodClient } from './state.ts';
+import { candidatesFor, explainNoHost } from './candidates.ts';
+import {
+  AT_HOST,
+  FETCHING_KEY,
+  DECRYPTING,
+  ENCRYPTING,
+  type PendingRequest,
+  type PodClient,
+} from './state.ts';
 import { fault, refuse, type Fault } from '../errors.ts';
-import { hearPeerHost, renewLeases } from '../metadata/lease.ts';
+import { updatePeerHost, renewLeases } from '../metadata/lease.ts';
 import type {
   Leased,
   PodConsent,
@@ -30,15 +37,15 @@ import type {
   PodRule,
   PodWrite,
 } from '../../schema/pod-records.ts';
-import { askToOpen, askToSeal, isToSeal, nextVersion, withOpened } from './encryption.ts';
-import { isStray, joinFound } from '../replication/strays.ts';
+import { requestDecrypt, requestEncrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
+import { isStray, mergeFound } from '../replication/strays.ts';
 import { findWriterFault } from '../operations/write-checks.ts';
 
 /** Retry delay after every host has rejected the request. */
 const ROUND_US = 500_000;
 
 /** The host's deadline is this much earlier than the client's, so that its reply arrives in time. */
-const WAY_BACK_US = 300_000;
+const REPLY_MARGIN_US = 300_000;
 
 const NO_ANSWER = 'no answer in time';
 
@@ -138,18 +145,18 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   const places = candidatesFor(node, client.peerHosts, now, request, body);
   const next = places.find(({ peer }) => !request.tried.includes(peer));
   // Discard a result that could not be decrypted.
-  if (request.stage === OPENING) client.found.byKey.delete(request.key);
+  if (request.stage === DECRYPTING) client.found.byKey.delete(request.key);
   request.stage = AT_HOST;
   request.asking = 0;
   // Only stray replicas were found, so return those.
   if (next === undefined && client.found.byKey.has(request.key)) {
     request.opened = [];
-    openNext(node, client, request, now, out);
+    decryptNext(node, client, request, now, out);
     return;
   }
   if (next === undefined || client.agreement === '') {
     // Record the error to return at the deadline.
-    if (places.length === 0) explain(request, explainNobody(node, client.peerHosts, now, request.kind, body));
+    if (places.length === 0) explain(request, explainNoHost(node, client.peerHosts, now, request.kind, body));
     // If no host will have room before the deadline, refuse now.
     if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
     request.tried = [];
@@ -160,11 +167,11 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   request.tried.push(next.peer);
   request.asked = next.peer;
   const { agreement } = client;
-  if (isToSeal(request.kind, body)) {
+  if (needsEncryption(request.kind, body)) {
     const { policy, opening, notAfterWallUs } = body as PodWrite;
     const { region } = node.config.manifest;
-    request.stage = KEYING;
-    say(node, client, request, now, out, kinds.POD_KEY, {
+    request.stage = FETCHING_KEY;
+    sendToHost(node, client, request, now, out, kinds.POD_KEY, {
       policy,
       opening,
       agreement,
@@ -173,7 +180,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
     });
   } else {
     const isReading = request.kind === kinds.POD_READ;
-    say(node, client, request, now, out, request.kind, {
+    sendToHost(node, client, request, now, out, request.kind, {
       ...(body as object),
       ...(isReading ? { agreement } : {}),
     });
@@ -181,7 +188,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
 }
 
 /** Sends a message to the request's current host and starts the timeout. */
-function say(
+function sendToHost(
   node: Node,
   client: PodClient,
   request: PendingRequest,
@@ -190,7 +197,7 @@ function say(
   kind: number,
   body: object,
 ): void {
-  const timeLeftUs = Math.max(1, request.dueUs - now.monoUs - WAY_BACK_US);
+  const timeLeftUs = Math.max(1, request.dueUs - now.monoUs - REPLY_MARGIN_US);
   request.tries++;
   // A host that waits for other hosts also times out. Retrying the request at another host is safe.
   const silentAtUs = Math.min(request.dueUs, now.monoUs + node.config.parameters.podSilenceUs);
@@ -210,12 +217,12 @@ export function onPodAnswer(
   const { origin, originBoot, n, from, kind, body } = envelope;
   const request = client.pending.get(origin, originBoot, n);
   if (request === undefined || (from !== node.self && !client.peerHosts.has(from))) return false;
-  if (request.stage === SEALING || request.stage === OPENING) return true;
+  if (request.stage === ENCRYPTING || request.stage === DECRYPTING) return true;
   if (kind === kinds.POD_KEY_GIVEN) {
-    if (request.stage === KEYING && request.asked === from) {
+    if (request.stage === FETCHING_KEY && request.asked === from) {
       const { content } = client.bodies.byKey.get(request.key) as PodWrite;
-      request.stage = SEALING;
-      request.asking = askToSeal(node, out, request, content, body as PodKeyGiven);
+      request.stage = ENCRYPTING;
+      request.asking = requestEncrypt(node, out, request, content, body as PodKeyGiven);
     }
     return true;
   }
@@ -224,8 +231,8 @@ export function onPodAnswer(
     const stray = client.found.byKey.get(request.key) as PodFound | undefined;
     const found = body as PodFound;
     request.opened = [];
-    client.found.byKey.set(request.key, stray === undefined ? found : joinFound(node, read, stray, found));
-    if (origin !== read.owner || !isStray(found)) openNext(node, client, request, now, out);
+    client.found.byKey.set(request.key, stray === undefined ? found : mergeFound(node, read, stray, found));
+    if (origin !== read.owner || !isStray(found)) decryptNext(node, client, request, now, out);
     else if (request.asked === from || request.asked === NOBODY) askNext(node, client, request, now, out);
     return true;
   }
@@ -257,22 +264,22 @@ function explain(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fa
 }
 
 /** Decrypts the next version, or replies once all are decrypted. */
-function openNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
+function decryptNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
   const found = client.found.byKey.get(request.key) as PodFound;
   let version = nextVersion(found, request.opened);
   for (; version !== null && version.content.keyId === 0; version = nextVersion(found, request.opened))
     request.opened.push(version.content);
   if (version === null) {
-    finish(node, client, request, out, kinds.POD_FOUND, withOpened(found, request.opened));
+    finish(node, client, request, out, kinds.POD_FOUND, withPlaintext(found, request.opened));
     return;
   }
-  request.stage = OPENING;
-  request.asking = askToOpen(node, out, request.pod, found, version);
-  if (request.asking === 0) passOver(node, client, request, now, out, 'there is no key to what a host gave');
+  request.stage = DECRYPTING;
+  request.asking = requestDecrypt(node, out, request.pod, found, version);
+  if (request.asking === 0) skipHost(node, client, request, now, out, 'there is no key to what a host gave');
 }
 
 /** Skips a host whose reply was unusable, and tries the next. */
-function passOver(
+function skipHost(
   node: Node,
   client: PodClient,
   request: PendingRequest,
@@ -304,19 +311,19 @@ export function onPodClientKeys(
   request.asking = 0;
   const { content } = body as kinds.Sealed;
   if (content === null)
-    passOver(node, client, request, now, out, 'what a host gave does not open what it is for');
+    skipHost(node, client, request, now, out, 'what a host gave does not open what it is for');
   else if (kind === kinds.SEALED) {
     const write = client.bodies.byKey.get(request.key) as PodWrite;
     request.stage = AT_HOST;
-    say(node, client, request, now, out, kinds.POD_WRITE, { ...write, content, opening: null });
+    sendToHost(node, client, request, now, out, kinds.POD_WRITE, { ...write, content, opening: null });
   } else {
     request.opened.push(content);
-    openNext(node, client, request, now, out);
+    decryptNext(node, client, request, now, out);
   }
 }
 
 export function onPodClientLeased(node: Node, client: PodClient, now: Now, envelope: Envelope): boolean {
-  const peerHost = hearPeerHost(node, client.peerHosts, now, envelope);
+  const peerHost = updatePeerHost(node, client.peerHosts, now, envelope);
   if (peerHost === null) return false;
   peerHost.boot = (envelope.body as Leased).boot;
   wakeWaiting(client, now);
@@ -332,7 +339,7 @@ function wakeWaiting({ pending }: PodClient, now: Now): void {
 /** Handles a failed connection to a pod host by timing out its requests immediately. */
 export function onPodHostUnreached({ pending }: PodClient, now: Now, host: Peer): void {
   for (const { key, asked, stage } of pending.entries())
-    if (asked === host && stage <= KEYING) pending.deadlines.set(key, now.monoUs);
+    if (asked === host && stage <= FETCHING_KEY) pending.deadlines.set(key, now.monoUs);
 }
 
 function finish(
@@ -355,11 +362,11 @@ export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: O
   for (let due = pending.firstDue(now.monoUs); due !== undefined; due = pending.firstDue(now.monoUs)) {
     if (now.monoUs < due.dueUs) {
       // Timeout: the host may have applied the request.
-      if (mayBeDone(due)) due.isDoubtful = true;
+      if (mayBeApplied(due)) due.isDoubtful = true;
       askNext(node, client, due, now, out);
       continue;
     }
-    const isDoubtful = due.isDoubtful || mayBeDone(due);
+    const isDoubtful = due.isDoubtful || mayBeApplied(due);
     const code = isDoubtful ? UNKNOWN_OUTCOME : due.asked === NOBODY ? due.code : DEADLINE_EXCEEDED;
     const isRefused = !isDoubtful && due.asked === NOBODY;
     const detail = isRefused ? due.detail : NO_ANSWER;
@@ -370,7 +377,7 @@ export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: O
 }
 
 /** Returns true if a host has been sent the request and may have changed the pod. */
-function mayBeDone({ asked, kind, stage }: PendingRequest): boolean {
+function mayBeApplied({ asked, kind, stage }: PendingRequest): boolean {
   return asked !== NOBODY && kind !== kinds.POD_READ && stage === AT_HOST;
 }
 

@@ -15,7 +15,7 @@ import type { Version } from '../../schema/pod-version.ts';
  */
 
 /** Returns true if a write has plaintext that its policy requires to be encrypted. */
-export function isToSeal(kind: number, body: unknown): boolean {
+export function needsEncryption(kind: number, body: unknown): boolean {
   if (kind !== POD_WRITE) return false;
   const { policy, content } = body as PodWrite;
   return policy.terms.policy.encryptionRequired && content.keyId === 0;
@@ -30,7 +30,7 @@ interface RequestOfPod {
 }
 
 /** Starts encrypting content with the key from a host. Returns the KEYS request id. */
-export function askToSeal(
+export function requestEncrypt(
   node: Node,
   out: Outbox,
   { pod, origin, originBoot, n }: RequestOfPod,
@@ -49,7 +49,7 @@ export function nextVersion({ copy }: PodFound, opened: readonly Ref[]): Version
 }
 
 /** Starts decrypting a version. Returns the KEYS request id, or 0 if the key is missing. */
-export function askToOpen(
+export function requestDecrypt(
   node: Node,
   out: Outbox,
   pod: string,
@@ -64,7 +64,7 @@ export function askToOpen(
 }
 
 /** Returns the reply for the user, with plaintext contents and no keys. */
-export function withOpened({ policy, copy, leftUs }: PodFound, opened: readonly Ref[]): PodFound {
+export function withPlaintext({ policy, copy, leftUs }: PodFound, opened: readonly Ref[]): PodFound {
   const versions = copy.versions.map((version, i) => ({ ...version, content: opened[i] }));
   return { policy, copy: { ...copy, versions }, keys: [], leftUs };
 }

@@ -10,9 +10,9 @@ import { MAX_VERSIONS } from '../../schema/pod-version.ts';
 
 /** Request stages: sent to a host, fetching a key, encrypting, decrypting. */
 export const AT_HOST = 0;
-export const KEYING = 1;
-export const SEALING = 2;
-export const OPENING = 3;
+export const FETCHING_KEY = 1;
+export const ENCRYPTING = 2;
+export const DECRYPTING = 3;
 
 /** A pod request in progress at a gateway. */
 const pendingRequestShape = record({
@@ -30,7 +30,7 @@ const pendingRequestShape = record({
   /** True if a host may have applied the request without confirming it. */
   isDoubtful: flag,
   dueUs: integer,
-  stage: upTo(OPENING),
+  stage: upTo(DECRYPTING),
   /** Id of the pending KEYS request. `opened` holds the decrypted contents in version order. */
   asking: integer,
   opened: list(ref, MAX_VERSIONS),

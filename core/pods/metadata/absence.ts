@@ -2,7 +2,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import { HOUR_US, type Now } from '../../kernel/time.ts';
 import type { Envelope, Outbox } from '../../kernel/envelope.ts';
 import { noteWhy, reply } from '../../base/send.ts';
-import { isOrderedBy } from '../../membership/affiliation.ts';
+import { mayCommand } from '../../membership/affiliation.ts';
 import { addressOf } from '../../membership/members.ts';
 import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../../schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
@@ -87,7 +87,7 @@ export function reconcile(node: Node, pods: PodHost, now: Now, out: Outbox): voi
 }
 
 /** Confirms the time if another host's clock agrees. Hosts on one machine share a clock, so they cannot confirm its jumps. */
-export function hearClock(
+export function onPeerClock(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -126,7 +126,7 @@ export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
 
 /** Carries out an operator's order to release the quarantine or to confirm the clock, and replies with what it changed. */
 export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
-  if (!isOrderedBy(node, envelope.from)) {
+  if (!mayCommand(node, envelope.from)) {
     const detail = "only this node's operator can release its quarantine or confirm its clock";
     refuse(node, out, envelope, { code: NOT_ADMITTED, detail, retryAfterUs: 0 });
     return;

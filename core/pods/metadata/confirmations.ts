@@ -23,7 +23,7 @@ import {
   awaitedFor,
   CONSENTING,
   DELETING,
-  RULING,
+  SETTING_POLICY,
   type PodEntry,
   type PodHost,
   type Operation,
@@ -119,7 +119,7 @@ export function onCertificateSigned(
 }
 
 /** Handles another host's confirmation that it stored the metadata and, for a deletion, erased the pod. */
-export function hearConfirmation(
+export function onConfirmation(
   node: Node,
   pods: PodHost,
   entry: PodEntry,
@@ -138,7 +138,7 @@ export function hearConfirmation(
     if (operation.pod !== entry.pod || awaitsCopy(operation)) continue;
     const isHeard =
       isDeleted ||
-      (operation.what === RULING && version >= operation.lawVersion) ||
+      (operation.what === SETTING_POLICY && version >= operation.lawVersion) ||
       (operation.what === CONSENTING && originBoot === node.bootCount && seq >= operation.lawVersion);
     if (isHeard && !operation.heard.includes(peer)) {
       operation.heard.push(peer);

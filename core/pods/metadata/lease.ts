@@ -10,10 +10,15 @@ import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { EXPERIMENTAL, keepValid, ownTrust } from '../../trust/attestation.ts';
-import { hasUnconfirmedClock, hearClock } from './absence.ts';
+import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
-import { MAX_KNOWN_HOSTS, MAX_METADATA_TOLD, type Lease, type Leased } from '../../schema/pod-records.ts';
-import { createOther, type PeerHost, type PeerHosts, type PodHost } from '../state.ts';
+import {
+  MAX_KNOWN_HOSTS,
+  MAX_METADATA_PER_REPLY,
+  type Lease,
+  type Leased,
+} from '../../schema/pod-records.ts';
+import { createReplicaPeer, type PeerHost, type PeerHosts, type PodHost } from '../state.ts';
 
 /**
  * Returns true if this host holds a policy lease (R6.1-3).
@@ -64,7 +69,7 @@ const OLD_REQUESTS_US = MAX_DEADLINE_US + WALL_SKEW_BOUND_US;
  * write or replica could resurrect a deleted pod. Such a host waits until it has received all metadata, or until every
  * delayed message has expired.
  */
-export function startTaking(node: Node, pods: PodHost, now: Now): void {
+export function scheduleReady(node: Node, pods: PodHost, now: Now): void {
   const hasPast = node.manifestVersion > 1 && pods.seenWallUs > 0;
   if (!hasPast) {
     const seeds = node.config.seeds.flatMap(({ peer }) => (peer === null ? [] : [peer]));
@@ -79,7 +84,7 @@ export function lacksMetadata(node: Node, { readyUs }: PodHost, now: Now): boole
 }
 
 /** Records an unavailable pod host, so that a host without history does not assume that it is the first. */
-export function missHost({ circle, absent }: PodHost, peer: Peer): void {
+export function noteAbsentHost({ circle, absent }: PodHost, peer: Peer): void {
   if (!circle.includes(peer) && !absent.includes(peer) && absent.length < MAX_KNOWN_HOSTS) absent.push(peer);
 }
 
@@ -102,7 +107,7 @@ function noteMetadata(node: Node, pods: PodHost, now: Now): void {
  * Returns true if this host's metadata is current enough to accept a replica or key.
  * @param isAsked true if the pod's owner is waiting for the transfer
  */
-export function mayTakeIn(node: Node, pods: PodHost, now: Now, isAsked: boolean): boolean {
+export function mayAcceptReplica(node: Node, pods: PodHost, now: Now, isAsked: boolean): boolean {
   if (pods.isQuarantined) return false;
   return !lacksMetadata(node, pods, now) && (isAsked || hasLease(node, pods, now));
 }
@@ -177,7 +182,7 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
           .filter(({ law, lawSeq }) => lawSeq > from && (law.policy !== null || law.deletion !== null))
           .sort((left, right) => left.lawSeq - right.lawSeq)
       : [];
-  const told = news.slice(0, MAX_METADATA_TOLD);
+  const told = news.slice(0, MAX_METADATA_PER_REPLY);
   const isAll = told.length === news.length;
   const wantsClock = (envelope.body as Lease).wantsClock === true;
   const storage = node.config.manifest.podStorage!;
@@ -199,7 +204,7 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
 }
 
 /** Records a pod host's status from its lease reply. Returns null if the reply is stale. */
-export function hearPeerHost(
+export function updatePeerHost(
   node: Node,
   peerHosts: PeerHosts,
   now: Now,
@@ -223,11 +228,11 @@ export function hearPeerHost(
 }
 
 /** Discards a restarted host's confirmations. It may have lost replicas, or restored erased ones from a backup. */
-function doubt({ entries, works }: PodHost, peer: Peer): void {
+function dropConfirmations({ entries, works }: PodHost, peer: Peer): void {
   for (const entry of entries.values()) {
     // Keep the idle time, so that a host that restarts repeatedly without storing the replica is still replaced.
     const idleUs = entry.others.get(peer)?.idleUs ?? 0;
-    if (idleUs > 0) entry.others.set(peer, { ...createOther(), idleUs });
+    if (idleUs > 0) entry.others.set(peer, { ...createReplicaPeer(), idleUs });
     else entry.others.delete(peer);
     entry.spread = [];
     entry.confirmed = entry.confirmed.filter((one) => one !== peer);
@@ -241,14 +246,14 @@ function doubt({ entries, works }: PodHost, peer: Peer): void {
 
 /** Merges the metadata in a lease reply. A complete reply counts towards this host's lease. */
 export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
-  const peerHost = hearPeerHost(node, pods.peerHosts, now, envelope);
+  const peerHost = updatePeerHost(node, pods.peerHosts, now, envelope);
   if (peerHost === null) {
     countRefusal(node, REFUSAL_LATE);
     return;
   }
   const { boot, seen, isComplete, laws, clock } = envelope.body as Leased;
-  if (clock !== null) hearClock(node, pods, now, out, envelope.from, clock);
-  if (peerHost.boot !== boot) doubt(pods, envelope.from);
+  if (clock !== null) onPeerClock(node, pods, now, out, envelope.from, clock);
+  if (peerHost.boot !== boot) dropConfirmations(pods, envelope.from);
   let isAllTaken = true;
   for (const law of laws) if (learnMetadata(node, pods, now, out, law) === null) isAllTaken = false;
   // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.
@@ -262,7 +267,7 @@ export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envel
 }
 
 /** Adds pod hosts to the known list. This must happen before they are sent anything that they might store. */
-export function meetHosts(node: Node, pods: PodHost, peers: readonly Peer[]): void {
+export function addKnownHosts(node: Node, pods: PodHost, peers: readonly Peer[]): void {
   for (const peer of peers) {
     if (pods.circle.includes(peer) || pods.circle.length >= MAX_KNOWN_HOSTS) continue;
     pods.circle.push(peer);
@@ -278,7 +283,7 @@ export function isPeerHost(node: Node, peer: Peer): boolean {
 export function onRenewAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   if (now.monoUs < pods.nextRenewUs) return;
   // Include dead hosts: their disks still hold pods, so newer hosts must know of them.
-  meetHosts(node, pods, membersOf(node, 'pod-host'));
+  addKnownHosts(node, pods, membersOf(node, 'pod-host'));
   const isTold = node.config.detector === 'heartbeat';
   pods.unheard = pods.unheard.filter((peer) => !isTold && memberStateOf(node, peer) === null);
   noteMetadata(node, pods, now);

@@ -5,7 +5,7 @@ import { recordOf, type DiskWrite } from '../../schema/disk-records.ts';
 import type { Outbox } from '../../kernel/envelope.ts';
 import { DESTROY_KEYS } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
-import { isLogSigned, joinLogs, pruneLog } from '../../consent/consent-log.ts';
+import { isLogSigned, mergeLogs, pruneLog } from '../../consent/consent-log.ts';
 import { EMPTY_CONSENT_LOG } from '../../schema/consent-documents.ts';
 import { expiryOf } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
@@ -13,7 +13,7 @@ import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { CLOCK_UNCONFIRMED, confirmedTime } from './absence.ts';
 import { GONE, type Fault } from '../errors.ts';
 import { noteStored } from '../notes.ts';
-import { keepCounts } from '../replication/counters.ts';
+import { saveCounters } from '../replication/counters.ts';
 import { EMPTY_COPY, metadataKey, pastKey, podKey, type PodMetadata } from '../../schema/pod-records.ts';
 import {
   contentsFingerprintOf,
@@ -48,21 +48,21 @@ export function learnMetadata(
     save(node, entry, out);
     return entry;
   }
-  known.law = joinMetadata(node.pure, pruneMetadata(known.law, confirmed), told) as PodEntry['law'];
+  known.law = mergeMetadata(node.pure, pruneMetadata(known.law, confirmed), told) as PodEntry['law'];
   known.lawSeq = ++pods.lawSeq;
-  if (known.law.deletion !== null) letGo(node, pods, known, out);
+  if (known.law.deletion !== null) dropReplica(node, pods, known, out);
   save(node, known, out);
   return known;
 }
 
 /** CRDT merge of metadata. A deletion wins, then the higher policy version, then the lower signature. */
-export function joinMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right: PodMetadata): PodMetadata {
+export function mergeMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right: PodMetadata): PodMetadata {
   const { pod } = left;
   if (left.deletion !== null || right.deletion !== null)
     return { pod, policy: null, deletion: left.deletion ?? right.deletion, book: NO_CONSENT_LOG };
   if (left.policy === null || right.policy === null) return left.policy === null ? right : left;
   const policy = isLater(right.policy, left.policy) ? right.policy : left.policy;
-  const book = joinLogs(pure, policy.terms.owner, left.book, right.book) as PodMetadata['book'];
+  const book = mergeLogs(pure, policy.terms.owner, left.book, right.book) as PodMetadata['book'];
   if (policy === left.policy && book === left.book) return left;
   return { pod, policy, deletion: null, book };
 }
@@ -70,7 +70,7 @@ export function joinMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right:
 export const NO_CONSENT_LOG = EMPTY_CONSENT_LOG as PodMetadata['book'];
 
 function isNews(node: Node, told: PodMetadata, known: PodMetadata): boolean {
-  return joinMetadata(node.pure, known, told) !== known && known.deletion === null;
+  return mergeMetadata(node.pure, known, told) !== known && known.deletion === null;
 }
 
 /** Removes expired consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
@@ -102,16 +102,16 @@ function isSigned(
 }
 
 /** Returns true if the owner deleted the pod or its retention has ended (R6.1-5). */
-export function isOver({ law }: Pick<PodEntry, 'law'>, now: Now): boolean {
+export function isDeletedOrExpired({ law }: Pick<PodEntry, 'law'>, now: Now): boolean {
   if (law.policy === null) return law.deletion !== null;
   const { policy, sinceWallUs } = law.policy.terms;
   const expiryWallUs = expiryOf(policy, sinceWallUs);
   return expiryWallUs !== null && now.wallUs >= expiryWallUs;
 }
 
-/** The refusal for a pod that `isOver`. A pod that has expired only because of an unconfirmed clock jump is still there. */
+/** The refusal for a pod that `isDeletedOrExpired`. A pod that has expired only because of an unconfirmed clock jump is still there. */
 export function goneFault({ pods }: Node, entry: PodEntry, now: Now): Fault {
-  return isOver(entry, confirmedTime(pods!, now)) ? GONE : CLOCK_UNCONFIRMED;
+  return isDeletedOrExpired(entry, confirmedTime(pods!, now)) ? GONE : CLOCK_UNCONFIRMED;
 }
 
 /** Returns the policy version, or 0 if there is no policy. */
@@ -123,7 +123,7 @@ export function versionOf({ policy }: PodMetadata): number {
  * Removes a pod from this host in a crash-safe order (R6.2-2): store the metadata, destroy the keys, which makes any
  * leftover data unreadable, and then erase the replica. The caller must call `save`.
  */
-export function letGo(node: Node, pods: PodHost, entry: PodEntry, out: Outbox): void {
+export function dropReplica(node: Node, pods: PodHost, entry: PodEntry, out: Outbox): void {
   if (pods.areKeysListed && entry.keys.length === 0 && entry.minting === 0) {
     entry.wanted = null;
     return;
@@ -156,8 +156,8 @@ export function save(node: Node, entry: PodEntry, out: Outbox): void {
       record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted } }),
     });
   const isParting = wanted === null && copy !== null && law.deletion === null;
-  if (isParting) keepCounts(node, entry, copy);
-  if (isParting || (law.deletion !== null && entry.counted.length > 0)) writes.push(pastOf(entry));
+  if (isParting) saveCounters(node, entry, copy);
+  if (isParting || (law.deletion !== null && entry.counted.length > 0)) writes.push(countersWriteOf(entry));
   entry.flyingLawSeq = lawSeq;
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
@@ -166,7 +166,7 @@ export function save(node: Node, entry: PodEntry, out: Outbox): void {
 }
 
 /** Returns the write that stores a pod's counters, or erases them if the pod is deleted. */
-export function pastOf({ pod, law, counted }: PodEntry): DiskWrite {
+export function countersWriteOf({ pod, law, counted }: PodEntry): DiskWrite {
   const copy = { ...EMPTY_COPY, spent: counted };
   return { key: pastKey(pod), record: law.deletion === null ? recordOf({ pod: { pod, copy } }) : null };
 }
@@ -198,8 +198,8 @@ export function onEntryStored(
     entry.contents = contentsFingerprintOf(node, entry.copy);
   }
   const isLeft = isDeleted && !isClean(pods, entry);
-  if (isLeft) letGo(node, pods, entry, out);
-  noteStored(node, entry, had, isOver(entry, now), tasks, out);
+  if (isLeft) dropReplica(node, pods, entry, out);
+  noteStored(node, entry, had, isDeletedOrExpired(entry, now), tasks, out);
   if (entry.isChanged || (isLeft && entry.wanted !== entry.copy)) save(node, entry, out);
   return tasks;
 }
@@ -214,6 +214,6 @@ export function queueTask(entry: PodEntry, task: Task): boolean {
 const MAX_QUEUED = 128;
 
 /** Creates a task that replies to another host. */
-export function tellTask(what: number, to: Peer, boot: number, n: number, revision: number): Task {
+export function replyTask(what: number, to: Peer, boot: number, n: number, revision: number): Task {
   return { what, key: 0, to, boot, n, revision };
 }

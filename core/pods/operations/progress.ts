@@ -8,20 +8,26 @@ import { NOT_READY, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import { pushEntry } from '../replication/replication.ts';
 import { fault } from '../errors.ts';
 import { findUseFault } from '../access/reads.ts';
-import { giveFound } from '../access/keys.ts';
-import { isOver, queueTask, save } from '../metadata/metadata.ts';
+import { sendFound } from '../access/keys.ts';
+import { isDeletedOrExpired, queueTask, save } from '../metadata/metadata.ts';
 import { notePending } from '../notes.ts';
-import { eligiblePlaces, isAlive, mayBeSecond, witnessesFor, type Place } from '../replication/placement.ts';
+import {
+  eligiblePlaces,
+  isAlive,
+  mayBeSecond,
+  receiptHoldersFor,
+  type Place,
+} from '../replication/placement.ts';
 import type { PodDeleted, PodRead } from '../../schema/pod-records.ts';
 import { seenAfter, type Version } from '../../schema/pod-version.ts';
 import {
   CONSENTING,
   DELETING,
-  GO_ON,
+  CONTINUE_OPERATION,
   holdersRuleOf,
   noteSpread,
   READING,
-  RULING,
+  SETTING_POLICY,
   WRITING,
   type PodEntry,
   type PodHost,
@@ -75,7 +81,13 @@ function finishWrite(
 ): void {
   const rule = holdersRuleOf(entry);
   // Do not acknowledge a write if the pod has expired in the meantime.
-  if (rule === null || isOver(entry, now) || operation.version === null || operation.revision === 0) return;
+  if (
+    rule === null ||
+    isDeletedOrExpired(entry, now) ||
+    operation.version === null ||
+    operation.revision === 0
+  )
+    return;
   const { keyId } = operation.version.content;
   // Another host may have accepted the write first, with a key that has not arrived here yet.
   if (keyId !== 0 && !entry.keys.includes(keyId)) return;
@@ -121,7 +133,7 @@ function finishUse(
   out: Outbox,
 ): void {
   if (operation.revision === 0) return;
-  const others = witnessesFor(node, pods, entry, now);
+  const others = receiptHoldersFor(node, pods, entry, now);
   const isSafe = others.some(({ peer }) => (entry.others.get(peer)?.revision ?? 0) >= operation.revision);
   if (!isSafe && others.some(({ peer }) => isAlive(node, peer))) return;
   // Authorise the read again, because consent may have changed during the writes.
@@ -130,12 +142,12 @@ function finishUse(
   if (wrong !== null) refuseOperation(node, pods, operation, out, wrong);
   else {
     pods.works.delete(operation);
-    giveFound(node, pods, now, out, entry, addressOf(operation), read);
+    sendFound(node, pods, now, out, entry, addressOf(operation), read);
   }
 }
 
 /** Continues the operations that were waiting for another host's acknowledgement. */
-export function onKept(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+export function onReplicaAck(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
   let isAwaited = false;
   for (const operation of pods.works.entries()) {
     if (operation.pod !== entry.pod || !awaitsCopy(operation)) continue;
@@ -147,10 +159,10 @@ export function onKept(node: Node, pods: PodHost, entry: PodEntry, now: Now, out
 }
 
 /** Fails expired operations, and resends unacknowledged messages for the others. */
-export function onWorksAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function onOperationsAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   const { works } = pods;
   for (let due = works.firstDue(now.monoUs); due !== undefined; due = works.firstDue(now.monoUs))
-    giveUp(node, pods, due, out);
+    expireOperation(node, pods, due, out);
   if (now.monoUs < pods.nextPushUs) return;
   pods.nextPushUs = now.monoUs + node.config.parameters.podPushUs;
   if (works.size === 0) return;
@@ -169,12 +181,12 @@ export function onWorksAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): 
   }
 }
 
-function giveUp(node: Node, pods: PodHost, operation: Operation, out: Outbox): void {
+function expireOperation(node: Node, pods: PodHost, operation: Operation, out: Outbox): void {
   const entry = pods.entries.get(operation.pod);
   if (entry !== undefined) noteSpread(entry, operation);
   if (operation.what !== DELETING || entry === undefined) {
     const detail =
-      operation.what === RULING || operation.what === CONSENTING
+      operation.what === SETTING_POLICY || operation.what === CONSENTING
         ? 'too few pod hosts have confirmed'
         : 'no second holder has confirmed';
     // A read does not change the data, so its outcome is never unknown.
@@ -196,7 +208,7 @@ function giveUp(node: Node, pods: PodHost, operation: Operation, out: Outbox): v
 }
 
 /** Stores a pod's pending changes and then continues the operation. */
-export function goOnWhenStored(
+export function continueWhenStored(
   node: Node,
   pods: PodHost,
   entry: PodEntry,
@@ -206,7 +218,16 @@ export function goOnWhenStored(
 ): void {
   const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq && entry.wanted === entry.copy;
   if (isStored) proceedOperation(node, pods, operation, now, out);
-  else if (queueTask(entry, { what: GO_ON, key: operation.key, to: node.self, boot: 0, n: 0, revision: 0 }))
+  else if (
+    queueTask(entry, {
+      what: CONTINUE_OPERATION,
+      key: operation.key,
+      to: node.self,
+      boot: 0,
+      n: 0,
+      revision: 0,
+    })
+  )
     save(node, entry, out);
   else pods.works.deadlines.set(operation.key, now.monoUs);
 }

@@ -8,16 +8,16 @@ import { isDurablePlace } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
-import { UNHEARD } from '../client/candidates.ts';
-import { joinCopies } from '../replication/merge.ts';
-import { hasSealed, isSealed } from '../replication/exports.ts';
-import { fault, findPlaceFault, GONE, noRoom, refuse, type Fault } from '../errors.ts';
-import { decideGiving, receiptFor, receiptOf } from '../access/reads.ts';
-import { findOpeningFault, giveFound } from '../access/keys.ts';
-import { goneFault, isOver, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
+import { HOSTS_UNKNOWN } from '../client/candidates.ts';
+import { mergeReplicas } from '../replication/merge.ts';
+import { hasCiphertext, isFullyEncrypted } from '../replication/exports.ts';
+import { fault, findPrimaryFault, GONE, noRoom, refuse, type Fault } from '../errors.ts';
+import { authoriseRead, receiptFor, receiptOf } from '../access/reads.ts';
+import { findDecryptFault, sendFound } from '../access/keys.ts';
+import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
 import { baseOf, numberWrite } from '../replication/counters.ts';
 import {
-  countUnheard,
+  countUnreported,
   eligiblePlaces,
   mayHold,
   ownPlace,
@@ -38,10 +38,10 @@ import { addUse } from '../access/receipts.ts';
 import {
   bytesOf,
   DELETING,
-  isHeld,
+  hasLegalHold,
   READING,
   ruleOf,
-  RULING,
+  SETTING_POLICY,
   usedBytes,
   WRITING,
   type PodEntry,
@@ -52,13 +52,13 @@ import {
   MAX_OPEN_SIBLINGS,
   MAX_VERSIONS,
   isSeen,
-  lastOf,
+  currentVersionsOf,
   MAX_VECTOR,
   type Version,
 } from '../../schema/pod-version.ts';
 import { createOperation } from './operations.ts';
-import { goOnWhenStored, isAloneWith } from './progress.ts';
-import { findHeldFault, findWriterFault, openPod } from './write-checks.ts';
+import { continueWhenStored, isAloneWith } from './progress.ts';
+import { findLegalHoldFault, findWriterFault, openPod } from './write-checks.ts';
 import { replyAddressOf } from '../../base/reply-address.ts';
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
@@ -93,7 +93,7 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
   const operation = createOperation(pods, now, envelope, WRITING, pod, write);
   operation.version = version as Operation['version'];
   if (known === null) entry.wanted = withVersion(node, entry, version) as PodEntry['wanted'];
-  goOnWhenStored(node, pods, entry, operation, now, out);
+  continueWhenStored(node, pods, entry, operation, now, out);
 }
 
 function findWriteFault(
@@ -119,7 +119,7 @@ function findWriteFault(
 function findRoomFault(node: Node, pods: PodHost, entry: PodEntry, version: Version): Fault | null {
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   const next = withVersion(node, entry, version);
-  const isOld = next.versions.length > lastOf(next.versions).length;
+  const isOld = next.versions.length > currentVersionsOf(next.versions).length;
   const kept = isOld ? ', with what a legal hold keeps of it' : '';
   if (bytesOf(next) > maxPodBytes)
     return fault(NO_ELIGIBLE_NODE, `a pod may have ${maxPodBytes} bytes here${kept}`);
@@ -127,7 +127,7 @@ function findRoomFault(node: Node, pods: PodHost, entry: PodEntry, version: Vers
     return fault(NO_ELIGIBLE_NODE, `a pod may have ${MAX_VERSIONS} versions${kept}`);
   if (usedBytes(pods) - bytesOf(entry.wanted) + bytesOf(next) > availableBytes)
     return noRoom('there is no room for so many bytes');
-  if (lastOf(next.versions).length > MAX_OPEN_SIBLINGS)
+  if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
     return noRoom('there are too many concurrent versions: read them, and write what is to follow them');
   if (version.context.length >= MAX_VECTOR) return noRoom('too many hosts have taken writes of the pod');
   return null;
@@ -159,7 +159,7 @@ function versionOf(
 function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
   const { writer, writerBoot, n } = version;
   const added = { ...EMPTY_COPY, versions: [version], recent: [{ writer, writerBoot, n }] };
-  return joinCopies(node, baseOf(entry), added as unknown as PodCopy, isHeld(entry.law));
+  return mergeReplicas(node, baseOf(entry), added as unknown as PodCopy, hasLegalHold(entry.law));
 }
 
 /** Handles a read by the owner or by a consented reader (R6.2-1, R6.2-4). */
@@ -170,14 +170,16 @@ export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   // A retry reuses the existing receipt and gets the same versions.
   const wanted = entry?.wanted ?? null;
   const isKnown = wanted !== null && receiptFor(wanted, node.self, envelope) !== undefined;
-  const verdict = decideGiving(node, pods, now, read, envelope, entry, isKnown);
+  const verdict = authoriseRead(node, pods, now, read, envelope, entry, isKnown);
   if (entry === undefined || (verdict !== null && 'code' in verdict)) {
     refuse(node, out, envelope, (verdict as Fault | null) ?? GONE);
     return;
   }
   if (verdict === null) {
-    const shut = hasSealed(entry.copy!) ? findOpeningFault(node, now, read, read.owner, pod, envelope) : null;
-    if (shut === null) giveFound(node, pods, now, out, entry, replyAddressOf(envelope), read);
+    const shut = hasCiphertext(entry.copy!)
+      ? findDecryptFault(node, now, read, read.owner, pod, envelope)
+      : null;
+    if (shut === null) sendFound(node, pods, now, out, entry, replyAddressOf(envelope), read);
     else refuse(node, out, envelope, shut);
     return;
   }
@@ -189,7 +191,7 @@ export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   }
   const operation = createOperation(pods, now, envelope, READING, pod, read);
   operation.read = read as Operation['read'];
-  goOnWhenStored(node, pods, entry, operation, now, out);
+  continueWhenStored(node, pods, entry, operation, now, out);
 }
 
 /** Handles a permanent deletion on all hosts (R6.2-2). Repeating the request reports its progress. */
@@ -211,33 +213,33 @@ export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, en
   else {
     const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
     const entry = learnMetadata(node, pods, now, out, metadata);
-    if (entry !== null) heedWitness(entry, circle);
-    establish(node, pods, now, out, envelope, metadata, DELETING, time);
+    if (entry !== null) addWitnessed(entry, circle);
+    startMetadataUpdate(node, pods, now, out, envelope, metadata, DELETING, time);
   }
 }
 
 /** Adds the hosts that the gateway knows to those that must confirm the deletion. */
-function heedWitness({ witnessed }: PodEntry, circle: readonly Peer[]): void {
+function addWitnessed({ witnessed }: PodEntry, circle: readonly Peer[]): void {
   for (const peer of circle)
     if (!witnessed.includes(peer) && witnessed.length < MAX_KNOWN_HOSTS) witnessed.push(peer);
 }
 
 /** Handles a policy change (R6.1-6). It is in force once no host can still act on the old policy. */
-export function onPodRule(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodPolicy(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { policy, ...time } = envelope.body as PodRule;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
   const entry = pods.entries.get(pod);
   const wrong = findRuleFault(node, pods, now, policy, envelope.origin, entry);
   if (wrong !== null) refuse(node, out, envelope, wrong);
   else
-    establish(
+    startMetadataUpdate(
       node,
       pods,
       now,
       out,
       envelope,
       { pod, policy, deletion: null, book: NO_CONSENT_LOG },
-      RULING,
+      SETTING_POLICY,
       time,
     );
 }
@@ -252,7 +254,7 @@ function findRuleFault(
 ): Fault | null {
   const { terms } = policy;
   if (terms.owner !== origin) return fault(NOT_ADMITTED, 'the policy of a pod is set by its owner');
-  if (entry !== undefined && isOver(entry, now)) return goneFault(node, entry, now);
+  if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   const refusal = findPodPolicyFault(node.pure, policy);
   if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
   const known = entry?.law.policy ?? null;
@@ -262,34 +264,36 @@ function findRuleFault(
       NO_ELIGIBLE_NODE,
       `version ${known.terms.version} of the policy is known: a new one has a higher number`,
     );
-  const unsealed = terms.policy.encryptionRequired ? findOpenFault(node, pods, now, policy, entry) : null;
+  const unsealed = terms.policy.encryptionRequired
+    ? findPlaintextFault(node, pods, now, policy, entry)
+    : null;
   if (unsealed !== null) return unsealed;
   const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
   const isPlace = (place: Place): boolean => isDurablePlace(rule, place.region) && mayHold(rule, place);
   if (placesOf(node, pods.peerHosts, now).some(isPlace)) return null;
-  return countUnheard(node, pods.peerHosts) > 0
-    ? fault(NOT_READY, UNHEARD)
+  return countUnreported(node, pods.peerHosts) > 0
+    ? fault(NOT_READY, HOSTS_UNKNOWN)
     : fault(NO_ELIGIBLE_NODE, 'no pod host of this cluster lies where the policy allows it');
 }
 
 /** Returns why a policy that requires encryption cannot be set yet, or null. */
-function findOpenFault(
+function findPlaintextFault(
   node: Node,
   pods: PodHost,
   now: Now,
   policy: PodPolicy,
   entry: PodEntry | undefined,
 ): Fault | null {
-  const held = findHeldFault(policy, entry);
+  const held = findLegalHoldFault(policy, entry);
   if (held !== null) return held;
   const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
   // This host's replica will be dropped and receives no encrypted writes, so it may be stale.
-  if (!isSealed(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
+  if (!isFullyEncrypted(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
     return fault(
       NO_CAPABLE_NODE,
       'this host is not to hold the pod then, so others know whether it is sealed',
     );
-  if (!isSealed(entry?.wanted ?? null))
+  if (!isFullyEncrypted(entry?.wanted ?? null))
     return fault(
       NO_ELIGIBLE_NODE,
       'the pod has open contents: write what is to follow them under this policy first, which seals it',
@@ -302,14 +306,14 @@ function findOpenFault(
   const [first] = eligiblePlaces(node, pods.peerHosts, now, entry.pod, before);
   // If the cluster cannot satisfy the policy, the first host rejects writes but still counts as the primary.
   const isFirst =
-    findPlaceFault(node, pods, now, entry.pod, before) === null ||
-    (first?.peer === node.self && countUnheard(node, pods.peerHosts) === 0);
+    findPrimaryFault(node, pods, now, entry.pod, before) === null ||
+    (first?.peer === node.self && countUnreported(node, pods.peerHosts) === 0);
   return isFirst
     ? null
     : fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, so nobody can tell whether it is sealed');
 }
 
-function establish(
+function startMetadataUpdate(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -326,6 +330,6 @@ function establish(
   }
   const operation = createOperation(pods, now, envelope, what, metadata.pod, time);
   operation.lawVersion = metadata.policy?.terms.version ?? 0;
-  if (what === RULING) operation.said = `${operation.lawVersion}`;
-  goOnWhenStored(node, pods, entry, operation, now, out);
+  if (what === SETTING_POLICY) operation.said = `${operation.lawVersion}`;
+  continueWhenStored(node, pods, entry, operation, now, out);
 }

@@ -6,9 +6,9 @@ import { findPodPolicyFault } from '../../schema/pod-documents.ts';
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { fault, findPlaceFault, GONE, noRoom, type Fault } from '../errors.ts';
-import { isSealed } from '../replication/exports.ts';
-import { goneFault, isOver, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
+import { fault, findPrimaryFault, GONE, noRoom, type Fault } from '../errors.ts';
+import { isFullyEncrypted } from '../replication/exports.ts';
+import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
 import type { PodMetadata } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 
@@ -26,18 +26,18 @@ export function findWriterFault(
   if (policy.terms.owner !== origin) return fault(NOT_ADMITTED, 'a pod is written by its owner');
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
     return fault(DEADLINE_EXCEEDED, 'it was to be written earlier');
-  if (entry !== undefined && isOver(entry, now)) return goneFault(node, entry, now);
+  if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   const refusal = findPodPolicyFault(node.pure, policy);
   if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
   if ((entry?.law.policy?.terms.version ?? 0) > policy.terms.version)
     return fault(NO_ELIGIBLE_NODE, 'a newer policy of the pod is known: write under that one');
-  return findHeldFault(policy, entry);
+  return findLegalHoldFault(policy, entry);
 }
 
 /** Rejects a policy that requires encryption while its legal hold would preserve plaintext. */
-export function findHeldFault({ terms }: PodPolicy, entry: PodEntry | undefined): Fault | null {
+export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undefined): Fault | null {
   const { encryptionRequired, retention } = terms.policy;
-  if (!encryptionRequired || !retention.legalHold || isSealed(entry?.wanted ?? null)) return null;
+  if (!encryptionRequired || !retention.legalHold || isFullyEncrypted(entry?.wanted ?? null)) return null;
   return fault(
     NO_ELIGIBLE_NODE,
     'a legal hold keeps open contents of the pod: it cannot be sealed while the hold lasts',
@@ -57,6 +57,6 @@ export function openPod(
   const entry = learnMetadata(node, pods, now, out, metadata);
   if (entry === null) return noRoom('there is no room for another pod');
   const rule = ruleOf(entry.law);
-  if (rule === null || isOver(entry, now)) return GONE;
-  return findPlaceFault(node, pods, now, pod, rule) ?? entry;
+  if (rule === null || isDeletedOrExpired(entry, now)) return GONE;
+  return findPrimaryFault(node, pods, now, pod, rule) ?? entry;
 }

@@ -43,7 +43,7 @@ export function baseOf({ wanted, counted }: PodEntry): PodCopy | null {
 }
 
 /** Saves this host's counters before its replica is erased. */
-export function keepCounts(node: Node, entry: PodEntry, copy: PodCopy): void {
+export function saveCounters(node: Node, entry: PodEntry, copy: PodCopy): void {
   const held = { ...entry, wanted: copy as PodEntry['copy'] };
   const own = [
     { under: WRITES, ...numberWrite(node, held, []) },
@@ -54,7 +54,7 @@ export function keepCounts(node: Node, entry: PodEntry, copy: PodCopy): void {
 }
 
 /** Restarts lost counters in an unused epoch. */
-export function countAnew({ self, epoch }: Node, entry: PodEntry, now: Now): void {
+export function resetCounters({ self, epoch }: Node, entry: PodEntry, now: Now): void {
   const later = Math.max(epoch + 1, Math.floor(now.wallUs / 1_000_000));
   entry.counted = [WRITES, RECEIPTS].map((under) => ({ under, host: self, epoch: later, uses: 0 }));
 }

@@ -1,13 +1,13 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Node } from '../node.ts';
 import { hasLease } from '../metadata/lease.ts';
-import { isOver } from '../metadata/metadata.ts';
+import { isDeletedOrExpired } from '../metadata/metadata.ts';
 import { mayHold, type Place } from './placement.ts';
 import type { PodCopy } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 
 /** Returns true if every version is encrypted. */
-export function isSealed(copy: PodCopy | null): boolean {
+export function isFullyEncrypted(copy: PodCopy | null): boolean {
   return (copy?.versions ?? []).every(({ content }) => content.keyId !== 0);
 }
 
@@ -19,13 +19,13 @@ export const SEALED_FROM_AGENTS =
 export const SEALED_AT_HOST = 'the data are sealed, and what an agent makes of them lies open on a disk';
 
 /** Returns true if any version is encrypted. */
-export function hasSealed({ versions }: PodCopy): boolean {
+export function hasCiphertext({ versions }: PodCopy): boolean {
   return versions.some(({ content }) => content.keyId !== 0);
 }
 
 /** Returns true if a replica has plaintext that its policy now forbids. It is never replicated (R6.1-3, R6.1-4). */
-export function isToSeal({ law, copy }: PodEntry): boolean {
-  return law.policy?.terms.policy.encryptionRequired === true && !isSealed(copy);
+export function awaitsEncryption({ law, copy }: PodEntry): boolean {
+  return law.policy?.terms.policy.encryptionRequired === true && !isFullyEncrypted(copy);
 }
 
 /** Returns true if a replica or key may go to `place` (R6.1-2, R6.1-3). Until `byWallUs`, no lease is needed. */
@@ -37,7 +37,7 @@ export function mayExport(
   place: Place | undefined,
   byWallUs: number,
 ): boolean {
-  return !isToSeal(entry) && mayOffer(node, pods, entry, now, place, byWallUs);
+  return !awaitsEncryption(entry) && mayOffer(node, pods, entry, now, place, byWallUs);
 }
 
 /** Like `mayExport`, for data that reveals no contents: checksums, version numbers and receipts. */
@@ -51,7 +51,8 @@ export function mayOffer(
 ): boolean {
   const rule = ruleOf(entry.law);
   if (pods.isQuarantined) return false;
-  if (rule === null || place === undefined || isOver(entry, now) || !pods.isCircleStored) return false;
+  if (rule === null || place === undefined || isDeletedOrExpired(entry, now) || !pods.isCircleStored)
+    return false;
   return mayHold(rule, place) && (hasLease(node, pods, now) || now.wallUs < byWallUs);
 }
 

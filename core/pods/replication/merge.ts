@@ -1,10 +1,10 @@
 import type { Node } from '../node.ts';
-import { joinAccounts } from '../access/receipts.ts';
+import { mergeReceipts } from '../access/receipts.ts';
 import { MAX_RECENT, type PodCopy, type WriteId } from '../../schema/pod-records.ts';
-import { joinVersions } from '../../schema/pod-version.ts';
+import { mergeVersions } from '../../schema/pod-version.ts';
 
 /** Merges two replicas of a pod. This is a CRDT merge, except for the list of recent writes. */
-export function joinCopies(
+export function mergeReplicas(
   node: Pick<Node, 'pure'>,
   left: PodCopy | null,
   right: PodCopy,
@@ -12,17 +12,17 @@ export function joinCopies(
 ): PodCopy {
   const { pure } = node;
   const own = left?.versions ?? [];
-  const versions = joinVersions(pure, own, right.versions, isHeld);
+  const versions = mergeVersions(pure, own, right.versions, isHeld);
   const hasNews = versions.some((version) => !isAmong(own, version));
   return {
     versions,
-    recent: joinRecent(left?.recent ?? [], right.recent, hasNews),
-    ...joinAccounts(pure, left, right),
+    recent: mergeRecent(left?.recent ?? [], right.recent, hasNews),
+    ...mergeReceipts(pure, left, right),
   };
 }
 
 /** Merges the recent write ids, oldest first. Ids from a stale replica must not push out newer ones. */
-function joinRecent(own: readonly WriteId[], told: readonly WriteId[], hasNews: boolean): WriteId[] {
+function mergeRecent(own: readonly WriteId[], told: readonly WriteId[], hasNews: boolean): WriteId[] {
   const common = told.findIndex((write) => isAmong(own, write));
   const earlier = common >= 0 ? common : hasNews ? 0 : told.length;
   const later = told.slice(earlier).filter((write) => !isAmong(own, write));

@@ -55,7 +55,7 @@ export function placesOfPeerHosts(peerHosts: PeerHosts, now: Now): Place[] {
 }
 
 /** Counts the pod hosts that have not reported their region, and so might be eligible. */
-export function countUnheard(node: Node, peerHosts: PeerHosts): number {
+export function countUnreported(node: Node, peerHosts: PeerHosts): number {
   const isUnheard = (peer: Peer): boolean => (peerHosts.get(peer)?.region ?? '') === '';
   return membersOf(node, 'pod-host').filter(
     (peer) => peer !== node.self && memberStateOf(node, peer) !== LEFT && isUnheard(peer),
@@ -84,7 +84,7 @@ export function mayHaveKey({ level, seals }: Place): boolean {
 }
 
 /** Returns true if an eligible host may also be the primary. */
-export function mayLead(rule: PlaceRule, { region, level }: Place): boolean {
+export function mayBePrimary(rule: PlaceRule, { region, level }: Place): boolean {
   return isDurablePlace(rule, region) && mayDo(level, 'hold-primary');
 }
 
@@ -98,7 +98,7 @@ export function mayBeSecond(rule: PlaceRule, place: Place, isSealed: boolean): b
  * not have the key come last, because their replicas are useless once the key is lost.
  */
 function tierOf(rule: PlaceRule, place: Place): number {
-  if (mayLead(rule, place)) return 0;
+  if (mayBePrimary(rule, place)) return 0;
   return (isDurablePlace(rule, place.region) ? 1 : 2) + (rule.isSealed && !mayHaveKey(place) ? 2 : 0);
 }
 
@@ -176,7 +176,7 @@ export function holdersFor(node: Node, { peerHosts }: PodHost, entry: PodEntry, 
 }
 
 /** Returns the hosts to send a receipt to: the other holders, plus the next live host if none is alive (R6.2-4). */
-export function witnessesFor(node: Node, pods: PodHost, entry: PodEntry, now: Now): Place[] {
+export function receiptHoldersFor(node: Node, pods: PodHost, entry: PodEntry, now: Now): Place[] {
   const { peerHosts } = pods;
   const others = holdersFor(node, pods, entry, now).filter(({ peer }) => peer !== node.self);
   const rule = holdersRuleOf(entry);

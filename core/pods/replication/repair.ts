@@ -5,42 +5,42 @@ import type { KeysDestroyed } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { confirmedTime } from '../metadata/absence.ts';
 import { hasLease } from '../metadata/lease.ts';
-import { isOver, letGo, save } from '../metadata/metadata.ts';
-import { noteAstray, notePlacement } from '../notes.ts';
+import { isDeletedOrExpired, dropReplica, save } from '../metadata/metadata.ts';
+import { noteMisplaced, notePlacement } from '../notes.ts';
 import { holdersFor } from './placement.ts';
-import { entriesInOrder, holdersRuleOf, isHeld, type PodEntry, type PodHost } from '../state.ts';
-import { lastOf } from '../../schema/pod-version.ts';
-import { AGAIN_US, isToLetGo, pushEntry } from './replication.ts';
+import { entriesInOrder, holdersRuleOf, hasLegalHold, type PodEntry, type PodHost } from '../state.ts';
+import { currentVersionsOf } from '../../schema/pod-version.ts';
+import { RESEND_US, mayDropReplica, pushEntry } from './replication.ts';
 
 /** Maximum pods repaired per step. */
-const MAX_A_ROUND = 256;
+const MAX_PER_ROUND = 256;
 
 /** Repairs a batch of pods: replicates each to its intended holders, then erases it here if this host is not one. */
 export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   if (now.monoUs < pods.nextRepairUs) return;
   const { podRepairUs, podPushUs } = node.config.parameters;
-  const next = entriesInOrder(pods, pods.repairedTo, MAX_A_ROUND + 1);
-  const some = next.slice(0, MAX_A_ROUND);
+  const next = entriesInOrder(pods, pods.repairedTo, MAX_PER_ROUND + 1);
+  const some = next.slice(0, MAX_PER_ROUND);
   const isLast = some.length === next.length;
   pods.repairedTo = isLast ? '' : some[some.length - 1].pod;
   pods.nextRepairUs = now.monoUs + (isLast ? podRepairUs : podPushUs);
   for (const entry of some) {
     forgetFormerHolders(node, pods, entry, now);
     const isHeld = entry.wanted !== null || entry.keys.length > 0;
-    if (isHeld && isToErase(node, pods, entry, now)) letGo(node, pods, entry, out);
+    if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(node, pods, entry, out);
     else if (
       entry.wanted === entry.copy &&
       isHeld &&
       // A departing host always reconfirms, because the other holders may have started to leave too.
-      ((isDeparting(node) && entry.copy !== null) || isToLetGo(node, pods, entry, now))
+      ((isDeparting(node) && entry.copy !== null) || mayDropReplica(node, pods, entry, now))
     )
-      partWith(node, pods, entry, now, out);
+      reconfirmHolders(node, pods, entry, now, out);
     else {
       if (!pods.isQuarantined) dropSuperseded(entry);
       pushEntry(node, pods, entry, now, out);
     }
     const rule = holdersRuleOf(entry);
-    noteAstray(node, entry, now, out);
+    noteMisplaced(node, entry, now, out);
     if (entry.copy !== null && rule !== null)
       notePlacement(node, pods, entry, holdersFor(node, pods, entry, now), now, out);
     const isUnsaved = entry.wanted !== entry.copy || entry.storedLawSeq !== entry.lawSeq;
@@ -55,23 +55,26 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
  * extend retention (R6.1-5), or after waiting `podMoveUs` for one. Unconfirmed clock jumps do not count. Nothing
  * expires in quarantine, where the host may have missed a legal hold (R6.2-2).
  */
-function isToErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): boolean {
+function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): boolean {
   if (pods.isQuarantined) return entry.law.deletion !== null;
   const now = confirmedTime(pods, clock);
-  if (!isOver(entry, now)) return false;
+  if (!isDeletedOrExpired(entry, now)) return false;
   if (entry.law.deletion !== null || hasLease(node, pods, now)) return true;
   const { podMoveUs } = node.config.parameters;
-  return now.monoUs >= pods.readyUs + podMoveUs && isOver(entry, { ...now, wallUs: now.wallUs - podMoveUs });
+  return (
+    now.monoUs >= pods.readyUs + podMoveUs &&
+    isDeletedOrExpired(entry, { ...now, wallUs: now.wallUs - podMoveUs })
+  );
 }
 
 /** Requests fresh confirmations before this replica is erased. A holder may since have lost its disk or left. */
-function partWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+function reconfirmHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
   if (entry.copy === null) {
-    letGo(node, pods, entry, out);
+    dropReplica(node, pods, entry, out);
     return;
   }
   // Never move `toldUs` forward, or an idle host, which is asked rarely, would never be due.
-  const agoUs = Math.max(0, now.monoUs - AGAIN_US);
+  const agoUs = Math.max(0, now.monoUs - RESEND_US);
   for (const [peer, other] of entry.others)
     entry.others.set(peer, { ...other, toldUs: Math.min(other.toldUs, agoUs) });
   // A new revision invalidates confirmations that are still in flight.
@@ -91,8 +94,8 @@ function forgetFormerHolders(node: Node, pods: PodHost, entry: PodEntry, now: No
 /** Drops overwritten versions after a legal hold ends. The caller stores the change. */
 function dropSuperseded(entry: PodEntry): void {
   const { law, copy, wanted } = entry;
-  if (copy === null || wanted !== copy || isHeld(law)) return;
-  const versions = lastOf(copy.versions);
+  if (copy === null || wanted !== copy || hasLegalHold(law)) return;
+  const versions = currentVersionsOf(copy.versions);
   if (versions.length < copy.versions.length) entry.wanted = { ...copy, versions };
 }
 
@@ -106,7 +109,9 @@ export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox
   entry.keys = [];
   // Data that arrived during key destruction may exist only here.
   const isSettled = entry.wanted === entry.copy;
-  const isToGo = isOver(entry, confirmedTime(pods, now)) || (isSettled && isToLetGo(node, pods, entry, now));
+  const isToGo =
+    isDeletedOrExpired(entry, confirmedTime(pods, now)) ||
+    (isSettled && mayDropReplica(node, pods, entry, now));
   if (!isToGo) return;
   entry.wanted = null;
   save(node, entry, out);

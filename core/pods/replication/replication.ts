@@ -10,17 +10,17 @@ import { reply, send } from '../../base/send.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { isSealed, isToSeal, mayExport, mayOffer, waitingUntil } from './exports.ts';
+import { isFullyEncrypted, awaitsEncryption, mayExport, mayOffer, waitingUntil } from './exports.ts';
 import { keysOf, pushKeys } from '../access/keys.ts';
-import { hasLease, mayTakeIn } from '../metadata/lease.ts';
+import { hasLease, mayAcceptReplica } from '../metadata/lease.ts';
 import {
-  isOver,
+  isDeletedOrExpired,
   learnMetadata,
-  letGo,
+  dropReplica,
   NO_CONSENT_LOG,
   queueTask,
   save,
-  tellTask,
+  replyTask,
 } from '../metadata/metadata.ts';
 import { baseOf } from './counters.ts';
 import { noteDeclined } from '../notes.ts';
@@ -35,7 +35,7 @@ import {
   mayHaveKey,
   mayHold,
   ownPlace,
-  witnessesFor,
+  receiptHoldersFor,
   type Place,
 } from './placement.ts';
 import {
@@ -51,20 +51,20 @@ import {
 import {
   bytesOf,
   holdersRuleOf,
-  isHeld,
-  createOther,
+  hasLegalHold,
+  createReplicaPeer,
   fingerprintOf,
   ruleOf,
-  TELL_KEPT,
+  ACK_REPLICA,
   usedBytes,
   type PodEntry,
   type PodHost,
 } from '../state.ts';
-import { joinCopies } from './merge.ts';
+import { mergeReplicas } from './merge.ts';
 import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
 
 /** Retry interval for an unacknowledged replica or offer. */
-export const AGAIN_US = 1_000_000;
+export const RESEND_US = 1_000_000;
 
 /** Sends a pod to the intended holders that have not acknowledged its current revision. */
 export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
@@ -81,18 +81,18 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
   const isUsed = pods.works.entries().some(({ pod, read }) => pod === entry.pod && read !== null);
   const targets =
     byWallUs === 0
-      ? (isUsed ? witnessesFor : holdersFor)(node, pods, entry, now).filter(isAway)
+      ? (isUsed ? receiptHoldersFor : holdersFor)(node, pods, entry, now).filter(isAway)
       : eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule)
           .filter(isAway)
           .sort((left, right) => priorityOf(right) - priorityOf(left))
           .slice(0, node.config.parameters.podCopies - 1);
   // Idle hosts are retried rarely, unless a write is waiting or no other host can take a reader's receipt.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
-  if (entry.copy !== null) pushCopy(node, pods, entry, now, out, targets, byWallUs, isUrgent);
+  if (entry.copy !== null) pushReplica(node, pods, entry, now, out, targets, byWallUs, isUrgent);
   pushKeys(node, pods, entry, now, out, targets, byWallUs);
 }
 
-function pushCopy(
+function pushReplica(
   node: Node,
   pods: PodHost,
   entry: PodEntry,
@@ -108,16 +108,16 @@ function pushCopy(
     // Recheck confirmed holders periodically. A host that briefly left the cluster drops its replica silently.
     const isSure = other !== undefined && other.revision >= entry.revision;
     const isResting = isSure || (!isUrgent && isIdle(node, entry, now, peer));
-    const restUs = isResting ? node.config.parameters.podRepairAfterUs : AGAIN_US;
+    const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
     if (other !== undefined && (now.monoUs - other.toldUs < restUs || (isSure && byWallUs > 0))) continue;
     if (!mayOffer(node, pods, entry, now, place, byWallUs)) continue;
-    const known = other ?? createOther();
-    const idleUs = isSure || isToSeal(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
+    const known = other ?? createReplicaPeer();
+    const idleUs = isSure || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
     entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
-    if (byWallUs > 0 && !isToSeal(entry)) sendCopy(node, entry, out, peer, byWallUs);
+    if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(node, entry, out, peer, byWallUs);
     else {
       const { pod, revision, print, contents } = entry;
-      const writes = isToSeal(entry) ? entry.copy!.versions.map(({ dot }) => dot) : null;
+      const writes = awaitsEncryption(entry) ? entry.copy!.versions.map(({ dot }) => dot) : null;
       const body: PodOffer = { pod, revision, print, contents, writes };
       send(node, out, POD_OFFER, peer, body);
     }
@@ -125,7 +125,7 @@ function pushCopy(
 }
 
 /** @param isWhole false to send only receipts and counters, without the versions */
-function sendCopy(
+function sendReplica(
   node: Node,
   entry: PodEntry,
   out: Outbox,
@@ -151,28 +151,28 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   }
   // Receipts without versions are useful only if this host has a replica and is not erasing it.
   const isOfUse = copy.versions.length > 0 || (entry.copy !== null && entry.wanted !== null);
-  const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isSealed(copy));
+  const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isFullyEncrypted(copy));
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
   if (!isFit || !mayKeep(node, pods, entry, now, isAsked)) {
-    const why = isFit ? reasonNotKept(node, entry, now) : 'the replica is plaintext but must be encrypted';
+    const why = isFit ? reasonDeclined(node, entry, now) : 'the replica is plaintext but must be encrypted';
     noteDeclined(node, out, pod, envelope.from, why);
     answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
     return;
   }
-  const joined = joinCopies(node, baseOf(entry), copy, isHeld(entry.law));
+  const joined = mergeReplicas(node, baseOf(entry), copy, hasLegalHold(entry.law));
   if (entry.copy !== null && entry.storing === 0 && fingerprintOf(node, joined) === entry.print) {
     answer(node, out, envelope, pod, revision, KEPT, entry);
     // Send the newer version back, because no other host may do so. Skip a sender that is about to drop its replica.
     const isOld = copy.versions.length > 0 && fingerprintOf(node, copy) !== entry.print;
     const known = { ...entry, copy: copy as PodEntry['copy'] };
     const place = holdersFor(node, pods, known, now).find(({ peer }) => peer === envelope.from);
-    if (isOld && mayExport(node, pods, entry, now, place, 0)) sendCopy(node, entry, out, envelope.from, 0);
+    if (isOld && mayExport(node, pods, entry, now, place, 0)) sendReplica(node, entry, out, envelope.from, 0);
     return;
   }
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   const addedBytes = bytesOf(joined) - bytesOf(entry.wanted);
   const isRoom = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
-  const task = tellTask(TELL_KEPT, envelope.from, envelope.originBoot, envelope.n, revision);
+  const task = replyTask(ACK_REPLICA, envelope.from, envelope.originBoot, envelope.n, revision);
   if (!isRoom || !queueTask(entry, task)) {
     const why = isRoom ? 'the disk queue is full' : `no space for ${bytesOf(joined)} bytes`;
     noteDeclined(node, out, pod, envelope.from, why);
@@ -186,13 +186,13 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
 /** Returns true if the policy allows a replica here and this host's metadata is current. */
 function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: boolean): boolean {
   const rule = ruleOf(entry.law);
-  if (rule === null || isOver(entry, now)) return false;
-  return mayHold(rule, ownPlace(node, now)) && mayTakeIn(node, pods, now, isAsked);
+  if (rule === null || isDeletedOrExpired(entry, now)) return false;
+  return mayHold(rule, ownPlace(node, now)) && mayAcceptReplica(node, pods, now, isAsked);
 }
 
-function reasonNotKept(node: Node, entry: PodEntry, now: Now): string {
+function reasonDeclined(node: Node, entry: PodEntry, now: Now): string {
   const rule = ruleOf(entry.law);
-  if (rule === null || isOver(entry, now)) return 'the pod was deleted or has expired';
+  if (rule === null || isDeletedOrExpired(entry, now)) return 'the pod was deleted or has expired';
   if (node.pods!.isQuarantined) return 'this host is in quarantine';
   const { region } = node.config.manifest;
   const own = ownPlace(node, now);
@@ -230,7 +230,8 @@ function knowsAll(
 ): boolean {
   const isKnown = (write: Dot): boolean =>
     versions.some(
-      ({ dot, context }) => compareDots(pure, dot, write) === 0 || (!isHeld(law) && isSeen(context, write)),
+      ({ dot, context }) =>
+        compareDots(pure, dot, write) === 0 || (!hasLegalHold(law) && isSeen(context, write)),
     );
   return writes !== null && writes.every(isKnown);
 }
@@ -271,7 +272,7 @@ export function onPodKept(
   const isKeyOnly = revision === 0 && entry.copy !== null;
   const hadCopy = other.revision >= entry.revision;
   // A host that has answered may be sent the next revision at once.
-  const toldUs = isSure && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
+  const toldUs = isSure && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - RESEND_US) : other.toldUs;
   const idleUs = isSure && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
   entry.others.set(envelope.from, { ...other, revision: surely, toldUs, idleUs, keys: [...keys] });
   const place = placesOfPeerHosts(pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
@@ -279,8 +280,8 @@ export function onPodKept(
   if (isSure) {
     if (place !== undefined) pushKeys(node, pods, entry, now, out, [place], byWallUs);
     const isSettled = entry.copy !== null && entry.wanted === entry.copy;
-    if (isSettled && isConfirmedSince(entry, other.toldUs) && isToLetGo(node, pods, entry, now)) {
-      letGo(node, pods, entry, out);
+    if (isSettled && isConfirmedSince(entry, other.toldUs) && mayDropReplica(node, pods, entry, now)) {
+      dropReplica(node, pods, entry, out);
       if (entry.wanted === null) save(node, entry, out);
     }
     return entry;
@@ -290,14 +291,14 @@ export function onPodKept(
   const isWhole = keeping === WANTED || revision !== entry.revision;
   const mayGo = isWhole ? mayExport : mayOffer;
   if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
-    sendCopy(node, entry, out, envelope.from, byWallUs, isWhole);
+    sendReplica(node, entry, out, envelope.from, byWallUs, isWhole);
   return null;
 }
 
-/** Returns true if all confirmations date from `sinceUs` or later. Otherwise `partWith` requests new ones. */
+/** Returns true if all confirmations date from `sinceUs` or later. Otherwise `reconfirmHolders` requests new ones. */
 function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): boolean {
   return [...others.values()].every(
-    (other) => other.revision < revision || other.toldUs + AGAIN_US >= sinceUs,
+    (other) => other.revision < revision || other.toldUs + RESEND_US >= sinceUs,
   );
 }
 
@@ -305,7 +306,7 @@ function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): bool
  * Returns true if this host may erase its replica: the intended holders have it and its keys. A replica that the policy
  * forbids here does not wait for idle holders.
  */
-export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
+export function mayDropReplica(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
   const rule = holdersRuleOf(entry);
   if (rule === null || pods.isQuarantined) return false;
   const holders = holdersFor(node, pods, entry, now);

@@ -1,23 +1,23 @@
 import { ALL_VERSIONS, type PodFound, type PodRead } from '../../schema/pod-records.ts';
 import type { Node } from '../node.ts';
-import { isSealed } from './exports.ts';
-import { joinCopies } from './merge.ts';
+import { isFullyEncrypted } from './exports.ts';
+import { mergeReplicas } from './merge.ts';
 
 /**
  * Returns true for a stray replica: plaintext under a policy that requires encryption. It cannot be replicated or
  * dropped, and may get no updates. It may be stale or hold unique data, so reads merge it with another replica.
  */
 export function isStray({ policy, copy }: PodFound): boolean {
-  return policy.terms.policy.encryptionRequired && !isSealed(copy);
+  return policy.terms.policy.encryptionRequired && !isFullyEncrypted(copy);
 }
 
 /** Merges a stray replica with the next host's reply. */
-export function joinFound(node: Node, { plan }: PodRead, stray: PodFound, next: PodFound): PodFound {
+export function mergeFound(node: Node, { plan }: PodRead, stray: PodFound, next: PodFound): PodFound {
   const isNew = ({ keyId }: PodFound['keys'][number]): boolean =>
     stray.keys.every((key) => key.keyId !== keyId);
   return {
     policy: stray.policy.terms.version > next.policy.terms.version ? stray.policy : next.policy,
-    copy: joinCopies(node, stray.copy, next.copy, plan === ALL_VERSIONS) as PodFound['copy'],
+    copy: mergeReplicas(node, stray.copy, next.copy, plan === ALL_VERSIONS) as PodFound['copy'],
     keys: [...stray.keys, ...next.keys.filter(isNew)],
     leftUs: next.leftUs,
   };

@@ -9,7 +9,7 @@ import {
   type ErrorName,
 } from '../../../core/schema/outcomes.ts';
 import { INVALID_REQUEST_CODES } from '../../inference/task.ts';
-import type { Ending } from '../gateway-user.ts';
+import type { RequestOutcome } from '../gateway-user.ts';
 import { STATUS } from '../http-replies.ts';
 
 export class ApiError extends Error {
@@ -65,7 +65,7 @@ export function sendApiError(response: Response, error: ApiError): void {
 }
 
 /** Translates a request that ended without an answer. */
-export function errorOfEnding({ code, refused, question }: Ending, hasStreamed: boolean): ApiError {
+export function errorOfEnding({ code, refused, question }: RequestOutcome, hasStreamed: boolean): ApiError {
   const name = ERROR_CODES[code] ?? 'INTERNAL';
   const detail = refused?.detail ?? '';
   if (name === 'UNKNOWN_MODEL') return unknownModel(question.model);

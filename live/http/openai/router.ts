@@ -12,7 +12,7 @@ import { nameOf, requestIdOf } from '../http-replies.ts';
 import { describeBodyError, jsonReader } from '../json-body.ts';
 import type { Metrics } from '../metrics.ts';
 import { beganMsOf, type OpenRequests } from '../open-requests.ts';
-import { readTerms, type Terms } from '../ask-request.ts';
+import { readPlacementTerms, type PlacementTerms } from '../ask-request.ts';
 import { ApiError, errorOfEnding, sendApiError, unknownModel } from './errors.ts';
 import { readChatRequest, readCompletionRequest, readEmbeddingRequest, type ApiRequest } from './requests.ts';
 import { ApiResponse } from './responses.ts';
@@ -118,13 +118,13 @@ function serve(
 }
 
 /** Without headers, a request stays in the gateway's region and goes only to nodes of `community` trust or better. */
-function readHeaders(request: Request, homeRegion: string): Terms {
+function readHeaders(request: Request, homeRegion: string): PlacementTerms {
   const regions = request
     .get(REGIONS_HEADER)
     ?.split(',')
     .map((region) => region.trim()) ?? [homeRegion];
   const trust = request.get(TRUST_HEADER) ?? COMMUNITY;
-  const terms = readTerms(/^\d$/.test(String(trust)) ? Number(trust) : trust, regions);
+  const terms = readPlacementTerms(/^\d$/.test(String(trust)) ? Number(trust) : trust, regions);
   if (typeof terms !== 'string') return terms;
   const header = terms.startsWith('regions') ? REGIONS_HEADER : TRUST_HEADER;
   throw new ApiError(400, 'invalid_value', terms.replace(/^\w+/, header), { param: header });

@@ -3,7 +3,7 @@ import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../scen
 import type { ResolvedFault, ResolvedFlap } from '../../scenario/faults/resolved-faults.ts';
 
 /** The targets and the time window for random faults. */
-export interface Ground {
+export interface FaultTargets {
   readonly clusters: readonly ResolvedCluster[];
   readonly nodes: readonly ResolvedNode[];
   /** True if agents read other people's pods. Otherwise there are no consents to forge. */
@@ -23,20 +23,20 @@ export interface Focus {
   readonly nodes: readonly string[];
 }
 
-export function groundOf(
+export function faultTargetsOf(
   { clusters, nodes, agents = [] }: ResolvedScenario,
-  { fromUs, untilUs }: Pick<Ground, 'fromUs' | 'untilUs'>,
-): Ground {
+  { fromUs, untilUs }: Pick<FaultTargets, 'fromUs' | 'untilUs'>,
+): FaultTargets {
   const hasPodUsers = agents.some(({ pods = 0 }) => pods > 0);
   const tellers = clusters.flatMap(({ governance }) => governance?.tellers ?? []);
   return { clusters, nodes, hasPodUsers, tellers, fromUs, untilUs };
 }
 
 /** One fault, or a fault together with another that exposes its effect. */
-export type Misfortune = readonly ResolvedFault[];
+export type FaultGroup = readonly ResolvedFault[];
 
 /** The generator of one kind of fault. It returns null if the scenario has no possible target. */
-export type Draw = (ground: Ground) => fc.Arbitrary<Misfortune> | null;
+export type FaultGenerator = (ground: FaultTargets) => fc.Arbitrary<FaultGroup> | null;
 
 export const MS_US = 1_000;
 const MOST_LENGTH_MS = 60_000;
@@ -49,7 +49,7 @@ export interface Span {
 /** Maximum delay between a focus time and the start of a fault. */
 const NEAR_MS = 8_000;
 
-export function momentOf({ fromUs, untilUs, focus }: Ground): fc.Arbitrary<number> {
+export function momentOf({ fromUs, untilUs, focus }: FaultTargets): fc.Arbitrary<number> {
   if (focus !== undefined)
     return fc
       .tuple(fc.constantFrom(...focus.momentsUs), fc.nat(NEAR_MS))
@@ -57,7 +57,7 @@ export function momentOf({ fromUs, untilUs, focus }: Ground): fc.Arbitrary<numbe
   return fc.nat(Math.max(0, Math.floor((untilUs - fromUs) / MS_US) - 2)).map((ms) => fromUs + ms * MS_US);
 }
 
-export function spanOf(ground: Ground): fc.Arbitrary<Span> {
+export function spanOf(ground: FaultTargets): fc.Arbitrary<Span> {
   return fc.tuple(momentOf(ground), fc.integer({ min: 1, max: MOST_LENGTH_MS })).map(([atUs, lengthMs]) => ({
     atUs,
     untilUs: Math.max(atUs + 1, Math.min(atUs + lengthMs * MS_US, ground.untilUs)),
@@ -70,7 +70,7 @@ export function placeIn({ atUs, untilUs }: Span, placePpm: number): number {
 }
 
 /** Samples a span. One in five also flaps on and off. */
-export function turnsOf(ground: Ground): fc.Arbitrary<Span & { readonly flap?: ResolvedFlap }> {
+export function flappingSpanOf(ground: FaultTargets): fc.Arbitrary<Span & { readonly flap?: ResolvedFlap }> {
   const turn = quantilesOf(100 * MS_US, 10_000 * MS_US);
   const flap = fc.tuple(turn, turn).map(([onUs, offUs]) => ({ flap: { onUs, offUs } }));
   const steady: fc.Arbitrary<{ readonly flap?: ResolvedFlap }> = fc.constant({});
@@ -87,7 +87,10 @@ export function quantilesOf(min: number, max: number): fc.Arbitrary<number[]> {
 }
 
 /** Samples up to a fifth of the nodes of a type, or of all nodes. Returns null if there are none. */
-export function nodesOf({ nodes, focus }: Ground, type: string | null = null): fc.Arbitrary<string[]> | null {
+export function nodesOf(
+  { nodes, focus }: FaultTargets,
+  type: string | null = null,
+): fc.Arbitrary<string[]> | null {
   const able = nodes.filter(({ types }) => type === null || types.includes(type)).map(({ name }) => name);
   if (able.length === 0) return null;
   const near = able.filter((name) => focus?.nodes.includes(name));

@@ -91,7 +91,7 @@ const [IS_CHANGED, VALUE, AT_ALL] = [1, 2, 3];
 const ONE_IN = 5;
 
 /** Parameters that may change on a single running node. All others must be equal across a cluster from the start. */
-const SET_ALONE: readonly ParameterName[] = [
+const SETTABLE_PER_NODE: readonly ParameterName[] = [
   ...(['retries', 'retryBudgetLeast', 'leaveAfterUs', 'maxSearches', 'maxAgents', 'maxPodRequests'] as const),
   ...(['gossipUs', 'gossipNodes', 'retransmitMult', 'syncUs', 'indirectProbes'] as const),
   ...(['exchangeUs', 'exchangeFanout', 'passUs', 'passFanout', 'announceTo', 'clusterRoundUs'] as const),
@@ -100,7 +100,7 @@ const SET_ALONE: readonly ParameterName[] = [
 
 /** Samples about three settings for an operator to change on a running node. */
 export function drawSettings(root: number): Partial<Parameters> {
-  return drawAmong(SET_ALONE, root, SET_ALONE.length / 3);
+  return drawAmong(SETTABLE_PER_NODE, root, SETTABLE_PER_NODE.length / 3);
 }
 
 /** Samples overrides of the scenario's parameters. Half of the seeds get none. */

@@ -1,7 +1,7 @@
 import { createDice, createRoots } from '../../engine/seeds.ts';
 
 /** The key of each generator's random stream. Keys must be unique, or two generators would be correlated. */
-export const PURPOSES = {
+export const STREAM_KEYS = {
   habits: 501,
   agents: 502,
   asks: 503,
@@ -48,6 +48,6 @@ export const PURPOSES = {
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */
-export function diceFor(seed: number, purpose: keyof typeof PURPOSES): (most: number) => number {
-  return createDice(createRoots(seed).nemesis, PURPOSES[purpose]);
+export function randomStream(seed: number, purpose: keyof typeof STREAM_KEYS): (most: number) => number {
+  return createDice(createRoots(seed).nemesis, STREAM_KEYS[purpose]);
 }

@@ -32,7 +32,7 @@ const PROBES = 3;
  * with one already fixed, is returned unchanged.
  * @param mayBeWhole allows the core to be all nodes; many liveness checks apply only then
  */
-export function settleCalm(scenario: ResolvedScenario, mayBeWhole = false): ResolvedScenario {
+export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false): ResolvedScenario {
   const { calm } = scenario;
   if (calm === undefined || calm.settled !== null) return scenario;
   const { durationUs } = scenario;
@@ -56,7 +56,7 @@ export function settleCalm(scenario: ResolvedScenario, mayBeWhole = false): Reso
   return Object.assign({}, scenario, {
     workloads: [...scenario.workloads, ...probes],
     faults: scenario.faults.flatMap((fault) =>
-      calmDown(fault, fromUs, core).map((one) => Object.assign({}, one)),
+      adaptToRecovery(fault, fromUs, core).map((one) => Object.assign({}, one)),
     ),
     calm: {
       fromUs,
@@ -209,7 +209,7 @@ function exportedTo(
 }
 
 /** Adapts a fault to the recovery phase, which drops it, ends it or makes it permanent. */
-function calmDown(fault: ResolvedFault, fromUs: number, core: ReadonlySet<string>): ResolvedFault[] {
+function adaptToRecovery(fault: ResolvedFault, fromUs: number, core: ReadonlySet<string>): ResolvedFault[] {
   const isAnchored = fault.after !== undefined;
   if (fault.atUs >= fromUs) return [];
   if (!('untilUs' in fault)) return isAnchored ? [] : [fault];

@@ -1,9 +1,9 @@
 import type { ResolvedScenario, StartKind } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
-import { leastOfTradeUs } from './economy/settlement-faults.ts';
+import { minTradeRunUs } from './economy/settlement-faults.ts';
 
 /** The start mode and the duration of a fuzz run. */
-export interface Beginning {
+export interface RunSetup {
   readonly start: StartKind;
   readonly durationUs: number;
 }
@@ -21,7 +21,7 @@ const USUAL_US = 120_000_000;
 const MOST_NODE_SECONDS = 30_000;
 
 /** Unless the scenario sets `start`, nodes start settled in half of the seeds, which saves the discovery phase. */
-export function drawBeginning(scenario: ResolvedScenario, seed: number): Beginning {
+export function drawRunSetup(scenario: ResolvedScenario, seed: number): RunSetup {
   const { durationUs, nodes, swarm, calm } = scenario;
   const isSettled = drawKeyed(createRoots(seed).nemesis, START, 0) < 0x80000000;
   const start = scenario.start ?? (isSettled ? 'settled' : 'cold');
@@ -31,5 +31,5 @@ export function drawBeginning(scenario: ResolvedScenario, seed: number): Beginni
   const wholeUs = Math.max(USUAL_US, Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes.length));
   const lengthsUs = [wholeUs, USUAL_US, USUAL_US, BRIEF_US, BRIEF_US, BRIEF_US];
   const mostUs = lengthsUs[drawKeyed(createRoots(seed).nemesis, LENGTH, 0) % lengthsUs.length];
-  return { start, durationUs: Math.min(neededUs, Math.max(mostUs, leastOfTradeUs(scenario))) };
+  return { start, durationUs: Math.min(neededUs, Math.max(mostUs, minTradeRunUs(scenario))) };
 }

@@ -1,31 +1,31 @@
 import fc from 'fast-check';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { drawAbsence } from './membership/absences.ts';
-import { settleCalm } from './recovery-phase.ts';
-import { BROKEN_PROMISES } from './suspended-invariants.ts';
-import { drawBeginning, type Beginning } from './run-length.ts';
+import { planRecoveryPhase } from './recovery-phase.ts';
+import { SUSPENDED_INVARIANTS } from './suspended-invariants.ts';
+import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
-import { drawCountings } from './governance/consensus-faults.ts';
-import { drawDeciding, type Deciding } from './governance/governance.ts';
-import { drawDivision } from './membership/partitions.ts';
+import { drawConsensusFaults } from './governance/consensus-faults.ts';
+import { drawAllGovernance, type GovernanceByScope } from './governance/governance.ts';
+import { drawLongPartition } from './membership/partitions.ts';
 import { drawHabits, type Habits } from './workload/habits.ts';
-import { drawFewPlaces } from './pods/required-regions.ts';
+import { drawRequiredRegions } from './pods/required-regions.ts';
 import { DOCUMENT_ROLES, withForgers } from './adversaries/forgers.ts';
-import { groundOf, type Draw, type Focus, type Ground } from './fault-targets.ts';
+import { faultTargetsOf, type FaultGenerator, type Focus, type FaultTargets } from './fault-targets.ts';
 import { drawHardware, type Hardware } from './hardware.ts';
-import { drawKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
-import { LINK_NEMESES } from './faults/link-faults.ts';
-import { drawLoneStart } from './membership/isolated-restarts.ts';
-import { drawLostHosts } from './pods/host-failures.ts';
-import { malicesOf, withAccomplices } from './adversaries/roles.ts';
+import { drawAccountKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
+import { LINK_FAULT_GENERATORS } from './faults/link-faults.ts';
+import { drawIsolatedRestart } from './membership/isolated-restarts.ts';
+import { drawHostFailures } from './pods/host-failures.ts';
+import { adversariesOf, withAccomplices } from './adversaries/roles.ts';
 import { drawFullDisks, drawMoney, withMoney, type Economies } from './economy/billing.ts';
-import { NODE_NEMESES } from './faults/node-faults.ts';
+import { NODE_FAULT_GENERATORS } from './faults/node-faults.ts';
 import { ordersOver } from './workload/orders.ts';
-import { drawOwnHarm } from './faults/planned-faults.ts';
+import { drawPlannedFaults } from './faults/planned-faults.ts';
 import { drawParameters } from './parameters.ts';
 import { drawPlots } from './membership/plots.ts';
 import { drawReleases } from './models/releases.ts';
-import { drawSettlings } from './economy/settlement-faults.ts';
+import { drawSettlementFaults } from './economy/settlement-faults.ts';
 import { drawTrade, withTrade, type Trade } from './economy/trade.ts';
 import type { FaultKind, ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
 import {
@@ -43,9 +43,9 @@ import type {
 } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import { withVariant, type Variant } from './membership/variants.ts';
-import { drawMorePods, withMorePods, type MorePods } from './pods/extra-pods.ts';
+import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
 import { drawPodAbsences } from './pods/long-absences.ts';
-import { drawPodTroubles } from './pods/targeted-faults.ts';
+import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -56,7 +56,7 @@ export type { FaultKind, MaliciousRole };
  * `drawStorm` builds one from a seed by calling the generators in the subfolders, each with its own random stream.
  * `underStorm` applies it to a scenario. Property tests use `stormsOver`, which samples only faults and adversaries.
  */
-export interface Storm extends Partial<Beginning>, Hardware, Habits, Pick<Keepers, 'gateways'> {
+export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers, 'gateways'> {
   /** Sorted by time. */
   readonly faults: readonly ResolvedFault[];
   readonly malice: readonly ResolvedMalice[];
@@ -64,20 +64,23 @@ export interface Storm extends Partial<Beginning>, Hardware, Habits, Pick<Keeper
   readonly orders?: readonly ResolvedOrder[];
   readonly trade?: Trade;
   /** Faults and orders may refer to these pods and hosts. */
-  readonly morePods?: MorePods;
+  readonly morePods?: ExtraPods;
   /** Overrides of the scenario's protocol parameters. */
   readonly parameters?: Partial<Parameters>;
   /** This field and those below replace parts of the scenario. If one is absent, that part is unchanged. */
-  readonly deciding?: Deciding;
+  readonly deciding?: GovernanceByScope;
   readonly economies?: Economies;
   readonly variant?: Variant;
   readonly catalogue?: Catalogue;
 }
 
 /** The generator of each kind of fault. */
-export const NEMESES: Readonly<Record<FaultKind, Draw>> = { ...LINK_NEMESES, ...NODE_NEMESES };
+export const FAULT_GENERATORS: Readonly<Record<FaultKind, FaultGenerator>> = {
+  ...LINK_FAULT_GENERATORS,
+  ...NODE_FAULT_GENERATORS,
+};
 
-export const DRAWN_KINDS = Object.keys(NEMESES) as FaultKind[];
+export const DRAWN_KINDS = Object.keys(FAULT_GENERATORS) as FaultKind[];
 
 const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(role));
 
@@ -96,11 +99,11 @@ export function stormsOver(
   roles: readonly MaliciousRole[] = DRAWN_ROLES,
 ): fc.Arbitrary<Storm> {
   const swarm = swarmOf(scenario);
-  return stormsOn(groundOf(scenario, swarm), swarm, kinds, roles);
+  return stormsOn(faultTargetsOf(scenario, swarm), swarm, kinds, roles);
 }
 
 function stormsOn(
-  ground: Ground,
+  ground: FaultTargets,
   { most, malice }: ResolvedSwarm,
   kinds: readonly FaultKind[],
   roles: readonly MaliciousRole[],
@@ -111,11 +114,11 @@ function stormsOn(
 }
 
 function faultsOver(
-  ground: Ground,
+  ground: FaultTargets,
   kinds: readonly FaultKind[],
   most: number,
 ): fc.Arbitrary<ResolvedFault[]> {
-  const drawn = kinds.flatMap((kind) => NEMESES[kind](ground) ?? []);
+  const drawn = kinds.flatMap((kind) => FAULT_GENERATORS[kind](ground) ?? []);
   if (drawn.length === 0) return fc.constant([]);
   return fc
     .array(fc.oneof(...drawn), { maxLength: most, size: 'max' })
@@ -125,11 +128,11 @@ function faultsOver(
 }
 
 function maliceOver(
-  ground: Ground,
+  ground: FaultTargets,
   roles: readonly MaliciousRole[],
   most: number,
 ): fc.Arbitrary<ResolvedMalice[]> {
-  const drawn = roles.flatMap((role) => malicesOf(role, ground) ?? []);
+  const drawn = roles.flatMap((role) => adversariesOf(role, ground) ?? []);
   if (drawn.length === 0) return fc.constant([]);
   return fc.uniqueArray(fc.oneof(...drawn), { maxLength: most, size: 'max', selector: ({ node }) => node });
 }
@@ -168,27 +171,31 @@ export function drawRoles(seed: number): MaliciousRole[] {
 
 /** Returns the fault schedule of a seed, including its start mode, workload and hardware. */
 export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
-  const { faults: lostUses, ...keepers } = drawKeepers(scenario, seed);
-  const beginning = { ...drawBeginning(scenario, seed), ...keepers };
-  const morePods = drawMorePods(scenario, beginning, seed);
-  const shorter = withGateways({ ...withMorePods(scenario, morePods), ...beginning }, keepers.gateways);
+  const { faults: lostUses, ...keepers } = drawAccountKeepers(scenario, seed);
+  const beginning = { ...drawRunSetup(scenario, seed), ...keepers };
+  const morePods = drawExtraPods(scenario, beginning, seed);
+  const shorter = withGateways({ ...withExtraPods(scenario, morePods), ...beginning }, keepers.gateways);
   const { catalogue, askHabits, ...releases } = drawReleases(shorter, swarmOf(shorter), seed);
   const told = withCatalogue(shorter, catalogue);
   const money = drawMoney(told, seed);
   const plots = drawPlots(told, swarmOf(told), seed, money.economies !== undefined);
   const begun = withVariant(told, plots.variant);
-  const troubles = drawPodTroubles(begun, seed);
+  const troubles = drawTargetedPodFaults(begun, seed);
   const away = drawPodAbsences(begun, seed);
   const storm = drawOver(begun, seed);
-  const own = drawOwnHarm(scenario, seed);
-  const lost = drawLostHosts(begun, swarmOf(begun), seed);
-  const places = drawFewPlaces(begun, swarmOf(begun), seed);
+  const own = drawPlannedFaults(scenario, seed);
+  const lost = drawHostFailures(begun, swarmOf(begun), seed);
+  const places = drawRequiredRegions(begun, swarmOf(begun), seed);
   const rules = { ...scenario.parameters, ...money.parameters };
   const traded = drawTrade({ ...begun, parameters: rules }, seed);
-  const { faults: settling, ...crowd } = drawSettlings({ ...begun, parameters: rules }, swarmOf(begun), seed);
+  const { faults: settling, ...crowd } = drawSettlementFaults(
+    { ...begun, parameters: rules },
+    swarmOf(begun),
+    seed,
+  );
   const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
-  const decided = drawDeciding(deciders, swarmOf(begun).untilUs);
-  const counting = drawCountings(deciders, decided.deciding ?? {}, swarmOf(begun));
+  const decided = drawAllGovernance(deciders, swarmOf(begun).untilUs);
+  const counting = drawConsensusFaults(deciders, decided.deciding ?? {}, swarmOf(begun));
   const absence = drawAbsence(begun, swarmOf(begun), seed);
   // A scenario file cannot express faults that start after the end of the run.
   const planned = own.faults.filter(({ atUs }) => atUs < beginning.durationUs);
@@ -206,10 +213,10 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(traded.faults ?? []),
     ...absence.faults,
     ...(plots.faults ?? []),
-    ...drawDivision(begun, swarmOf(begun), seed),
+    ...drawLongPartition(begun, swarmOf(begun), seed),
     ...drawFullDisks(begun, seed),
   ];
-  const faults = keepAssumptions([...others, ...drawLoneStart(begun, swarmOf(begun), seed, others)]);
+  const faults = keepAssumptions([...others, ...drawIsolatedRestart(begun, swarmOf(begun), seed, others)]);
   const orders = [
     ...(storm.orders ?? []),
     ...places.orders,
@@ -242,7 +249,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(askHabits === undefined ? {} : { askHabits }),
     ...crowd,
     morePods,
-    ...drawHabits(withMorePods(scenario, morePods), seed),
+    ...drawHabits(withExtraPods(scenario, morePods), seed),
     ...decided,
     ...money,
     parameters: {
@@ -259,7 +266,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
 }
 
 /** In half of the seeds, concentrates faults and orders on a few moments and a few nodes. */
-function drawFocus({ nodes, fromUs, untilUs }: Ground, root: number): Focus | undefined {
+function drawFocus({ nodes, fromUs, untilUs }: FaultTargets, root: number): Focus | undefined {
   if (drawKeyed(root, 0, 0) < 0x80000000) return undefined;
   const momentsUs = Array.from({ length: 1 + (drawKeyed(root, 0, 1) % MOST_MOMENTS) }, (_, i) =>
     Math.floor(fromUs + (drawKeyed(root, 1, i) / 4294967296) * (untilUs - fromUs)),
@@ -274,7 +281,7 @@ function drawFocus({ nodes, fromUs, untilUs }: Ground, root: number): Focus | un
 function drawOver(scenario: ResolvedScenario, seed: number): Storm {
   const swarm = swarmOf(scenario);
   const { nemesis } = createRoots(seed);
-  const everywhere = groundOf(scenario, swarm);
+  const everywhere = faultTargetsOf(scenario, swarm);
   const focus = drawFocus(everywhere, drawKeyed(nemesis, FOCUS, 0));
   const ground = focus === undefined ? everywhere : { ...everywhere, focus };
   const storms = stormsOn(ground, swarm, drawKinds(seed, swarm.kinds), drawRoles(seed));
@@ -286,7 +293,7 @@ function drawOver(scenario: ResolvedScenario, seed: number): Storm {
   return { ...fc.sample(storms, { seed: nemesis, numRuns: 1 })[0], orders, parameters };
 }
 
-function drawOrders(scenario: ResolvedScenario, ground: Ground, seed: number): ResolvedOrder[] {
+function drawOrders(scenario: ResolvedScenario, ground: FaultTargets, seed: number): ResolvedOrder[] {
   return fc.sample(ordersOver(scenario, ground, swarmOf(scenario)), { seed, numRuns: 1 })[0];
 }
 
@@ -313,7 +320,7 @@ export function underStorm(
   story: ResolvedScenario,
   { variant, catalogue, gateways, morePods, ...storm }: Storm,
 ): ResolvedScenario {
-  const staffed = withGateways(withMorePods(story, morePods), gateways);
+  const staffed = withGateways(withExtraPods(story, morePods), gateways);
   const scenario = withVariant(withCatalogue(staffed, catalogue), variant);
   const { suspends } = scenario.expectations;
   const expectations = {
@@ -347,7 +354,7 @@ export function underStorm(
     parameters,
     expectations: suspended(expectations, storm),
   };
-  return settleCalm(
+  return planRecoveryPhase(
     { ...judged, ...withoutLate(judged), calm: scenario.calm ?? DRAWN_CALM },
     scenario.calm === undefined,
   );
@@ -369,7 +376,7 @@ function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
 
 function decideBy(
   { clusters, assemblies }: ResolvedScenario,
-  deciding: Deciding,
+  deciding: GovernanceByScope,
 ): Pick<ResolvedScenario, 'clusters' | 'assemblies'> {
   return {
     clusters: clusters.map((one) =>
@@ -384,7 +391,7 @@ function decideBy(
 /** Suspends the invariants that these faults and adversaries are known to break. */
 function suspended(expectations: ResolvedExpectations, { faults, malice }: Storm): ResolvedExpectations {
   const harms = [...faults.map(({ kind }) => kind), ...malice.map(({ as }) => as)];
-  const broken = harms.flatMap((harm) => BROKEN_PROMISES[harm] ?? []);
+  const broken = harms.flatMap((harm) => SUSPENDED_INVARIANTS[harm] ?? []);
   if (broken.length === 0) return expectations;
   return { ...expectations, suspends: [...new Set([...(expectations.suspends ?? []), ...broken])] };
 }

@@ -1,14 +1,14 @@
 import { hashScenario } from '../../scenario/hash.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { resolveWritten } from '../load.ts';
-import type { Written } from '../../scenario/raw-scenario.ts';
+import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { findFailure, type Failure } from '../first-failure.ts';
-import { SMALLER, withoutWord, wordsOf } from './smaller-scenarios.ts';
-import { shorten, writeHarm } from './write-storm.ts';
+import { SMALLER, withoutPath, keyPathsOf } from './smaller-scenarios.ts';
+import { shorten, writeFaultSections } from './write-storm.ts';
 
 /** The smallest scenario found that fails in the same way as the original. */
-export interface SmallestStory {
-  readonly written: Written;
+export interface SmallestScenario {
+  readonly written: RawScenario;
   readonly scenario: ResolvedScenario;
   readonly failure: Failure;
   /** Number of runs that the search used. */
@@ -19,7 +19,7 @@ export interface ShrinkOptions {
   /** Maximum number of runs, after which the search returns its best result. Default 600. */
   readonly mostRuns?: number;
   /** Called after each run. */
-  readonly onRun?: (smallest: SmallestStory) => void;
+  readonly onRun?: (smallest: SmallestScenario) => void;
 }
 
 /**
@@ -27,11 +27,11 @@ export interface ShrinkOptions {
  * and finally single keys. Returns null if the scenario does not fail.
  * @param path included files are relative to this path
  */
-export function shrinkStory(
-  written: Written,
+export function shrinkScenario(
+  written: RawScenario,
   path: string,
   options: ShrinkOptions = {},
-): SmallestStory | null {
+): SmallestScenario | null {
   const scenario = resolveWritten(written, path);
   const failure = scenario === null ? null : findFailure(scenario);
   if (scenario === null || failure === null) return null;
@@ -41,15 +41,15 @@ export function shrinkStory(
 }
 
 class Search {
-  smallest: SmallestStory;
+  smallest: SmallestScenario;
   private readonly path: string;
   private readonly mostRuns: number;
-  private readonly onRun: (smallest: SmallestStory) => void;
+  private readonly onRun: (smallest: SmallestScenario) => void;
   private readonly triedTexts = new Set<string>();
   private readonly triedRuns = new Set<string>();
   private runs = 1;
 
-  constructor(first: SmallestStory, path: string, { mostRuns = 600, onRun }: ShrinkOptions) {
+  constructor(first: SmallestScenario, path: string, { mostRuns = 600, onRun }: ShrinkOptions) {
     this.smallest = first;
     this.path = path;
     this.mostRuns = mostRuns;
@@ -63,25 +63,27 @@ class Search {
     while (isChanged && this.runs < this.mostRuns) {
       isChanged = false;
       for (const smaller of SMALLER) while (this.findOne(smaller(this.smallest.written))) isChanged = true;
-      for (const path of wordsOf(this.smallest.written))
-        if (path[0] !== 'about' && this.tryOut(withoutWord(this.smallest.written, path))) isChanged = true;
+      for (const path of keyPathsOf(this.smallest.written))
+        if (path[0] !== 'about' && this.tryOut(withoutPath(this.smallest.written, path))) isChanged = true;
     }
     // Replace node lists that cover a whole group or cluster with the name of that group or cluster.
     const { written, scenario, failure } = this.smallest;
-    const harm = Object.entries(writeHarm(scenario, scenario)).filter(([section]) => section in written);
+    const harm = Object.entries(writeFaultSections(scenario, scenario)).filter(
+      ([section]) => section in written,
+    );
     const named = { ...written, ...Object.fromEntries(harm) };
     const resolved = resolveWritten(named, this.path);
     if (resolved !== null && runOf(resolved) === runOf(scenario))
       this.smallest = { written: named, scenario: resolved, failure, runs: this.runs };
   }
 
-  private findOne(candidates: Iterable<Written>): boolean {
+  private findOne(candidates: Iterable<RawScenario>): boolean {
     for (const written of candidates) if (this.tryOut(written)) return true;
     return false;
   }
 
   /** Adopts the candidate and returns true if it fails in the same way. */
-  private tryOut(written: Written): boolean {
+  private tryOut(written: RawScenario): boolean {
     const text = JSON.stringify(written);
     if (this.triedTexts.has(text)) return false;
     this.triedTexts.add(text);

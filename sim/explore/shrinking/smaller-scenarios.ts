@@ -1,11 +1,11 @@
 import { fewerOf } from './smaller-storms.ts';
 import { parseDuration, parseGap } from '../../scenario/units.ts';
 import { writeDuration } from '../../scenario/write-quantities.ts';
-import type { Written } from '../../scenario/raw-scenario.ts';
+import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { shorten } from './write-storm.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
-type Smaller = (written: Written) => Iterable<Written>;
+type Smaller = (written: RawScenario) => Iterable<RawScenario>;
 
 /**
  * The shrinking strategies, with those that save the most run time first. Each yields its smallest candidate first. A
@@ -18,14 +18,14 @@ export const SMALLER: readonly Smaller[] = [
   withoutClusters,
   withoutNodes,
   withFewerPeople,
-  withLessHarm,
+  withSmallerFaults,
 ];
 
 /** Optional sections that describe events. */
 const EVENTS = ['faults', 'malice', 'orders', 'users', 'agents', 'pods', 'rollouts', 'vouches', 'audits'];
 const LISTS = [...EVENTS, 'peerings', 'computers'];
 
-function* withoutTime(written: Written): Generator<Written> {
+function* withoutTime(written: RawScenario): Generator<RawScenario> {
   const untilUs = parseDuration(String(written['duration']))!;
   for (const share of [0.1, 0.25, 0.5, 0.75, 0.9]) {
     const wholeUs = Math.ceil((untilUs * share) / 1_000_000) * 1_000_000;
@@ -33,7 +33,7 @@ function* withoutTime(written: Written): Generator<Written> {
   }
 }
 
-function* withoutSections(written: Written): Generator<Written> {
+function* withoutSections(written: RawScenario): Generator<RawScenario> {
   const there = [
     'parameters',
     'start',
@@ -48,7 +48,7 @@ function* withoutSections(written: Written): Generator<Written> {
     yield pick(written, (name) => !there.includes(name) || fewer.includes(name));
 }
 
-function* withoutEntries(written: Written): Generator<Written> {
+function* withoutEntries(written: RawScenario): Generator<RawScenario> {
   for (const section of LISTS) {
     const entries = written[section];
     if (!Array.isArray(entries)) continue;
@@ -59,7 +59,7 @@ function* withoutEntries(written: Written): Generator<Written> {
     yield { ...written, parameters: Object.fromEntries(fewer) };
 }
 
-function* withoutClusters(written: Written): Generator<Written> {
+function* withoutClusters(written: RawScenario): Generator<RawScenario> {
   const clusters = written['clusters'] as Fields;
   const names = Object.keys(clusters);
   for (const fewer of fewerOf(names, 1)) {
@@ -72,11 +72,11 @@ function* withoutClusters(written: Written): Generator<Written> {
   }
 }
 
-function* withoutNodes(written: Written): Generator<Written> {
+function* withoutNodes(written: RawScenario): Generator<RawScenario> {
   const clusters = written['clusters'] as Readonly<Record<string, Fields>>;
   for (const [cluster, fields] of Object.entries(clusters)) {
     const nodes = fields['nodes'] as Fields;
-    const withNodes = (fewer: Fields, gone: readonly string[]): Written =>
+    const withNodes = (fewer: Fields, gone: readonly string[]): RawScenario =>
       without(written, gone, { ...clusters, [cluster]: { ...fields, nodes: fewer } });
     const groups = Object.keys(nodes);
     for (const left of fewerOf(groups, 1)) {
@@ -97,12 +97,12 @@ function* withoutNodes(written: Written): Generator<Written> {
   }
 }
 
-function* withFewerPeople(written: Written): Generator<Written> {
+function* withFewerPeople(written: RawScenario): Generator<RawScenario> {
   for (const section of ['users', 'agents', 'pods']) {
     const entries = written[section];
     if (!Array.isArray(entries)) continue;
     for (const [i, entry] of (entries as Fields[]).entries()) {
-      const changed = (fields: Fields): Written => ({
+      const changed = (fields: Fields): RawScenario => ({
         ...written,
         [section]: entries.with(i, { ...entry, ...fields }) as unknown,
       });
@@ -125,12 +125,12 @@ const RATES = [
 ] as const;
 
 /** Yields scenarios in which one fault, adversary or order is shorter, simpler or has fewer targets. */
-function* withLessHarm(written: Written): Generator<Written> {
+function* withSmallerFaults(written: RawScenario): Generator<RawScenario> {
   for (const section of ['faults', 'malice', 'orders']) {
     const entries = written[section];
     if (!Array.isArray(entries)) continue;
     for (const [i, entry] of (entries as Fields[]).entries()) {
-      const changed = (fields: Fields): Written => ({
+      const changed = (fields: Fields): RawScenario => ({
         ...written,
         [section]: entries.with(i, fields) as unknown,
       });
@@ -151,24 +151,24 @@ function* withLessHarm(written: Written): Generator<Written> {
 type Path = readonly string[];
 
 /** Returns the path of every key and list item in a value, parents before their children. */
-export function wordsOf(value: unknown, path: Path = []): Path[] {
+export function keyPathsOf(value: unknown, path: Path = []): Path[] {
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]) => [
     [...path, key],
-    ...wordsOf(inner, [...path, key]),
+    ...keyPathsOf(inner, [...path, key]),
   ]);
 }
 
 /** Returns a copy without the item at the path, or the value itself if the path does not exist. */
-export function withoutWord<T>(value: T, [key, ...rest]: Path): T {
+export function withoutPath<T>(value: T, [key, ...rest]: Path): T {
   if (typeof value !== 'object' || value === null || !(key in value)) return value;
   const inner = (value as Fields)[key];
   if (Array.isArray(value))
     return (
-      rest.length === 0 ? value.toSpliced(Number(key), 1) : value.with(Number(key), withoutWord(inner, rest))
+      rest.length === 0 ? value.toSpliced(Number(key), 1) : value.with(Number(key), withoutPath(inner, rest))
     ) as T;
   if (rest.length === 0) return pick(value as Fields, (other) => other !== key) as T;
-  return { ...value, [key]: withoutWord(inner, rest) };
+  return { ...value, [key]: withoutPath(inner, rest) };
 }
 
 /** For each field that holds a list, returns shorter versions of that list. */
@@ -193,7 +193,7 @@ function rounderTimes(text: string): string[] {
 }
 
 /** Returns the scenario with `clusters` replaced, and with every mention of the names in `gone` removed. */
-function without(written: Written, gone: readonly string[], clusters: Fields): Written {
+function without(written: RawScenario, gone: readonly string[], clusters: Fields): RawScenario {
   const isGone = (word: string): boolean =>
     gone.some((name) => word.startsWith(name) && /^(\/.*|-\d+)?$/.test(word.slice(name.length)));
   const rest = Object.entries(written).flatMap(([section, value]): [string, unknown][] => {

@@ -1,34 +1,34 @@
 import type { Catalogue } from '../generators/models/catalogues.ts';
 import { groupOf } from '../generators/membership/variants.ts';
-import { withOfGroups } from '../../scenario/places/write-computers.ts';
+import { withGroupFields } from '../../scenario/places/write-computers.ts';
 import type { ResolvedModel, ResolvedNode } from '../../scenario/resolved.ts';
 import { writeDuration, writeShare, writeSize } from '../../scenario/write-quantities.ts';
-import type { Written } from '../../scenario/raw-scenario.ts';
+import type { RawScenario } from '../../scenario/raw-scenario.ts';
 
 /**
  * Returns the scenario sections that a catalogue changes: the model, its holders and the users who request it.
  * @param nodes the nodes after the catalogue has been applied
  */
 export function writeCatalogue(
-  written: Written,
+  written: RawScenario,
   catalogue: Catalogue,
   nodes: readonly ResolvedNode[],
-): Written {
+): RawScenario {
   const { model, twin, disks } = catalogue;
   const all = twin === undefined ? [model] : [model, twin];
-  const clusters = withOfGroups(written['clusters'], nodes, (node) => ({
+  const clusters = withGroupFields(written['clusters'], nodes, (node) => ({
     ...(twin === undefined ? {} : writeHeld(node)),
     ...(groupOf(node) in disks ? { modelDisk: writeSize(disks[groupOf(node)]) } : {}),
   }));
-  const users = (written['users'] as Written[] | undefined)?.map((group) => ({
+  const users = (written['users'] as RawScenario[] | undefined)?.map((group) => ({
     ...group,
-    asks: (group['asks'] as Written[]).flatMap((ask) =>
+    asks: (group['asks'] as RawScenario[]).flatMap((ask) =>
       ask['model'] === model.name ? all.map(({ name }) => ({ ...ask, model: name })) : [ask],
     ),
   }));
   return {
     models: {
-      ...(written['models'] as Written),
+      ...(written['models'] as RawScenario),
       ...Object.fromEntries(all.map((one) => [one.name, writeModel(one)])),
     },
     clusters,
@@ -36,7 +36,7 @@ export function writeCatalogue(
   };
 }
 
-function writeHeld({ stockedModels = [], wantedModels, publishedModels }: ResolvedNode): Written {
+function writeHeld({ stockedModels = [], wantedModels, publishedModels }: ResolvedNode): RawScenario {
   const follows = wantedModels?.filter((name) => !stockedModels.includes(name));
   return {
     ...(follows === undefined ? {} : { models: stockedModels, follows }),
@@ -44,7 +44,7 @@ function writeHeld({ stockedModels = [], wantedModels, publishedModels }: Resolv
   };
 }
 
-function writeModel(model: ResolvedModel): Written {
+function writeModel(model: ResolvedModel): RawScenario {
   const { requiredMemoryBytes, readTokensPerSecond, writeTokensPerSecond, requestUs, moves, source, file } =
     model;
   const { chunkBytes, licence, purpose, regions, keptIn, versions } = moves!;

@@ -4,7 +4,7 @@ import { agentsStopUs } from '../../scenario/agents/resolve-agents.ts';
 import { podsStopUs } from '../../scenario/pods/resolve-pods.ts';
 import { usersStopUs } from '../../scenario/resolve-users.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { writeFault, writeMalice, type Harmed } from '../../scenario/faults/write-faults.ts';
+import { writeFault, writeMalice, type FaultTargets } from '../../scenario/faults/write-faults.ts';
 import { writeOrder, writeParameters } from '../../scenario/orders/write-orders.ts';
 import {
   writeAgentHabits,
@@ -13,15 +13,15 @@ import {
   writePodHabits,
   writePodHost,
 } from '../../scenario/pods/write-pods.ts';
-import { withOfAll, withOfGroups, writeComputer } from '../../scenario/places/write-computers.ts';
+import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/places/write-computers.ts';
 import { writeCatalogue } from './write-catalogue.ts';
 import { withEconomies } from '../../scenario/write-economy.ts';
 import { withGovernance } from '../../scenario/write-governance.ts';
 import { writeDuration, writeShare } from '../../scenario/write-quantities.ts';
 import { writePeering } from '../../scenario/places/write-peerings.ts';
 import { writeVariant } from './write-variant.ts';
-import type { Written } from '../../scenario/raw-scenario.ts';
-import { ODD_HOST, withMorePods, type MorePods } from '../generators/pods/extra-pods.ts';
+import type { RawScenario } from '../../scenario/raw-scenario.ts';
+import { ODD_HOST, withExtraPods, type ExtraPods } from '../generators/pods/extra-pods.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -29,7 +29,7 @@ type Entry = Readonly<Record<string, unknown>>;
  * Writes a fault schedule into a scenario's YAML data, so that the result reproduces the run without the generators.
  * @param scenario the resolved form of `plain`, with the seed of the fault schedule
  */
-export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, storm: Storm): Written {
+export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, storm: Storm): RawScenario {
   const written = writeMorePods(plain, storm.morePods);
   const { durationUs, start, calm, expectations, nodes, peerings, orders = [] } = underStorm(scenario, storm);
   const { faults, malice } = storm;
@@ -61,7 +61,7 @@ export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, stor
     }));
   if (storm.catalogue !== undefined) Object.assign(story, writeCatalogue(story, storm.catalogue, nodes));
   if (storm.gateways !== undefined)
-    story['clusters'] = withOfGroups(story['clusters'], nodes, ({ types }) => ({ types }));
+    story['clusters'] = withGroupFields(story['clusters'], nodes, ({ types }) => ({ types }));
   if (agentHabits !== undefined)
     story['agents'] = (written['agents'] as Entry[]).map((group) => ({
       until: writeDuration(USUAL_END['agents']!(group, scenario.durationUs)),
@@ -85,15 +85,15 @@ export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, stor
     ...(computers === undefined ? {} : { computers: computers.map(writeComputer) }),
     ...(costs === undefined && room === undefined
       ? {}
-      : { clusters: withOfAll(short['clusters'], { costs, room }) }),
-    ...writeHarm({ ...withMorePods(scenario, storm.morePods), faults, malice, orders }),
+      : { clusters: withNodeFields(short['clusters'], { costs, room }) }),
+    ...writeFaultSections({ ...withExtraPods(scenario, storm.morePods), faults, malice, orders }),
     expect: { never: [], ...(suspends === undefined ? {} : { suspends }) },
     calm: { at: writeDuration(calm!.fromUs!), core, within: writeDuration(calm!.withinUs) },
     parameters: { ...(written['parameters'] as Entry), ...writeParameters(storm.parameters ?? {}) },
   };
 }
 
-function writeMorePods(written: Written, { owners, host }: MorePods = {}): Written {
+function writeMorePods(written: RawScenario, { owners, host }: ExtraPods = {}): RawScenario {
   const more: Record<string, unknown> = { ...written };
   if (owners !== undefined) more['pods'] = [...(written['pods'] as Entry[]), writeOwners(owners)];
   if (host === undefined) return more;
@@ -104,10 +104,10 @@ function writeMorePods(written: Written, { owners, host }: MorePods = {}): Writt
 }
 
 /** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `harmed` supplies their groups. */
-export function writeHarm(
+export function writeFaultSections(
   { faults, malice = [], orders = [], pods }: ResolvedScenario,
-  harmed: Harmed = { nodes: [] },
-): Written {
+  harmed: FaultTargets = { nodes: [] },
+): RawScenario {
   return {
     faults: faults.flatMap((fault) => writeFault(fault, harmed)),
     malice: malice.map((one) => writeMalice(one)),
@@ -123,7 +123,7 @@ const USUAL_END: Readonly<Record<string, (entry: Entry, durationUs: number) => n
 };
 
 /** Truncates a scenario at `untilUs`. Later events are removed, and earlier activity keeps its timing. */
-export function shorten(written: Written, untilUs: number): Written {
+export function shorten(written: RawScenario, untilUs: number): RawScenario {
   const beforeUs = usOf(written['duration']) ?? untilUs;
   const shorter: Record<string, unknown> = { ...written, duration: writeDuration(untilUs) };
   const isOver = (value: unknown): boolean => (usOf(value) ?? 0) >= untilUs;

@@ -3,15 +3,15 @@ import type { ClusterChange, GroupChange, Variant } from '../generators/membersh
 import type { ResolvedAudit } from '../../scenario/trust/resolved-audits.ts';
 import type { ResolvedVouch } from '../../scenario/trust/resolved-vouches.ts';
 import { writeDuration, writeShare } from '../../scenario/write-quantities.ts';
-import type { Written } from '../../scenario/raw-scenario.ts';
+import type { RawScenario } from '../../scenario/raw-scenario.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
 /** Returns the scenario sections that a variant changes. */
 export function writeVariant(
-  written: Written,
+  written: RawScenario,
   { groups = {}, clusters = {}, vouches, audits }: Variant,
-): Written {
+): RawScenario {
   const withChanges = ([name, cluster]: [string, Entry]): [string, Entry] => {
     const nodes = Object.entries(cluster['nodes'] as Readonly<Record<string, number | Entry>>).map(
       ([group, own]) => {

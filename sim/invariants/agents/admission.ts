@@ -21,7 +21,7 @@ import {
 const FORGOTTEN_US = 180 * SECOND_US;
 
 /** Checks agent admission against the plan that the owner made (R4-6). */
-export class AgentsAdmitted extends Invariant {
+export class AgentAdmissionCheck extends Invariant {
   readonly name = 'agents-admitted';
   readonly tier = 'internal';
   override readonly subject = 'agents';

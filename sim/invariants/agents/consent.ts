@@ -4,7 +4,7 @@ import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 
 /** R4-6, R6.2-4. */
-export class AgentsConsented extends Invariant {
+export class AgentConsentCheck extends Invariant {
   readonly name = 'agents-consented';
   readonly tier = 'guarantee';
   override readonly subject = 'agents';

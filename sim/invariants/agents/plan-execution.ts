@@ -6,8 +6,8 @@ import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
-import { Invariant, labelOf, hasLied } from '../invariant.ts';
-import { BEGUN, FAILED, SKEW_US, TO_BE_RETRIED } from '../support/constants.ts';
+import { Invariant, labelOf, losesSyncedWrites } from '../invariant.ts';
+import { BEGUN, FAILED, SKEW_US, RETRYABLE } from '../support/constants.ts';
 
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
 const UNUSED_US = 1_000_000;
@@ -23,7 +23,7 @@ interface Left {
 }
 
 /** Checks execution against the signed plan and the checkpoints on the host's disk (R4-6). */
-export class AgentPlansKept extends Invariant {
+export class AgentPlanExecutionCheck extends Invariant {
   readonly name = 'agent-plans-kept';
   readonly tier = 'guarantee';
   override readonly subject = 'agents';
@@ -41,16 +41,16 @@ export class AgentPlansKept extends Invariant {
     if (machine === undefined || machine.adversary !== null || machine.node.agents === null) return;
     if (kind === STORE) {
       for (const { key, record } of (body as Store).writes)
-        if (key.startsWith(AGENT)) this.judgeRecord(world, machine, key, record?.agent ?? null);
-    } else if (kind === INFER) this.judgeBeginning(world, machine, body as Infer);
+        if (key.startsWith(AGENT)) this.checkRecord(world, machine, key, record?.agent ?? null);
+    } else if (kind === INFER) this.checkBeginning(world, machine, body as Infer);
     else if (from === to) {
       const agent = world.owners.agentOf(envelope);
-      if (agent !== null) this.judgeStep(world, machine, agent, body as RequestSpec);
+      if (agent !== null) this.checkStep(world, machine, agent, body as RequestSpec);
     }
   }
 
   /** Checks a step that the host is about to run. */
-  private judgeStep(world: World, machine: Machine, agent: OwnedAgent, spec: RequestSpec): void {
+  private checkStep(world: World, machine: Machine, agent: OwnedAgent, spec: RequestSpec): void {
     this.checked++;
     const say = (what: string): void =>
       this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} ${what}`);
@@ -92,7 +92,7 @@ export class AgentPlansKept extends Invariant {
     if (other !== undefined && !isForgotten) say(`runs the agent while ${other.spec.name} also runs it`);
   }
 
-  private judgeBeginning(world: World, machine: Machine, { prompt }: Infer): void {
+  private checkBeginning(world: World, machine: Machine, { prompt }: Infer): void {
     const { monoUs } = world.stepper.clockOf(machine);
     for (const asked of this.lineage.requestsOf(prompt.hash)) {
       if (!('agent' in asked)) continue;
@@ -108,7 +108,7 @@ export class AgentPlansKept extends Invariant {
   }
 
   /** Checks a checkpoint. The time budget only shrinks, and a finished agent is stored while its request may be retried. */
-  private judgeRecord(world: World, machine: Machine, key: string, record: AgentRecord | null): void {
+  private checkRecord(world: World, machine: Machine, key: string, record: AgentRecord | null): void {
     const before = recordOn(machine, key);
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     const known = record ?? before;
@@ -148,14 +148,13 @@ export class AgentPlansKept extends Invariant {
     if (record.leftUs < leastUs - UNUSED_US)
       this.violate(world, `${label}: ${machine.spec.name} charges the agent for time that it did not use`);
     const runs = this.runs.get(`${machine.index} ${machine.lives} ${key} ${record.results.length}`) ?? 0;
-    const isGivenUp =
-      record.state === FAILED && before?.state === BEGUN && TO_BE_RETRIED.includes(record.code);
+    const isGivenUp = record.state === FAILED && before?.state === BEGUN && RETRYABLE.includes(record.code);
     if (isGivenUp && runs <= machine.node.config.parameters.retries)
       this.violate(
         world,
         `${label}: ${machine.spec.name} fails the agent after only ${runs} attempts at a step`,
       );
-    if (before !== null && !hasLied(world, machine.spec.name)) {
+    if (before !== null && !losesSyncedWrites(world, machine.spec.name)) {
       const isKept = before.results.every(({ answer }, i) => record.results[i]?.answer.hash === answer.hash);
       const isOver = before.state !== BEGUN;
       const isMore = record.state !== before.state || record.results.length > before.results.length;

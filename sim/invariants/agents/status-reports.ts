@@ -19,7 +19,7 @@ const EXHAUSTED = 4;
 const MOST_LISTED = 64;
 
 /** Checks a host's reports about an agent against its disk and the owner's requests (R4-6). */
-export class AgentsToldTrue extends Invariant {
+export class AgentStatusReportsCheck extends Invariant {
   readonly name = 'agents-told-true';
   readonly tier = 'internal';
   override readonly subject = 'agents';
@@ -59,15 +59,15 @@ export class AgentsToldTrue extends Invariant {
     if (kind === AGENTS_FOUND) {
       const { by, agents } = body as AgentsFound;
       if (by !== from || machine.node.agents === null) return;
-      for (const state of agents) this.judgeState(world, machine, state);
-      this.judgeList(world, machine, envelope.origin, agents);
+      for (const state of agents) this.checkState(world, machine, state);
+      this.checkList(world, machine, envelope.origin, agents);
     } else if ((body as AgentState | StepResult).host !== from) return;
-    else if (kind === AGENT_STATE) this.judgeState(world, machine, body as AgentState);
-    else this.judgeResult(world, machine, envelope);
+    else if (kind === AGENT_STATE) this.checkState(world, machine, body as AgentState);
+    else this.checkResult(world, machine, envelope);
   }
 
   /** The listing must be complete, because an owner cannot stop an agent that is missing from it. */
-  private judgeList(world: World, machine: Machine, owner: number, told: readonly AgentState[]): void {
+  private checkList(world: World, machine: Machine, owner: number, told: readonly AgentState[]): void {
     if (told.length === MOST_LISTED) return;
     const own = ownPeerOf(world, machine, owner);
     for (const { origin, originBoot, n, storing } of machine.node.agents!.agents.entries()) {
@@ -92,7 +92,7 @@ export class AgentsToldTrue extends Invariant {
     this.asked.set(agent.index, asked);
   }
 
-  private judgeResult(world: World, machine: Machine, envelope: Envelope): void {
+  private checkResult(world: World, machine: Machine, envelope: Envelope): void {
     const agent = world.owners.agentOf(envelope);
     if (agent === null) return;
     this.checked++;
@@ -115,11 +115,11 @@ export class AgentsToldTrue extends Invariant {
         world,
         `${labelOf(agent.asked)}: ${machine.spec.name} misreports the pods used by step ${step + 1}`,
       );
-    this.judgeBefore(world, machine, agent, step);
+    this.checkBefore(world, machine, agent, step);
   }
 
   /** After a crash the host cannot know whether the last result arrived, so it must resend that result before the next. */
-  private judgeBefore(world: World, { index, lives, spec }: Machine, agent: OwnedAgent, step: number): void {
+  private checkBefore(world: World, { index, lives, spec }: Machine, agent: OwnedAgent, step: number): void {
     const keyAt = (of: number): string => `${index} ${lives} ${agent.index} ${of}`;
     this.given.add(keyAt(step));
     const begun = this.begun.get(index);
@@ -131,7 +131,7 @@ export class AgentsToldTrue extends Invariant {
       );
   }
 
-  private judgeState(world: World, machine: Machine, told: AgentState): void {
+  private checkState(world: World, machine: Machine, told: AgentState): void {
     const agent = world.owners.agentOf({ origin: told.owner, originBoot: told.ownerBoot, n: told.n });
     if (agent === null) return;
     this.checked++;

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT, STEP_RESULT } from '../../../core/schema/kinds.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, hasLied, labelOf } from '../invariant.ts';
+import { Invariant, losesSyncedWrites, labelOf } from '../invariant.ts';
 
 interface Released {
   readonly hash: string;
@@ -10,7 +10,7 @@ interface Released {
 }
 
 /** A step takes effect once despite crashes: every delivery of its result is identical (R4-6, R5.3-2). */
-export class AgentStepsOnce extends Invariant {
+export class AgentStepResultsCheck extends Invariant {
   readonly name = 'agent-steps-once';
   readonly tier = 'guarantee';
   override readonly subject = 'agents';
@@ -42,7 +42,7 @@ export class AgentStepsOnce extends Invariant {
       readonly answer: Ref;
     };
     // A disk that loses synced writes can make the host repeat a step.
-    if (hasLied(world, world.machines[host]?.spec.name ?? '')) return;
+    if (losesSyncedWrites(world, world.machines[host]?.spec.name ?? '')) return;
     const isByAdversary = [host, envelope.from].some(
       (node) => (world.machines[node]?.adversary ?? null) !== null,
     );

@@ -3,7 +3,7 @@ import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Infer, type Store } from '.
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf, READY } from '../support/node-conditions.ts';
-import { Invariant, labelOf, hasLied } from '../invariant.ts';
+import { Invariant, labelOf, losesSyncedWrites } from '../invariant.ts';
 import { BEGUN } from '../support/constants.ts';
 
 /** A stop request at one host. It holds for one boot, or permanently once the host has reported the agent's end. */
@@ -18,7 +18,7 @@ interface Stop {
 }
 
 /** A stop takes effect before the next step (R4-6). */
-export class AgentsStopped extends Invariant {
+export class AgentStopCheck extends Invariant {
   readonly name = 'agents-stopped';
   readonly tier = 'guarantee';
   override readonly subject = 'agents';
@@ -45,7 +45,7 @@ export class AgentsStopped extends Invariant {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
     if (kind === STORE) {
-      this.judgeEnds(world, machine, body as Store);
+      this.checkEnds(world, machine, body as Store);
       return;
     }
     if (kind === AGENT_STATE) {
@@ -56,7 +56,7 @@ export class AgentsStopped extends Invariant {
       stop.life = machine.lives;
       stop.refused = refusedBy(machine);
       // A disk that loses synced writes may forget the end after a crash.
-      stop.isSaid = !hasLied(world, machine.spec.name);
+      stop.isSaid = !losesSyncedWrites(world, machine.spec.name);
       return;
     }
     for (const asked of this.lineage.requestsOf((body as Infer).prompt.hash)) {
@@ -73,7 +73,7 @@ export class AgentsStopped extends Invariant {
   }
 
   /** Checks that a finished agent has no queued step, which would otherwise still start. */
-  private judgeEnds(world: World, machine: Machine, { writes }: Store): void {
+  private checkEnds(world: World, machine: Machine, { writes }: Store): void {
     for (const { record } of writes) {
       const agent = record?.agent ?? null;
       if (agent === null || agent.state === BEGUN) continue;

@@ -4,9 +4,9 @@ import type { DirectoryPart, EvidenceFound, Rows } from '../../../core/schema/re
 import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { isHonest, listensTo } from '../support/node-conditions.ts';
+import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Owed } from '../support/pending-replies.ts';
+import { PendingReplies } from '../support/pending-replies.ts';
 
 type Index = NonNullable<Machine['node']['index']>;
 type Directory = Index['directory'];
@@ -21,7 +21,7 @@ interface Due {
 }
 
 /** Index nodes repair each other's directories, even for nodes that one of them cannot reach (R3-2, R4-3). */
-export class DirectoriesCompared extends Invariant {
+export class DirectoryAntiEntropyCheck extends Invariant {
   readonly name = 'directories-compared';
   readonly tier = 'internal';
   readonly promise =
@@ -31,7 +31,7 @@ export class DirectoriesCompared extends Invariant {
     sent: [DIRECTORY, ROWS, EVIDENCE, TESTIMONY_SUM],
     ticks: true,
   } as const;
-  private readonly owed = new Owed();
+  private readonly owed = new PendingReplies();
   private due: Due | null = null;
   /** Maps each testimony checksum to the signatures that it covered. */
   private readonly summed = new Map<string, string>();
@@ -41,7 +41,7 @@ export class DirectoriesCompared extends Invariant {
     const [asker, machine] = [world.machines[from], world.machines[to]];
     const { index, membership, config } = machine.node;
     if (index === null || asker.node.index === null || machine.wire !== null) return;
-    if (!isHonest(machine) || asker.adversary !== null || !listensTo(world, machine, from)) return;
+    if (!isHonest(machine) || asker.adversary !== null || !acceptsFrom(world, machine, from)) return;
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     // The node first removes members whose admission has expired, which changes its checksums.
     if (membership !== null && wallUs >= membership.table.nextExpiryWallUs) return;
@@ -79,7 +79,7 @@ export class DirectoriesCompared extends Invariant {
 
   override onSent(world: World, envelope: Envelope): void {
     if (envelope.kind === TESTIMONY_SUM) {
-      this.judgeSum(world, world.machines[envelope.from], envelope.body as TestimonySum);
+      this.checkSum(world, world.machines[envelope.from], envelope.body as TestimonySum);
       return;
     }
     this.owed.onSent(world, envelope);
@@ -93,7 +93,7 @@ export class DirectoriesCompared extends Invariant {
   }
 
   /** If a withdrawn vouch left the checksum unchanged, an index node that missed the withdrawal would never learn of it. */
-  private judgeSum(world: World, { node, spec, adversary }: Machine, { sum }: TestimonySum): void {
+  private checkSum(world: World, { node, spec, adversary }: Machine, { sum }: TestimonySum): void {
     if (adversary !== null) return;
     const signatures = [...(node.index?.book?.speakers.values() ?? [])]
       .flatMap(({ vouches, audits }) => [...vouches, ...audits].map(({ signature }) => signature))

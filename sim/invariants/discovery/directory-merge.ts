@@ -12,11 +12,11 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { listensTo, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';
+import { acceptsFrom, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
 /** A directory is the CRDT merge of all the announcements that its index node has received (R3-2). */
-export class DirectoriesJoined extends Invariant {
+export class DirectoryMergeCheck extends Invariant {
   readonly name = 'directories-joined';
   readonly tier = 'internal';
   readonly promise =
@@ -40,7 +40,7 @@ export class DirectoriesJoined extends Invariant {
     if (sender === undefined || machine === undefined || sender.adversary !== null) return;
     const { index, config } = machine.node;
     const { maxDirectory, silentAfterUs } = config.parameters;
-    if (index === null || index.directory.size >= maxDirectory || !listensTo(world, machine, from)) return;
+    if (index === null || index.directory.size >= maxDirectory || !acceptsFrom(world, machine, from)) return;
     // A second-hand report of a node that has timed out does not add it to the directory.
     const rows = kind === ROWS ? (body as Rows).rows.filter(({ ageUs }) => ageUs < silentAfterUs) : null;
     this.brought = rows === null ? [body as Announcement] : rows.map(({ announced }) => announced);
@@ -63,7 +63,7 @@ export class DirectoriesJoined extends Invariant {
 
   private hearBeat(world: World, machine: Machine, from: Peer, { version }: Beat): void {
     const { index, phase } = machine.node;
-    if (index === null || phase !== READY || !listensTo(world, machine, from)) return;
+    if (index === null || phase !== READY || !acceptsFrom(world, machine, from)) return;
     const listed = versionListed(index.directory, ownPeerOf(world, machine, from));
     if (!isHeld(listed, version)) this.unknown = { event: world.events, by: machine, peer: from };
   }
@@ -73,10 +73,10 @@ export class DirectoriesJoined extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
-    if (this.brought !== null || this.unknown !== null) this.judgeStep(world, machine);
+    if (this.brought !== null || this.unknown !== null) this.checkStep(world, machine);
   }
 
-  private judgeStep(world: World, machine: Machine): void {
+  private checkStep(world: World, machine: Machine): void {
     const { brought, unknown, latestUs } = this;
     // A step's messages are observed after the step, so wait for a later event.
     if (unknown !== null && unknown.event < world.events) {

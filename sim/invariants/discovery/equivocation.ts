@@ -9,7 +9,7 @@ import {
   type Found,
 } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { listensTo, ownPeerOf } from '../support/node-conditions.ts';
+import { acceptsFrom, ownPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { Announced } from './manifest-authenticity.ts';
 
@@ -17,7 +17,7 @@ import { Announced } from './manifest-authenticity.ts';
  * A node equivocates if it signs two manifests with the same version (R4-3). An index node that has seen both must
  * exclude that node from lookups until the index node restarts.
  */
-export class QuarantineHolds extends Invariant {
+export class EquivocationCheck extends Invariant {
   readonly name = 'quarantine-holds';
   readonly tier = 'guarantee';
   readonly promise =
@@ -71,7 +71,7 @@ export class QuarantineHolds extends Invariant {
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[to];
-    if (machine === undefined || machine.node.index === null || !listensTo(world, machine, from)) return;
+    if (machine === undefined || machine.node.index === null || !acceptsFrom(world, machine, from)) return;
     if (kind === MANIFEST) this.compare(world, to, body as Announcement);
     else if (kind === ROWS)
       for (const { announced } of (body as Rows).rows) this.compare(world, to, announced);

@@ -42,7 +42,7 @@ interface Memory {
 }
 
 /** R3-1. */
-export class RecalledTrue extends Invariant {
+export class LookupCacheCheck extends Invariant {
   readonly name = 'recalled-true';
   readonly tier = 'internal';
   readonly promise =
@@ -124,12 +124,12 @@ export class RecalledTrue extends Invariant {
     const { searcher, search } = found;
     const memory = this.memoryOf(searcher);
     if (kind === FIND) {
-      this.judgeQuestion(world, machine, memory, search, to);
+      this.checkQuestion(world, machine, memory, search, to);
       if (searcher === machine.node.gateway?.searcher) this.noteAsked(world, machine, envelope);
     } else if (to !== from && !this.settled.has(search)) {
       this.settled.add(search);
-      if (search.tried.length === 1) this.judgeWhole(world, machine, searcher, search);
-      this.judgeRecalled(world, machine, memory, search, to);
+      if (search.tried.length === 1) this.checkWhole(world, machine, searcher, search);
+      this.checkRecalled(world, machine, memory, search, to);
     }
   }
 
@@ -180,7 +180,7 @@ export class RecalledTrue extends Invariant {
   }
 
   /** Checks that the search considers every live node in the cached result for the same lookup. */
-  private judgeWhole(world: World, machine: Machine, { recall }: Searcher, search: Search): void {
+  private checkWhole(world: World, machine: Machine, { recall }: Searcher, search: Search): void {
     const { want, candidates, bridges } = search;
     const last = recall.answers.find(
       ({ model, minTrust, allowedRegions }) =>
@@ -210,7 +210,7 @@ export class RecalledTrue extends Invariant {
     return memory;
   }
 
-  private judgeRecalled(world: World, machine: Machine, memory: Memory, { want }: Search, to: Peer): void {
+  private checkRecalled(world: World, machine: Machine, memory: Memory, { want }: Search, to: Peer): void {
     this.checked++;
     const { recallUs } = machine.node.config.parameters;
     const ageUs = world.nowUs - (memory.toldUs.get(want.model) ?? -Infinity);
@@ -225,7 +225,7 @@ export class RecalledTrue extends Invariant {
       this.violate(world, `${asks} although it knows that the node is dead`);
   }
 
-  private judgeQuestion(world: World, machine: Machine, memory: Memory, search: Search, index: Peer): void {
+  private checkQuestion(world: World, machine: Machine, memory: Memory, search: Search, index: Peer): void {
     const { nowUs } = world;
     const { findTimeoutUs, indexRestUs, recallUs, maxRecalled } = machine.node.config.parameters;
     const before = memory.open.get(index);

@@ -20,8 +20,8 @@ import type { Offered } from '../../../core/schema/border-bodies.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { isPlain, trustOf } from '../trust/attested-trust.ts';
-import { listensTo, ownPeerOf, versionListed } from '../support/node-conditions.ts';
+import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
+import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { Invariant, isCovered } from '../invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
 
@@ -48,7 +48,7 @@ interface Hearing {
 }
 
 /** R3-3, R3-4. */
-export class DiscoveryTrue extends Invariant {
+export class LookupResultsCheck extends Invariant {
   readonly name = 'discovery-true';
   readonly tier = 'internal';
   readonly promise =
@@ -71,7 +71,7 @@ export class DiscoveryTrue extends Invariant {
       this.asked = body as Find;
       return;
     }
-    if (from !== to && !listensTo(world, machine, from)) return;
+    if (from !== to && !acceptsFrom(world, machine, from)) return;
     const { of, announced } = this.heardBy(machine);
     const before = of.get(from);
     if (kind === MANIFEST) {
@@ -98,15 +98,15 @@ export class DiscoveryTrue extends Invariant {
       return;
     }
     if (note !== NOTE_REMOVED) {
-      this.judgeGone(world, world.machines[from], chosen);
+      this.checkGone(world, world.machines[from], chosen);
       return;
     }
-    this.judgeRemoval(world, world.machines[from], chosen);
+    this.checkRemoval(world, world.machines[from], chosen);
     this.heard[from]?.of.delete(chosen);
   }
 
   /** Checks that an index node stops listing a member that it has found to be dead or departed. */
-  private judgeGone(world: World, machine: Machine, peer: number): void {
+  private checkGone(world: World, machine: Machine, peer: number): void {
     const { index, membership } = machine.node;
     const own = ownPeerOf(world, machine, peer);
     if (index === null || membership === null || !index.directory.has(own)) return;
@@ -120,7 +120,7 @@ export class DiscoveryTrue extends Invariant {
   }
 
   /** Checks that an index node does not remove a live member with a recent heartbeat. */
-  private judgeRemoval(world: World, machine: Machine, peer: number): void {
+  private checkRemoval(world: World, machine: Machine, peer: number): void {
     const { membership, config } = machine.node;
     const heard = this.heardBy(machine).of.get(peer);
     const isOut = membership === null && config.detector !== 'heartbeat';
@@ -146,12 +146,12 @@ export class DiscoveryTrue extends Invariant {
     const { warmUs } = machine.node.config.parameters;
     if (listensUs < warmUs - 2 - (warmUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(world, `${machine.spec.name} answers a lookup after warming up for only ${listensUs} µs`);
-    if (kind === OFFERED) this.judgeOffers(world, machine, body as Offered);
-    else this.judgeFound(world, machine, this.asked!, body as Found);
+    if (kind === OFFERED) this.checkOffers(world, machine, body as Offered);
+    else this.checkFound(world, machine, this.asked!, body as Found);
   }
 
   /** Checks the list of models sent to a bridge, which decides what other clusters can request. */
-  private judgeOffers(world: World, machine: Machine, { models }: Offered): void {
+  private checkOffers(world: World, machine: Machine, { models }: Offered): void {
     if (models.length === MOST_MODELS) return;
     const { directory } = machine.node.index!;
     const slots = directory.slots();
@@ -172,7 +172,7 @@ export class DiscoveryTrue extends Invariant {
     }
   }
 
-  private judgeFound(world: World, machine: Machine, asked: Find, { candidates, bridges }: Found): void {
+  private checkFound(world: World, machine: Machine, asked: Find, { candidates, bridges }: Found): void {
     const hearing = this.heardBy(machine);
     for (const candidate of candidates) {
       const heard = hearing.of.get(candidate.peer);
@@ -186,12 +186,12 @@ export class DiscoveryTrue extends Invariant {
     }
     const least = asked.minTrust > 1 ? COMMUNITY : 1;
     for (const bridge of bridges)
-      if (isPlain(world, bridge) && trustOf(world, bridge) < least)
+      if (hasFixedTrust(world, bridge) && trustOf(world, bridge) < least)
         this.violate(
           world,
           `${machine.spec.name} returns ${world.machines[bridge].spec.name} as a bridge although its trust level is too low`,
         );
-    this.judgeMissing(world, machine, asked, candidates, bridges);
+    this.checkMissing(world, machine, asked, candidates, bridges);
   }
 
   private heardBy({ index, lives: life, node: { membership } }: Machine): Hearing {
@@ -202,7 +202,7 @@ export class DiscoveryTrue extends Invariant {
   }
 
   /** Checks that every eligible node is in the result, unless the result is full of other eligible nodes. */
-  private judgeMissing(
+  private checkMissing(
     world: World,
     machine: Machine,
     find: Find,
@@ -262,7 +262,7 @@ function faultOf(
   if (told.region !== spec.region) return 'with the wrong region';
   if (told.gpuMemoryBytes !== (spec.compute?.gpuMemoryBytes ?? 0)) return 'with the wrong memory size';
   const trust = trustOf(world, told.peer);
-  if (isPlain(world, told.peer) && (isKnown ? told.trust !== trust : told.trust > trust))
+  if (hasFixedTrust(world, told.peer) && (isKnown ? told.trust !== trust : told.trust > trust))
     return `with the wrong trust level ${told.trust}`;
   return null;
 }
@@ -283,6 +283,6 @@ function couldServe(world: World, find: Find, peer: number, load: Load, required
 function isWorth(world: World, peer: number, least: number): boolean {
   return (
     world.machines[peer].adversary === null &&
-    (least <= 1 || (isPlain(world, peer) && trustOf(world, peer) >= least))
+    (least <= 1 || (hasFixedTrust(world, peer) && trustOf(world, peer) >= least))
   );
 }

@@ -3,13 +3,13 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { MANIFEST, type Announcement } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hasLied, Invariant } from '../invariant.ts';
+import { losesSyncedWrites, Invariant } from '../invariant.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
 
 /** A node signs only the manifests that it announces, so its announcements are the reference (R4-3). */
-export class ManifestsAuthentic extends Invariant {
+export class ManifestAuthenticityCheck extends Invariant {
   readonly name = 'manifests-authentic';
   readonly tier = 'guarantee';
   readonly promise =
@@ -33,12 +33,12 @@ export class ManifestsAuthentic extends Invariant {
     const { manifest, version } = envelope.body as Announcement;
     if (envelope.from !== manifest.id) return;
     const machine = world.machines[manifest.id];
-    this.judgeNumber(world, machine, version, this.said.add(manifest, version));
-    this.judgeOrder(world, machine, version);
+    this.checkNumber(world, machine, version, this.said.add(manifest, version));
+    this.checkOrder(world, machine, version);
   }
 
   /** A changed manifest needs a new version. Peers do not refetch a known version, and treat a second body as equivocation. */
-  private judgeNumber(world: World, machine: Machine, version: ManifestVersion, body: string): void {
+  private checkNumber(world: World, machine: Machine, version: ManifestVersion, body: string): void {
     const { index, lives, spec, adversary } = machine;
     const before = this.bodies[index];
     this.bodies[index] = { life: lives, version, body };
@@ -49,7 +49,7 @@ export class ManifestsAuthentic extends Invariant {
   }
 
   /** The first version after a restart must exceed all earlier ones, even if the disk was lost (R3-2). */
-  private judgeOrder(
+  private checkOrder(
     world: World,
     { index, lives, spec, adversary }: Machine,
     version: ManifestVersion,
@@ -63,7 +63,8 @@ export class ManifestsAuthentic extends Invariant {
     const isClockTrue = !world.scenario.faults.some(
       (fault) => fault.kind === 'clock' && fault.nodes.includes(spec.name),
     );
-    if (last === undefined || adversary !== null || !isClockTrue || hasLied(world, spec.name)) return;
+    if (last === undefined || adversary !== null || !isClockTrue || losesSyncedWrites(world, spec.name))
+      return;
     // A node with an empty disk takes its epoch from the wall clock, so two disk losses within a second share an epoch.
     if (version.version === 1 && world.nowUs - last.atUs < EPOCH_US) return;
     this.checked++;
@@ -75,10 +76,10 @@ export class ManifestsAuthentic extends Invariant {
   }
 
   override onTick(world: World): void {
-    for (const machine of world.machines) if (machine.isUp) this.judge(world, machine);
+    for (const machine of world.machines) if (machine.isUp) this.check(world, machine);
   }
 
-  private judge(world: World, { node, spec }: Machine): void {
+  private check(world: World, { node, spec }: Machine): void {
     if (node.index === null) return;
     const { directory } = node.index;
     for (const slot of directory.slots()) {

@@ -22,7 +22,7 @@ interface Outward {
 }
 
 /** R5.2-4, R5.3-1, R5.3-2. */
-export class CrossingsTried extends Invariant {
+export class BridgeRetriesCheck extends Invariant {
   readonly name = 'crossings-tried';
   readonly tier = 'internal';
   readonly promise =

@@ -14,9 +14,9 @@ import {
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
+import { healthyForUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Lives } from '../support/per-boot.ts';
+import { PerBoot } from '../support/per-boot.ts';
 import { OVERLOADED } from '../support/constants.ts';
 
 /** The lowest hop count and latest origin time that a bridge has received for one version of a cluster record. */
@@ -30,7 +30,7 @@ interface Heard {
 }
 
 /** R5.1-5, R5.2-4. */
-export class BordersTold extends Invariant {
+export class BridgeSessionsCheck extends Invariant {
   readonly name = 'borders-told';
   readonly tier = 'internal';
   readonly promise =
@@ -41,7 +41,7 @@ export class BordersTold extends Invariant {
     ticks: true,
   } as const;
   /** Keyed by bridge, then by cluster and version. */
-  private readonly heard = new Lives(() => new Map<string, Heard>());
+  private readonly heard = new PerBoot(() => new Map<string, Heard>());
   private readonly keys = new WeakMap<NewsItem['record'], string>();
   /** Time of the last session message, by receiving bridge and then by sender. */
   private readonly sessions = new Map<number, Map<number, number>>();
@@ -87,18 +87,18 @@ export class BordersTold extends Invariant {
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || machine.node.bridge === null) return;
-    if (kind === WORKING) this.judgeLimit(world, machine, to);
+    if (kind === WORKING) this.checkLimit(world, machine, to);
     else if (kind === REFUSED) {
-      if (!this.isRanked && (body as Refused).code === OVERLOADED) this.judgeLimit(world, machine, to, true);
-    } else if (kind === CROSS) this.judgeCrossing(world, machine, to, body as Cross);
-    else for (const item of (body as ClusterNews).records) this.judgeNews(world, machine, item);
+      if (!this.isRanked && (body as Refused).code === OVERLOADED) this.checkLimit(world, machine, to, true);
+    } else if (kind === CROSS) this.checkCrossing(world, machine, to, body as Cross);
+    else for (const item of (body as ClusterNews).records) this.checkNews(world, machine, item);
   }
 
   override onTick(world: World): void {
     for (const [index, heard] of this.sessions) {
       const machine = world.machines[index];
       const { bridge, config } = machine.node;
-      if (bridge === null || easeUs(world, machine) <= LATE_US) continue;
+      if (bridge === null || healthyForUs(world, machine) <= LATE_US) continue;
       const { sessionSilentUs, sessionUs } = config.parameters;
       for (const { peer, isUp } of bridge.sessions.sessions) {
         this.checked++;
@@ -116,7 +116,7 @@ export class BordersTold extends Invariant {
   }
 
   /** Checks that a request is not sent over a dead session, which would cost the user a timeout. */
-  private judgeCrossing(world: World, { index, node, spec }: Machine, to: number, { path }: Cross): void {
+  private checkCrossing(world: World, { index, node, spec }: Machine, to: number, { path }: Cross): void {
     const heardUs = this.sessions.get(index)?.get(to);
     // Skip requests from a gateway to its own bridge, and sessions that a warm start set up before the run.
     if (path.length === 0 || heardUs === undefined) return;
@@ -130,7 +130,7 @@ export class BordersTold extends Invariant {
       );
   }
 
-  private judgeNews(world: World, machine: Machine, item: NewsItem): void {
+  private checkNews(world: World, machine: Machine, item: NewsItem): void {
     this.checked++;
     const { record, hops, ageUs } = item;
     const { cluster } = record.genesis;
@@ -157,7 +157,7 @@ export class BordersTold extends Invariant {
   }
 
   /** Checks that a bridge accepts requests up to its share of the peering's concurrency limit, and rejects only the excess. */
-  private judgeLimit(world: World, machine: Machine, asker: number, isRefused = false): void {
+  private checkLimit(world: World, machine: Machine, asker: number, isRefused = false): void {
     const { scenario, machines } = world;
     const other = machines[asker];
     const { node, spec, cluster, wire } = machine;

@@ -1,11 +1,11 @@
 import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, LATE_US, rangesOf, worldPeerOf } from '../support/node-conditions.ts';
+import { healthyForUs, LATE_US, parameterRangesOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
 /** Listing a cluster does not imply trust, but the listed record must be the one that its operators signed (R5.1-5). */
-export class RecordsAuthentic extends Invariant {
+export class ClusterRecordsCheck extends Invariant {
   readonly name = 'records-authentic';
   readonly tier = 'guarantee';
   readonly promise =
@@ -22,11 +22,11 @@ export class RecordsAuthentic extends Invariant {
       if (!machine.isUp || machine.node.bridge === null || machine.adversary !== null) continue;
       const { directory, sessions } = machine.node.bridge;
       for (const { record } of directory.entries.values())
-        if (!this.judged.has(record)) this.judgeRecord(world, machine, record);
-      for (const { peer, cluster } of sessions.sessions) this.judgeSession(world, machine, peer, cluster);
-      if (easeUs(world, machine) < LATE_US) continue;
+        if (!this.judged.has(record)) this.checkRecord(world, machine, record);
+      for (const { peer, cluster } of sessions.sessions) this.checkSession(world, machine, peer, cluster);
+      if (healthyForUs(world, machine) < LATE_US) continue;
       const { wallUs } = world.stepper.clockOf(machine);
-      this.judgeMemory(world, machine);
+      this.checkMemory(world, machine);
       for (const { peer, genesis } of sessions.sessions) {
         if (isKept(machine, genesis, wallUs)) continue;
         const pair = `${machine.index} ${peer} over`;
@@ -49,13 +49,13 @@ export class RecordsAuthentic extends Invariant {
   }
 
   /** A bridge forgets stale cluster records, except those of peered clusters, which its sessions depend on. */
-  private judgeMemory(world: World, machine: Machine): void {
+  private checkMemory(world: World, machine: Machine): void {
     const { agreements, directory } = machine.node.bridge!;
     for (const [key, { isProven }] of agreements.held)
       if (isProven && !directory.entries.has(key))
         this.violate(world, `${machine.spec.name} has forgotten a peered cluster`);
     if (directory.entries.size <= agreements.held.size + 1) return;
-    const [, { clusterForgetUs, clusterRoundUs }] = rangesOf(world);
+    const [, { clusterForgetUs, clusterRoundUs }] = parameterRangesOf(world);
     const lastUs = world.stepper.clockOf(machine).monoUs - clusterForgetUs - clusterRoundUs - LATE_US;
     for (const [key, { heardUs, ageUs, record }] of directory.entries)
       if (key !== agreements.own && !agreements.held.has(key) && heardUs - ageUs < lastUs)
@@ -65,7 +65,7 @@ export class RecordsAuthentic extends Invariant {
         );
   }
 
-  private judgeRecord(world: World, { node, spec }: Machine, record: ClusterRecord): void {
+  private checkRecord(world: World, { node, spec }: Machine, record: ClusterRecord): void {
     this.judged.add(record);
     const { names } = world.identities;
     const nameOf = (peer: number): string => names[world.identities.peerOf(node.pure.idOf(peer))];
@@ -87,7 +87,7 @@ export class RecordsAuthentic extends Invariant {
     else if (!isSame) this.violate(world, `${spec.name} lists ${cluster.name} with the wrong region or name`);
   }
 
-  private judgeSession(world: World, machine: Machine, peer: number, cluster: string): void {
+  private checkSession(world: World, machine: Machine, peer: number, cluster: string): void {
     this.checked++;
     const { spec } = machine;
     const other = world.machines[worldPeerOf(world, machine, peer)] as Machine | undefined;

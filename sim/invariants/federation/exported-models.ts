@@ -6,7 +6,7 @@ import { Invariant, labelOf } from '../invariant.ts';
 import { KnownPeerings } from './peering-history.ts';
 
 /** Checks against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */
-export class ExportsHonoured extends Invariant {
+export class ExportedModelsCheck extends Invariant {
   readonly name = 'exports-honoured';
   readonly tier = 'guarantee';
   readonly promise =

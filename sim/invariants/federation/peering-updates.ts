@@ -14,12 +14,12 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { listensTo, READY } from '../support/node-conditions.ts';
+import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Owed } from '../support/pending-replies.ts';
+import { PendingReplies } from '../support/pending-replies.ts';
 
 /** R5.2-4. */
-export class PeeringsKept extends Invariant {
+export class PeeringUpdatesCheck extends Invariant {
   readonly name = 'peerings-kept';
   readonly tier = 'internal';
   readonly promise =
@@ -38,7 +38,7 @@ export class PeeringsKept extends Invariant {
     readonly version: number;
     readonly wasWithdrawn: boolean;
   } | null = null;
-  private readonly owed = new Owed();
+  private readonly owed = new PendingReplies();
   /** The last export list sent, keyed by bridge, boot and receiver. A receiver does not refetch a version that it knows. */
   private readonly told = new Map<string, Exports>();
   /** The version of the last export list received, keyed by bridge and sender. */
@@ -100,10 +100,10 @@ export class PeeringsKept extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
-    if (this.heard !== null) this.judgeStep(world, machine, this.heard);
+    if (this.heard !== null) this.checkStep(world, machine, this.heard);
   }
 
-  private judgeStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
+  private checkStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
     this.heard = null;
     const { bridge } = machine.node;
     if (bridge === null) return;
@@ -114,18 +114,18 @@ export class PeeringsKept extends Invariant {
       const models = (heard.body as Offered).models.filter((model) => !withheld.includes(model));
       const { ownModels } = bridge.sessions;
       const isTaken = models.length === ownModels.length && models.every((one, i) => one === ownModels[i]);
-      if (!isTaken && machine.node.membership !== null && listensTo(world, machine, heard.from))
+      if (!isTaken && machine.node.membership !== null && acceptsFrom(world, machine, heard.from))
         this.violate(
           world,
           `${machine.spec.name} does not update the list of models that its cluster offers`,
         );
-    } else if (heard.kind === EXPORTS) this.judgeExports(world, machine, heard.from, heard.body as Exports);
+    } else if (heard.kind === EXPORTS) this.checkExports(world, machine, heard.from, heard.body as Exports);
     else {
       const news = heard.body as PeeringNews;
       const other = otherOf(machine, news);
       if ((heldWith(machine, other)?.peering.version ?? heard.version) < heard.version)
         this.violate(world, `${machine.spec.name} reverts to an earlier peering with ${other}`);
-      if ((world.machines[heard.from]?.adversary ?? null) === null) this.judgePeering(world, machine, news);
+      if ((world.machines[heard.from]?.adversary ?? null) === null) this.checkPeering(world, machine, news);
       const held = heldWith(machine, other);
       if (held === undefined || machine.adversary !== null) return;
       if (held.revocation !== null && held.revocation.peering !== held.hash)
@@ -151,7 +151,7 @@ export class PeeringsKept extends Invariant {
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
     if (kind === EXPORTS) {
-      this.judgeTold(world, machine, to, body as Exports);
+      this.checkTold(world, machine, to, body as Exports);
       return;
     }
     if (kind === SESSION) {
@@ -177,7 +177,7 @@ export class PeeringsKept extends Invariant {
   }
 
   /** Checks that a bridge applies an update from its operators or an honest bridge. Such updates are always validly signed. */
-  private judgePeering(world: World, machine: Machine, { peering, revocation }: PeeringNews): void {
+  private checkPeering(world: World, machine: Machine, { peering, revocation }: PeeringNews): void {
     const { version } = peering;
     const other = otherOf(machine, { peering });
     const { directory, agreements } = machine.node.bridge!;
@@ -197,7 +197,7 @@ export class PeeringsKept extends Invariant {
       );
   }
 
-  private judgeExports(world: World, machine: Machine, from: number, { models, version }: Exports): void {
+  private checkExports(world: World, machine: Machine, from: number, { models, version }: Exports): void {
     const { sessions } = machine.node.bridge!.sessions;
     const session = sessions.find(({ peer, lastHeardUs }) => peer === from && lastHeardUs > 0);
     const held = session === undefined ? undefined : heldWith(machine, session.cluster);
@@ -211,7 +211,7 @@ export class PeeringsKept extends Invariant {
     this.violate(world, `${machine.spec.name} does not apply the export list of ${name}`);
   }
 
-  private judgeTold(world: World, machine: Machine, to: number, exported: Exports): void {
+  private checkTold(world: World, machine: Machine, to: number, exported: Exports): void {
     const { version, models } = exported;
     const key = `${machine.index} ${machine.lives} ${to}`;
     const before = this.told.get(key);

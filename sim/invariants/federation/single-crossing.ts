@@ -4,7 +4,7 @@ import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 
 /** R5.2-4. */
-export class OneCrossing extends Invariant {
+export class SingleCrossingCheck extends Invariant {
   readonly name = 'one-crossing';
   readonly tier = 'guarantee';
   readonly promise =

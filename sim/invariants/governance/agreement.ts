@@ -1,6 +1,6 @@
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
-import { decidingNodes, isBeyondBound, type Holding } from './decision-logs.ts';
+import { decidingNodes, exceedsFaultBound, type Holding } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
 
 /** The first entry seen after a given predecessor, and the node that held it. */
@@ -10,7 +10,7 @@ interface First {
 }
 
 /** Nodes agree on the decision log even across a network partition (R8.2-5). */
-export class OneDecision extends Invariant {
+export class DecisionAgreementCheck extends Invariant {
   readonly name = 'one-decision';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
@@ -32,11 +32,11 @@ export class OneDecision extends Invariant {
       if (before?.head === head) continue;
       this.seen.set(key, { height, head });
       const from = before !== undefined && names[before.height] === before.head ? before.height + 1 : 0;
-      for (let at = from; at <= height; at++) this.judge(world, holding, at);
+      for (let at = from; at <= height; at++) this.check(world, holding, at);
     }
   }
 
-  private judge(world: World, { machine, scope, held }: Holding, height: number): void {
+  private check(world: World, { machine, scope, held }: Holding, height: number): void {
     const { names } = held.archive.chain;
     const [before = '', entry] = [names[height - 1], names[height]];
     const node = machine.spec.name;
@@ -49,7 +49,7 @@ export class OneDecision extends Invariant {
     this.checked++;
     // Faults from before the preceding entry was decided cannot excuse this fork.
     const sinceUs = Math.max(0, (this.seenUs.get(before) ?? 0) - SECOND_US);
-    if (first.entry === entry || isBeyondBound(world, scope, sinceUs)) return;
+    if (first.entry === entry || exceedsFaultBound(world, scope, sinceUs)) return;
     this.violate(
       world,
       `${node} and ${first.node} hold different decisions at height ${height} of ${scope.name}`,

@@ -1,5 +1,5 @@
 import type { Ballot, Decision, Entry, Proposal } from '../../../core/governance/documents/documents.ts';
-import type { Told } from '../../../core/governance/documents/gossip.ts';
+import type { DocumentBatch } from '../../../core/governance/documents/gossip.ts';
 import type { Track } from '../../../core/governance/rules/tracks.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ids, Peer } from '../../../core/kernel/peers.ts';
@@ -26,7 +26,7 @@ import { MILLION } from '../support/constants.ts';
 const REVIEWERS = 5;
 
 /** Recounts each decision from the ballots that operators really cast (R8.2-1, R8.2-2, R8.2-5, R8.2-8, R8.2-9). */
-export class BallotsCounted extends Invariant {
+export class BallotCountCheck extends Invariant {
   readonly name = 'ballots-counted';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
@@ -38,7 +38,7 @@ export class BallotsCounted extends Invariant {
   private readonly heights = new Map<string, number>();
 
   override onSent({ identities }: World, { body }: Envelope): void {
-    for (const { ballot } of (body as Told).documents)
+    for (const { ballot } of (body as DocumentBatch).documents)
       if (ballot !== null) this.cast.add(describe(identities, ballot));
   }
 
@@ -48,12 +48,12 @@ export class BallotsCounted extends Invariant {
       const { decisions } = holding.held.archive;
       for (let at = this.heights.get(name) ?? 0; at < decisions.length; at++) {
         this.heights.set(name, at + 1);
-        this.judge(world, holding, decisions[at]);
+        this.check(world, holding, decisions[at]);
       }
     }
   }
 
-  private judge(world: World, holding: Holding, { entry, votes }: Decision): void {
+  private check(world: World, holding: Holding, { entry, votes }: Decision): void {
     const { proposal, height } = entry;
     this.checked++;
     const { scope, machine, held } = holding;

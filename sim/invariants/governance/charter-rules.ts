@@ -23,7 +23,7 @@ const NAMES = new Map<number, ChangeName>([
 ]);
 
 /** Checks derived state, because most runs end before a wrong date or voter would matter (R8.2-2, R8.2-6, R8.2-7). */
-export class RulesFollowed extends Invariant {
+export class CharterRulesCheck extends Invariant {
   readonly name = 'rules-followed';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';

@@ -11,7 +11,7 @@ const SEATS = 3;
 const RULED = 15;
 
 /** R8.2-9. */
-export class SeatsFilled extends Invariant {
+export class CouncilSeatsCheck extends Invariant {
   readonly name = 'seats-filled';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
@@ -31,11 +31,11 @@ export class SeatsFilled extends Invariant {
       const { entry } = decisions[decisions.length - 1];
       const { proposal, count } = entry;
       const isAbout = proposal?.changes.some(({ what }) => what === ELECTED || what === UNSEATED) === true;
-      if (isAbout && count?.outcome === PASSED) this.judge(world, holding, entry);
+      if (isAbout && count?.outcome === PASSED) this.check(world, holding, entry);
     }
   }
 
-  private judge(world: World, { machine, scope, held }: Holding, decided: Entry): void {
+  private check(world: World, { machine, scope, held }: Holding, decided: Entry): void {
     const { decisions, chain } = held.archive;
     const passed = decisions.filter(({ entry }) => entry.count?.outcome === PASSED);
     const election = passed.findLast(({ entry }) => entry.proposal?.changes[0].what === ELECTED)?.entry;

@@ -1,15 +1,15 @@
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
-import type { Held, Told } from '../../../core/governance/documents/gossip.ts';
+import type { GovernanceSync, DocumentBatch } from '../../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { kindOf, JOINED, NOTE_DEAD, NOTE_EXPIRED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { bordersOf } from '../federation/session-terms.ts';
-import { easeUs, isHonest, listensTo, SECOND_US } from '../support/node-conditions.ts';
+import { healthyForUs, isHonest, acceptsFrom, SECOND_US } from '../support/node-conditions.ts';
 import { BROUGHT, decidingNodes, decisionsOf, isFollowedBy, TOLD, type Holding } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
-import { Lives } from '../support/per-boot.ts';
+import { PerBoot } from '../support/per-boot.ts';
 
 /** The anti-entropy message. Its steps are: checksum, names, and names in reply. */
 const HELD = kindOf('REPLICATE', 3);
@@ -43,7 +43,7 @@ interface Owed {
 }
 
 /** Gossip matters because a ballot that reaches the validators late is not counted (R8.2-2, R8.2-5). */
-export class DecisionsTold extends Invariant {
+export class DecisionGossipCheck extends Invariant {
   readonly name = 'decisions-told';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
@@ -56,10 +56,10 @@ export class DecisionsTold extends Invariant {
     ticks: true,
   } as const;
   /** Keyed by decision log. */
-  private readonly said = new Lives(() => new Map<string, Said>());
+  private readonly said = new PerBoot(() => new Map<string, Said>());
   /** Maps each checksum to the sender's log head and number of open documents. */
   private readonly sums = new Map<string, string>();
-  private readonly news = new Lives(() => ({ last: null as News | null }));
+  private readonly news = new PerBoot(() => ({ last: null as News | null }));
   private owed: Owed | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -72,7 +72,7 @@ export class DecisionsTold extends Invariant {
     if (kind === BROUGHT) {
       // An adversary's invalid documents must not displace the news that is being watched.
       if ((other?.adversary ?? null) !== null) return;
-      const signature = signatureOf((body as Told).documents[0]);
+      const signature = signatureOf((body as DocumentBatch).documents[0]);
       // A node that knows no other member cannot forward. Anti-entropy spreads the document later.
       if (signature === '' || !hasFellow(machine) || hasSigned(world, machine, signature)) return;
       const news = this.news.of(machine);
@@ -80,8 +80,9 @@ export class DecisionsTold extends Invariant {
       if ((news.last?.signature ?? signature) === signature) news.last = { signature, atUs: world.nowUs };
       return;
     }
-    if (!isHonest(machine) || other?.cluster !== machine.cluster || !listensTo(world, machine, from)) return;
-    const { chain: id, step, sum, entries, names } = body as Held;
+    if (!isHonest(machine) || other?.cluster !== machine.cluster || !acceptsFrom(world, machine, from))
+      return;
+    const { chain: id, step, sum, entries, names } = body as GovernanceSync;
     const holding = findHolding(world, machine, id);
     if (holding === null || !isFollowedBy(world, machine, holding.scope)) return;
     const { chain, open } = holding.held.archive;
@@ -103,14 +104,14 @@ export class DecisionsTold extends Invariant {
     if (machine === undefined || !isHonest(machine)) return;
     const owed = this.owed?.event === world.events && this.owed.to === to ? this.owed : null;
     if (kind === TOLD) {
-      const { documents } = body as Told;
+      const { documents } = body as DocumentBatch;
       if (owed !== null) owed.documents -= documents.length;
       const news = this.news.of(machine);
       if (news.last !== null && documents.some((one) => signatureOf(one) === news.last!.signature))
         news.last = null;
       return;
     }
-    const { chain: id, step, sum } = body as Held;
+    const { chain: id, step, sum } = body as GovernanceSync;
     if (step !== SUM) {
       if (owed !== null) owed.isNaming = false;
       return;
@@ -165,7 +166,8 @@ export class DecisionsTold extends Invariant {
       const { machine, scope, held } = holding;
       const said = this.saidOf(machine, held.archive.chain.id);
       const { nowUs } = world;
-      const isAble = easeUs(world, machine) > 0 && hasFellow(machine) && isFollowedBy(world, machine, scope);
+      const isAble =
+        healthyForUs(world, machine) > 0 && hasFellow(machine) && isFollowedBy(world, machine, scope);
       const hasBorder =
         scope.cluster === null && bordersOf(world, machine).some((one) => one.isHeard && one.isOpen);
       const news = this.news.of(machine);

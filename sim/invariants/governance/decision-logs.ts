@@ -7,7 +7,7 @@ import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
-import { hasLied, mayForget } from '../invariant.ts';
+import { losesSyncedWrites, mayLoseData } from '../invariant.ts';
 
 /** The message in which an operator submits governance documents. */
 export const BROUGHT = kindOf('REQUEST', 10);
@@ -67,16 +67,16 @@ export function decidingNodes(world: World): Holding[] {
  * Returns true if validator faults since `sinceUs` exceed what consensus tolerates (R8.2-5). Byzantine validators and
  * lost disks both count. Up to three validators tolerate one lost disk and no Byzantine node.
  */
-export function isBeyondBound(world: World, { governance }: Scope, sinceUs: number): boolean {
+export function exceedsFaultBound(world: World, { governance }: Scope, sinceUs: number): boolean {
   const { tellers } = governance;
   const machines = world.machines.filter(({ spec }) => tellers.includes(spec.name));
   const liars = machines.filter(({ adversary }) => adversary !== null).length;
   const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
   // A single validator loses its state with any disk fault.
-  if (tellers.length === 1) return liars + forgetful > 0 || mayForget(world, tellers[0]);
+  if (tellers.length === 1) return liars + forgetful > 0 || mayLoseData(world, tellers[0]);
   // Up to three validators trust their disks, so one whose disk has lost synced writes may sign twice.
   const isMisled = machines.some(
-    ({ spec, diskLostUs }) => diskLostUs >= sinceUs && hasLied(world, spec.name),
+    ({ spec, diskLostUs }) => diskLostUs >= sinceUs && losesSyncedWrites(world, spec.name),
   );
   if (tellers.length <= 3) return liars > 0 || isMisled || forgetful > 1;
   return 3 * (liars + forgetful) >= tellers.length;

@@ -1,12 +1,12 @@
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
-import type { Told } from '../../../core/governance/documents/gossip.ts';
+import type { DocumentBatch } from '../../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { listensTo, READY } from '../support/node-conditions.ts';
+import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import {
   APPROVED,
   BROUGHT,
@@ -20,7 +20,7 @@ import {
   TOLD,
   type Holding,
 } from './decision-logs.ts';
-import { hadFullDisk, Invariant, mayForget } from '../invariant.ts';
+import { hadFullDisk, Invariant, mayLoseData } from '../invariant.ts';
 
 /** Limits per operator: open proposals, and conflicting versions of any other document. */
 const MOST_PROPOSALS = 8;
@@ -29,7 +29,7 @@ const MOST_SAID = 2;
 type Named = ReadonlyMap<string, GovernanceDocument>;
 
 /** A node's documents at the last check. */
-interface Shelf {
+interface StoredDocuments {
   readonly boot: number;
   readonly losses: number;
   readonly head: string;
@@ -46,7 +46,7 @@ interface Hearing {
 }
 
 /** A lost document cannot be counted (R8.2-2, R8.2-5). */
-export class DocumentsKept extends Invariant {
+export class DocumentPersistenceCheck extends Invariant {
   readonly name = 'documents-kept';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
@@ -54,7 +54,7 @@ export class DocumentsKept extends Invariant {
     'a node keeps each document about an open proposal until the proposal is decided, and then keeps the decision, across restarts';
   readonly watches = { handled: [TOLD, BROUGHT], ticks: true } as const;
   /** Keyed by node and scope. */
-  private readonly shelves = new Map<string, Shelf>();
+  private readonly shelves = new Map<string, StoredDocuments>();
   private hearings: Hearing[] = [];
   /** The governance states of logs that nodes followed at the last tick. */
   private followed: ReadonlySet<Governance> = new Set();
@@ -67,11 +67,11 @@ export class DocumentsKept extends Invariant {
     // An adversary's documents may be forged.
     if (isOfNode && world.machines[from].adversary !== null) return;
     // Messages from other clusters depend on bridge sessions and are not checked.
-    if (isOfNode && (world.machines[from].cluster !== machine.cluster || !listensTo(world, machine, from)))
+    if (isOfNode && (world.machines[from].cluster !== machine.cluster || !acceptsFrom(world, machine, from)))
       return;
     const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
     if (scopes === undefined) return;
-    for (const document of (body as Told).documents) {
+    for (const document of (body as DocumentBatch).documents) {
       const { ballot, delegation } = document;
       if (ballot === null && delegation === null) continue;
       for (const held of scopes.values()) {
@@ -120,7 +120,7 @@ export class DocumentsKept extends Invariant {
     else if (chain.names.includes(before.head)) this.lookForStale(world, machine, held);
     else return;
     const isSame = before.boot === bootCount;
-    if (!isSame && mayForget(world, machine.spec.name)) return;
+    if (!isSame && mayLoseData(world, machine.spec.name)) return;
     const there = new Sorted(open);
     for (const [name, document] of before.open) {
       if (open.has(name) || !(isOfHead || outlastsEntries(held, name, document))) continue;
@@ -142,7 +142,7 @@ export class DocumentsKept extends Invariant {
   /** Checks that decided documents are dropped, because they take space from open ones. */
   private lookForStale(world: World, { spec, platter }: Machine, { archive }: Governance): void {
     const { chain, open } = archive;
-    if (mayForget(world, spec.name) || hadFullDisk(world, spec.name) || platter.writes.length > 0) return;
+    if (mayLoseData(world, spec.name) || hadFullDisk(world, spec.name) || platter.writes.length > 0) return;
     for (const [name, { proposal, ballot, poll, offer, vote }] of open) {
       const outcome = chain.outcomes.get(proposal === null ? ((ballot ?? poll)?.proposal ?? '') : name);
       const isCounted = outcome !== undefined && (outcome !== EXTENDED || poll?.isEarly === true);
@@ -154,7 +154,7 @@ export class DocumentsKept extends Invariant {
   /** Checks that the latest decision is on disk, unless a write is pending. */
   private lookForDecision(world: World, machine: Machine, { key, name: of }: Scope, height: number): void {
     const { spec, node, platter } = machine;
-    if (height === 0 || node.features.writes !== null || mayForget(world, spec.name)) return;
+    if (height === 0 || node.features.writes !== null || mayLoseData(world, spec.name)) return;
     this.checked++;
     if (!platter.records.has(`governance/${key}/decision/${String(height).padStart(6, '0')}`))
       this.violate(world, `${spec.name} applies decision ${height} of ${of}, which is not on its disk`);

@@ -1,9 +1,9 @@
 import type { Settings } from '../../../core/settings/settings.ts';
 import type { ParameterName } from '../../../core/schema/parameters.ts';
-import type { Effect, Settled } from '../../people/expected-settings.ts';
+import type { Effect, DecidedEffects } from '../../people/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs } from '../support/node-conditions.ts';
+import { healthyForUs } from '../support/node-conditions.ts';
 import {
   APPROVED,
   CHANGED_PARAMETER,
@@ -22,7 +22,7 @@ const GRACE_US = 2_000_000;
 const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED];
 
 /** R8.2-3, R8.2-4, R8.2-6, R8.2-7. */
-export class DecisionsAct extends Invariant {
+export class EffectiveSettingsCheck extends Invariant {
   readonly name = 'decisions-act';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
@@ -62,17 +62,17 @@ export class DecisionsAct extends Invariant {
       // Setting a clock back neither suspends a decision nor revives an expired one.
       before.wallUs = Math.max(before.wallUs, before.recentWallUs, wallUs);
       before.recentWallUs = wallUs;
-      const isAtEase = easeUs(world, machine) > GRACE_US;
+      const isAtEase = healthyForUs(world, machine) > GRACE_US;
       if (!isAtEase || world.nowUs - before.atUs <= GRACE_US) continue;
-      this.judge(world, machine, before.settled, [wallUs, before.wallUs]);
-      this.judgeTold(world, machine, before.settled);
+      this.check(world, machine, before.settled, [wallUs, before.wallUs]);
+      this.checkTold(world, machine, before.settled);
       const times = [wallUs - GRACE_US, wallUs, wallUs + GRACE_US, before.wallUs];
-      this.judgeTerm(world, machine, times);
+      this.checkTerm(world, machine, times);
     }
   }
 
   /** Checks which operators may admit nodes, and their threshold (R8.2-3). */
-  private judgeTerm(world: World, machine: Machine, times: readonly number[]): void {
+  private checkTerm(world: World, machine: Machine, times: readonly number[]): void {
     const { pure, config } = machine.node;
     const describe = (operators: readonly string[], threshold: number): string =>
       `${threshold} of ${[...operators].sort((left, right) => (left < right ? -1 : 1)).join()}`;
@@ -95,7 +95,7 @@ export class DecisionsAct extends Invariant {
   }
 
   /** Checks that an operator's local setting applies if no decision covers it (R8.2-3). */
-  private judgeTold(world: World, machine: Machine, { own, council }: Settled): void {
+  private checkTold(world: World, machine: Machine, { own, council }: DecidedEffects): void {
     const { features, config } = machine.node;
     const told = features['settings'] as Settings | null;
     if (told === null) return;
@@ -109,7 +109,7 @@ export class DecisionsAct extends Invariant {
     }
   }
 
-  private judge(world: World, machine: Machine, settled: Settled, times: readonly number[]): void {
+  private check(world: World, machine: Machine, settled: DecidedEffects, times: readonly number[]): void {
     const all = [...settled.own, ...settled.council];
     const isChanging = (one: Effect): boolean =>
       times.some((at) => isOn(one, at) !== isOn(one, at - GRACE_US));
@@ -137,7 +137,7 @@ function isOfProtocol({ node }: Machine, name: string): boolean {
 
 interface Since {
   readonly bootCount: number;
-  readonly settled: Settled;
+  readonly settled: DecidedEffects;
   readonly atUs: number;
   wallUs: number;
   /** The highest wall clock reading since the last tick. */
@@ -159,7 +159,7 @@ function thingOf({ what, name }: Effect): string | null {
 function expect(
   what: number,
   name: string,
-  { own, council }: Settled,
+  { own, council }: DecidedEffects,
   wallUs: number,
   { node }: Machine,
 ): number | null {

@@ -1,7 +1,7 @@
 import type { Change } from '../../../core/governance/rules/changes.ts';
 import type { Rfc } from '../../../core/governance/councils/rfcs.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs } from '../support/node-conditions.ts';
+import { healthyForUs } from '../support/node-conditions.ts';
 import {
   ASKED_CLUSTER,
   CHANGED_PROTOCOL,
@@ -28,7 +28,7 @@ interface Since {
 }
 
 /** R8.2-1. */
-export class ProtocolAgreed extends Invariant {
+export class ProtocolUpgradeCheck extends Invariant {
   readonly name = 'protocol-agreed';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
@@ -52,12 +52,12 @@ export class ProtocolAgreed extends Invariant {
         const { agreed, fault } = readEntries(world, holding);
         this.since.set(machine.index, { head, atUs: world.nowUs, agreed });
         if (fault !== null) this.violate(world, fault);
-      } else if (world.nowUs > before.atUs + GRACE_US && easeUs(world, machine) > GRACE_US)
-        this.judge(world, holding, before.agreed);
+      } else if (world.nowUs > before.atUs + GRACE_US && healthyForUs(world, machine) > GRACE_US)
+        this.check(world, holding, before.agreed);
     }
   }
 
-  private judge(world: World, { machine }: Holding, agreed: Agreed): void {
+  private check(world: World, { machine }: Holding, agreed: Agreed): void {
     const doing = machine.node.config.decided?.capabilities ?? [];
     const { wallUs } = world.stepper.clockOf(machine);
     for (const [name, fromWallUs] of agreed) {

@@ -19,15 +19,15 @@ export function isQuorum(some: number, of: number): boolean {
   return of <= 3 ? 2 * some > of : 3 * some > 2 * of;
 }
 
-/** Ballots and delegations, encoded as strings by `wordsOf` and `turnOf`. */
+/** Ballots and delegations, encoded as strings by `ballotKeyOf` and `delegationKeyOf`. */
 interface Heard {
   readonly ballots: ReadonlySet<string>;
   readonly delegations: ReadonlySet<string>;
 }
 
-export const wordsOf = ({ operator, choice }: Pick<Ballot, 'operator' | 'choice'>): string =>
+export const ballotKeyOf = ({ operator, choice }: Pick<Ballot, 'operator' | 'choice'>): string =>
   `${operator} ${choice.join()}`;
-export const turnOf = (one: {
+export const delegationKeyOf = (one: {
   readonly operator: Peer;
   readonly to: Peer | null;
   readonly version: number;
@@ -46,14 +46,14 @@ function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
     return new Set([...tellers].flatMap(([said, by]) => (isEnough(by) ? [said] : [])));
   };
   return {
-    ballots: find(({ ballots }) => ballots.map(wordsOf)),
-    delegations: find(({ delegations }) => delegations.map(turnOf)),
+    ballots: find(({ ballots }) => ballots.map(ballotKeyOf)),
+    delegations: find(({ delegations }) => delegations.map(delegationKeyOf)),
   };
 }
 
 /** Returns the operators whose ballots are listed by enough validators but have no signed copy in the entry. */
 export function findUnsigned({ polls, ballots }: Entry, voters: readonly Peer[]): Peer[] {
-  const signed = new Set(ballots.map(wordsOf));
+  const signed = new Set(ballots.map(ballotKeyOf));
   const named = [...heardIn(polls, voters).ballots].filter((said) => !signed.has(said));
   const operators = named.map((said) => Number(said.split(' ')[0])).filter((one) => voters.includes(one));
   // Two conflicting signed ballots already prove that an operator equivocated.
@@ -136,9 +136,9 @@ export function recount(entry: Entry, question: Question, isElection: boolean): 
   const named = heardIn(entry.polls, voters);
   // An operator who also signed a conflicting ballot or delegation loses the vote.
   const more = {
-    ballots: entry.ballots.map(wordsOf).filter((said) => !named.ballots.has(said)),
+    ballots: entry.ballots.map(ballotKeyOf).filter((said) => !named.ballots.has(said)),
     delegations: entry.delegations.flatMap((one) =>
-      named.delegations.has(turnOf(one)) ? [] : [turnOf({ ...one, to: null })],
+      named.delegations.has(delegationKeyOf(one)) ? [] : [delegationKeyOf({ ...one, to: null })],
     ),
   };
   const heardBy = (polls: readonly Poll[]): Heard => {

@@ -1,10 +1,10 @@
 import type { Appointment, Proposal } from '../../../core/governance/documents/documents.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, SECOND_US } from '../support/node-conditions.ts';
+import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
-import { Lives, Spells } from '../support/per-boot.ts';
-import { isQuorum, turnOf, wordsOf } from './recount.ts';
+import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
+import { isQuorum, delegationKeyOf, ballotKeyOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';
 import { flatMap } from '../support/lists.ts';
 
@@ -13,14 +13,14 @@ const PROMPT_US = 2 * SECOND_US;
 const OFFER_US = 2 * SECOND_US;
 
 /** R8.2-5. */
-export class TellersPrompt extends Invariant {
+export class ValidatorLivenessCheck extends Invariant {
   readonly name = 'tellers-prompt';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a validator lists ballots on time, votes within seconds of having everything that a decision needs, and advances through steps and rounds until it is made';
   readonly watches = { ticks: true } as const;
-  private readonly spells = new Lives(() => new Spells());
+  private readonly spells = new PerBoot(() => new ConditionTimers());
 
   override onTick(world: World): void {
     for (const holding of decidingNodes(world)) {
@@ -31,7 +31,7 @@ export class TellersPrompt extends Invariant {
       const documents = [...open.values()];
       const isAble =
         open.size > 0 &&
-        easeUs(world, machine) > 0 &&
+        healthyForUs(world, machine) > 0 &&
         isFollowedBy(world, machine, scope) &&
         // A fork halts consensus until operators resolve it.
         documents.every(({ decision }) => decision?.entry.before !== chain.head);
@@ -39,19 +39,19 @@ export class TellersPrompt extends Invariant {
       const isOff = world.scenario.faults.some(
         (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
       );
-      this.judge(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
+      this.check(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
       const what = isAble && machine.node.features.writes === null ? findDue(world, holding) : null;
       const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);
       // Later rounds have longer timeouts, which the 'step' duty checks.
       const isLater = held.closing?.height === chain.height + 1 && held.closing.round > 0;
       const first =
         what === null || hasVoted || isLater ? null : { what: `vote on ${what}`, waitUs: OFFER_US };
-      this.judge(world, holding, 'first', first);
-      this.judge(world, holding, 'step', what === null ? null : findStep(holding, seat.operator));
+      this.check(world, holding, 'first', first);
+      this.check(world, holding, 'step', what === null ? null : findStep(holding, seat.operator));
     }
   }
 
-  private judge(world: World, { machine, scope, held }: Holding, sort: string, duty: Duty | null): void {
+  private check(world: World, { machine, scope, held }: Holding, sort: string, duty: Duty | null): void {
     const how = duty === null ? '' : `${held.archive.chain.head} ${duty.what}`;
     const lastUs = this.spells.of(machine).lastUs(world, `${scope.name} ${sort}`, how);
     if (duty === null) return;
@@ -93,12 +93,13 @@ function isListed(
   if (!isQuorum(listed.length, chain.electorate.length)) return false;
   const said = new Set(
     flatMap([...open.values()], ({ ballot, delegation }) => {
-      if (delegation !== null) return [turnOf(delegation)];
-      return ballot?.proposal === name ? [wordsOf(ballot)] : [];
+      if (delegation !== null) return [delegationKeyOf(delegation)];
+      return ballot?.proposal === name ? [ballotKeyOf(ballot)] : [];
     }),
   );
   return polls.every(
     ({ ballots, delegations }) =>
-      ballots.every((one) => said.has(wordsOf(one))) && delegations.every((one) => said.has(turnOf(one))),
+      ballots.every((one) => said.has(ballotKeyOf(one))) &&
+      delegations.every((one) => said.has(delegationKeyOf(one))),
   );
 }

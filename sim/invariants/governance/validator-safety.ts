@@ -5,14 +5,14 @@ import type {
   Vote,
 } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
-import type { Told } from '../../../core/governance/documents/gossip.ts';
+import type { DocumentBatch } from '../../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { DECLARED, decidingNodes, EXTENDED, isBeyondBound, NONE, TOLD } from './decision-logs.ts';
+import { DECLARED, decidingNodes, EXTENDED, exceedsFaultBound, NONE, TOLD } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
 import { isQuorum } from './recount.ts';
 
@@ -22,7 +22,7 @@ const LOOK_US = 1_500_000;
 const NEWS_US = 30_000_000;
 
 /** What a validator (teller) has been observed to sign and receive for one decision log. */
-interface Teller {
+interface ValidatorState {
   boot: number;
   /** The time and boot of the last observation. */
   seenUs: number;
@@ -45,21 +45,21 @@ interface Teller {
 }
 
 /** Checks the local rules from which agreement follows (R8.2-5). */
-export class TellersTrue extends Invariant {
+export class ValidatorSafetyCheck extends Invariant {
   readonly name = 'tellers-true';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a validator lists all its ballots after voting closes, with the current date, and votes for one entry per step, respecting locks and writing each vote to disk first';
   readonly watches = { sent: [SIGN, STORE], handled: [TOLD], ticks: true } as const;
-  private readonly tellers = new Map<string, Teller>();
+  private readonly tellers = new Map<string, ValidatorState>();
   /** Consensus states that validators have written, keyed by their serialised form. */
   private readonly written = new Map<string, NonNullable<Governance['closing']>>();
   /** The boot in which each vote was first written. A validator may always sign that vote again in later boots. */
   private readonly writtenIn = new Map<string, number>();
 
   override onHandled(world: World, { to, body }: Envelope): void {
-    for (const { position } of (body as Told).documents)
+    for (const { position } of (body as DocumentBatch).documents)
       if (position !== null && !position.isQuestion) this.noteAnswer(world, world.machines[to], position);
   }
 
@@ -86,7 +86,7 @@ export class TellersTrue extends Invariant {
     { nowUs }: World,
     { peer, bootCount, lives, diskLosses, diskLostUs, anchorUs }: Machine,
     held: Governance,
-  ): Teller {
+  ): ValidatorState {
     const { id, electorate, height } = held.archive.chain;
     const key = `${peer} ${id}`;
     let teller = this.tellers.get(key);
@@ -155,7 +155,7 @@ export class TellersTrue extends Invariant {
       const scope = world.scopes.find(
         ({ key, cluster }) => key === place && (cluster ?? machine.spec.cluster) === machine.spec.cluster,
       );
-      if (document !== undefined && scope !== undefined) this.judge(world, machine, held, scope, document);
+      if (document !== undefined && scope !== undefined) this.check(world, machine, held, scope, document);
     }
   }
 
@@ -177,7 +177,7 @@ export class TellersTrue extends Invariant {
     }
   }
 
-  private judge(
+  private check(
     world: World,
     machine: Machine,
     held: Governance,
@@ -208,7 +208,7 @@ export class TellersTrue extends Invariant {
     if (teller.isUnsure) return 'votes for an entry while it may have forgotten its earlier votes';
     const { votes, forgotten, sinceUs } = teller;
     const isSmall = held.archive.chain.electorate.length <= 3;
-    const known = isSmall || isBeyondBound(world, scope, sinceUs) ? votes : [...forgotten, ...votes];
+    const known = isSmall || exceedsFaultBound(world, scope, sinceUs) ? votes : [...forgotten, ...votes];
     const isOther = (one: Vote): boolean => isOfStep(one, vote) && one.entry !== vote.entry;
     const fault = known.some(isOther) ? 'votes for two entries at once' : findUnlocked(vote, votes, held);
     votes.push(vote);

@@ -14,9 +14,9 @@ import type { Approve, Join, Pending } from '../../../core/membership/affiliatio
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { holdsAt, isHonest } from '../support/node-conditions.ts';
+import { isAdmissionValidAt, isHonest } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Owed } from '../support/pending-replies.ts';
+import { PendingReplies } from '../support/pending-replies.ts';
 import { SKEW_US } from '../support/constants.ts';
 
 /** Time for a renewal to spread in a healthy cluster, and time for the effects of a fault to pass. */
@@ -36,7 +36,7 @@ interface Ticket {
 }
 
 /** R5.1-2. */
-export class AdmissionsTold extends Invariant {
+export class AdmissionProtocolCheck extends Invariant {
   readonly name = 'admissions-told';
   readonly tier = 'internal';
   readonly promise =
@@ -57,7 +57,7 @@ export class AdmissionsTold extends Invariant {
   private readonly harmedUs: number[] = [];
   private readonly linkHarmUs: number[] = [];
 
-  private readonly owed = new Owed();
+  private readonly owed = new PendingReplies();
   /** The event in which a member receives an application that it must accept. */
   private welcomeEvent = -1;
 
@@ -93,10 +93,11 @@ export class AdmissionsTold extends Invariant {
     const own = membership?.table.certificateAt(0) ?? null;
     const isFull = (affiliation?.candidacies.length ?? 0) >= config.parameters.maxTickets;
     const isSound =
-      applicant.cluster === machine.cluster && (certificate === null || holdsAt(world, machine, certificate));
+      applicant.cluster === machine.cluster &&
+      (certificate === null || isAdmissionValidAt(world, machine, certificate));
     if ((affiliation?.leaving ?? null) !== null)
       this.owed.add(world, machine, REFUSED, from, 'is leaving but does not reject the application of');
-    else if (own !== null && holdsAt(world, machine, own) && isSound && !isFull)
+    else if (own !== null && isAdmissionValidAt(world, machine, own) && isSound && !isFull)
       this.welcomeEvent = world.events;
   }
 

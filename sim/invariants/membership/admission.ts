@@ -30,7 +30,7 @@ const MOST_OFF_US = SKEW_US / 2;
 const UNDER_WAY_US = 60_000_000;
 
 /** Checks against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
-export class AdmissionHonoured extends Invariant {
+export class MemberAdmissionCheck extends Invariant {
   readonly name = 'admission-honoured';
   readonly tier = 'guarantee';
   readonly promise =
@@ -78,14 +78,14 @@ export class AdmissionHonoured extends Invariant {
       if (!world.operators.isAdmitted(machine, UNDER_WAY_US + SKEW_US))
         this.violate(world, `${machine.spec.name}, ${whyNot(world, machine)}, answers a request`);
     } else if (kind === REFUSED) {
-      if ((body as Refused).code === NOT_ADMITTED) this.judgeTurnedAway(world, machine, to);
+      if ((body as Refused).code === NOT_ADMITTED) this.checkTurnedAway(world, machine, to);
     } else if (kind === PENDING) {
       const { sponsor, terms } = body as Pending;
       // An applicant sends the same message to show the ticket to its operators.
-      if (sponsor === from) this.judgeTerms(world, machine, terms);
+      if (sponsor === from) this.checkTerms(world, machine, terms);
     } else if (kind === JOINED) {
-      this.judgeCertificate(world, machine, (body as Joined).certificate);
-      this.judgeJoined(world, machine, to);
+      this.checkCertificate(world, machine, (body as Joined).certificate);
+      this.checkJoined(world, machine, to);
     } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !isWrong(machine)) {
       const other = world.machines[to];
       // The sender knows when both admissions expire.
@@ -106,7 +106,7 @@ export class AdmissionHonoured extends Invariant {
   }
 
   /** A new admission must be valid immediately, even on members with slow clocks. */
-  private judgeTerms(world: World, machine: Machine, { fromWallUs }: Pending['terms']): void {
+  private checkTerms(world: World, machine: Machine, { fromWallUs }: Pending['terms']): void {
     const { spec, adversary, clock } = machine;
     if (adversary !== null || Math.abs(clock.wallOffsetUs) > MOST_OFF_US) return;
     this.checked++;
@@ -118,7 +118,7 @@ export class AdmissionHonoured extends Invariant {
   }
 
   /** Checks that enough operators have signed the certificate. */
-  private judgeCertificate(
+  private checkCertificate(
     world: World,
     machine: Machine,
     { signatures, fromWallUs }: Joined['certificate'],
@@ -136,7 +136,7 @@ export class AdmissionHonoured extends Invariant {
   }
 
   /** Checks a NOT_ADMITTED error. A node that has just started and knows no members must not return it. */
-  private judgeTurnedAway(world: World, machine: Machine, to: number): void {
+  private checkTurnedAway(world: World, machine: Machine, to: number): void {
     const other = world.machines[to];
     const isOfCluster = other !== undefined && other.cluster === machine.cluster && other !== machine;
     if (!isOfCluster || machine.adversary !== null) return;
@@ -167,7 +167,7 @@ export class AdmissionHonoured extends Invariant {
   }
 
   /** An applicant is admitted only if operators approved it and it is reachable at its advertised address. */
-  private judgeJoined(world: World, sponsor: Machine, to: number): void {
+  private checkJoined(world: World, sponsor: Machine, to: number): void {
     if (to < 0 || to >= world.machines.length || sponsor.adversary !== null) return;
     const { spec, index } = world.machines[to];
     this.checked++;

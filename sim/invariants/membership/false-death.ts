@@ -11,7 +11,7 @@ const MOST_LOSS_PPM = 20_000;
 const AFTERMATH_US = 300_000_000;
 
 /** Applies if neither node has ever had a fault and their cluster's links have had none recently (R5.2-2). */
-export class NoFalseDeath extends Invariant {
+export class FalseDeathCheck extends Invariant {
   readonly name = 'no-false-death';
   readonly tier = 'guarantee';
   readonly promise = 'a member that never stopped, froze or was partitioned is never declared dead';

@@ -6,9 +6,9 @@ import type { Membership } from '../../../core/membership/membership-state.ts';
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING, STORE } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { DEAD, holdsAt, SUSPECT, updatesOf } from '../support/node-conditions.ts';
+import { DEAD, isAdmissionValidAt, SUSPECT, updatesOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Owed } from '../support/pending-replies.ts';
+import { PendingReplies } from '../support/pending-replies.ts';
 
 /** Number of updates sampled from a long message. The sample varies by event. */
 const MOST_JUDGED = 12;
@@ -22,7 +22,7 @@ const STATES = 4;
 const UNKNOWN = -1;
 
 /** A member table is the CRDT merge of all updates received (R5.2-2, R3-2). */
-export class NewsTaken extends Invariant {
+export class MemberGossipCheck extends Invariant {
   readonly name = 'news-taken';
   readonly tier = 'internal';
   readonly promise =
@@ -33,7 +33,7 @@ export class NewsTaken extends Invariant {
     steps: true,
     ticks: true,
   } as const;
-  private readonly owed = new Owed();
+  private readonly owed = new PendingReplies();
   /** The receiver's membership state in the current step, or null if the step is not checked. */
   private membership: Membership | null = null;
   private kind = 0;
@@ -59,7 +59,7 @@ export class NewsTaken extends Invariant {
     if (kind === FIND_MEMBERS) {
       const asker = world.machines[from];
       if (asker.adversary !== null || asker.cluster !== machine.cluster) return;
-      this.judgeSums(world, machine, table, asker, body as FindMembers);
+      this.checkSums(world, machine, table, asker, body as FindMembers);
     }
     this.membership = membership;
     this.kind = kind;
@@ -76,10 +76,10 @@ export class NewsTaken extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
-    if (this.membership !== null) this.judgeStep(world, machine, this.membership);
+    if (this.membership !== null) this.checkStep(world, machine, this.membership);
   }
 
-  private judgeStep(world: World, machine: Machine, membership: Membership): void {
+  private checkStep(world: World, machine: Machine, membership: Membership): void {
     const { told, kind, from } = this;
     this.membership = null;
     if (machine.node.membership !== membership) return;
@@ -94,7 +94,7 @@ export class NewsTaken extends Invariant {
     }
     const { table } = membership;
     const isLast = kind === MEMBERS && (this.body as Members).isLast;
-    if (isLast) this.judgeKnown(world, machine, table);
+    if (isLast) this.checkKnown(world, machine, table);
     if (kind !== FIND_MEMBERS && !(isLast && (this.body as Members).wantsBack)) return;
     // A leaving node changes its checksums with its goodbye at the end of the same step.
     if (table.find(from) >= 0 && !membership.isLeaving && !hasSums(table, this.body as Members))
@@ -121,7 +121,11 @@ export class NewsTaken extends Invariant {
     const row = table.find(peer);
     const { maxMembers, retransmitMult } = machine.node.config.parameters;
     const isNews = certificate !== null && (row < 0 || table.untilWallUsAt(row) < certificate.untilWallUs);
-    if (isNews && world.machines[this.from].adversary === null && holdsAt(world, machine, certificate)) {
+    if (
+      isNews &&
+      world.machines[this.from].adversary === null &&
+      isAdmissionValidAt(world, machine, certificate)
+    ) {
       if (row >= 0 && before !== UNKNOWN) return 'but ignores its renewed admission';
       if (row < 0 && state <= SUSPECT && table.count < maxMembers) return 'but does not add it as a member';
     }
@@ -143,7 +147,7 @@ export class NewsTaken extends Invariant {
   }
 
   /** Checks that checksums differ exactly when tables do, because tables are exchanged only then. */
-  private judgeSums(
+  private checkSums(
     world: World,
     machine: Machine,
     own: MemberTable,
@@ -159,7 +163,7 @@ export class NewsTaken extends Invariant {
   }
 
   /** Checks the stored member list, which the node contacts after a restart (R5.1-1). */
-  private judgeKnown(world: World, machine: Machine, table: MemberTable): void {
+  private checkKnown(world: World, machine: Machine, table: MemberTable): void {
     const { known } = machine.node;
     const others = table.liveCount - (table.isLiveAt(0) ? 1 : 0);
     // Another disk write may have started in this step.

@@ -12,7 +12,7 @@ import { Invariant } from '../invariant.ts';
 const DRAINING = 0;
 
 /** R5.1-3. */
-export class LeavingDone extends Invariant {
+export class GracefulLeaveCheck extends Invariant {
   readonly name = 'leaving-done';
   readonly tier = 'internal';
   readonly promise =
@@ -89,11 +89,11 @@ export class LeavingDone extends Invariant {
       this.leaving.delete(index);
       if (machine.lives !== life || !machine.isUp) continue;
       this.checked++;
-      this.judge(world, machine, world.nowUs - atUs);
+      this.check(world, machine, world.nowUs - atUs);
     }
   }
 
-  private judge(world: World, { node, spec }: Machine, tookUs: number): void {
+  private check(world: World, { node, spec }: Machine, tookUs: number): void {
     const { drainUs, podMoveUs } = node.config.parameters;
     const isWithin = (us: number): boolean => tookUs < us - 2 - (us * MAX_DRIFT_PPM) / 1_000_000;
     if (isWithin(drainUs) && countWaiting(node) > 0)

@@ -4,10 +4,10 @@ import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/schema/k
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';
-import { Invariant, mayForget } from '../invariant.ts';
+import { Invariant, mayLoseData } from '../invariant.ts';
 
 /** R5.2-2. */
-export class IncarnationOwn extends Invariant {
+export class IncarnationsCheck extends Invariant {
   readonly name = 'incarnation-own';
   readonly tier = 'internal';
   readonly promise =
@@ -53,7 +53,7 @@ export class IncarnationOwn extends Invariant {
     for (const { peer, incarnation } of updates) {
       if (peer === from) {
         const before = this.told[peer] ?? 0;
-        this.judgeBoot(world, world.machines[from], before, incarnation);
+        this.checkBoot(world, world.machines[from], before, incarnation);
         this.told[peer] = Math.max(before, incarnation);
         continue;
       }
@@ -69,12 +69,12 @@ export class IncarnationOwn extends Invariant {
   }
 
   /** Checks restarts only. A node that leaves and rejoins without a restart learns from others which incarnation to exceed. */
-  private judgeBoot(world: World, machine: Machine, before: number, incarnation: number): void {
+  private checkBoot(world: World, machine: Machine, before: number, incarnation: number): void {
     const { index, lives, adversary, diskLosses, spec } = machine;
     if (this.boots[index]?.life !== lives) this.boots[index] = { life: lives, beforeIt: before };
     const { beforeIt } = this.boots[index];
     if (incarnation > beforeIt || beforeIt === 0 || adversary !== null || diskLosses > 0) return;
-    if (!mayForget(world, spec.name))
+    if (!mayLoseData(world, spec.name))
       this.violate(
         world,
         `${spec.name} has restarted and announces incarnation ${incarnation} after ${beforeIt}`,

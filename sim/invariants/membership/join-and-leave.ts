@@ -14,9 +14,9 @@ import {
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, GONE, holdsAt, isHonest, LATE_US } from '../support/node-conditions.ts';
+import { healthyForUs, GONE, isAdmissionValidAt, isHonest, LATE_US } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Owed } from '../support/pending-replies.ts';
+import { PendingReplies } from '../support/pending-replies.ts';
 import { CLUSTER_UNREACHABLE, NOT_READY } from '../support/constants.ts';
 
 /** Maximum consecutive attempts at an unresponsive sponsor when the applicant knows another. */
@@ -33,7 +33,7 @@ interface Application {
 }
 
 /** R5.1-2, R5.1-3. */
-export class OrdersFollowed extends Invariant {
+export class JoinAndLeaveCheck extends Invariant {
   readonly name = 'orders-followed';
   readonly tier = 'internal';
   readonly promise =
@@ -44,7 +44,7 @@ export class OrdersFollowed extends Invariant {
     steps: true,
     ticks: true,
   } as const;
-  private readonly owed = new Owed();
+  private readonly owed = new PendingReplies();
   /** The order or awaited admission that the current step handles. */
   private heard: { readonly kind: number; readonly from: number; readonly shown: Certificate | null } | null =
     null;
@@ -67,10 +67,10 @@ export class OrdersFollowed extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
-    if (this.heard !== null) this.judgeStep(world, machine, this.heard);
+    if (this.heard !== null) this.checkStep(world, machine, this.heard);
   }
 
-  private judgeStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
+  private checkStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
     this.heard = null;
     this.checked++;
     const { kind, from, shown } = heard;
@@ -86,7 +86,8 @@ export class OrdersFollowed extends Invariant {
         this.owed.add(world, machine, LEFT, from, 'has left but does not confirm that to');
       return;
     }
-    if (shown === null || !holdsAt(world, machine, shown) || (kind === JOIN && joining !== null)) return;
+    if (shown === null || !isAdmissionValidAt(world, machine, shown) || (kind === JOIN && joining !== null))
+      return;
     const isMember = leaving === null && (node.membership !== null || node.config.detector === 'heartbeat');
     const untilWallUs = node.membership?.table.untilWallUsAt(0) ?? Infinity;
     if (!isMember || Math.min(untilWallUs, admissionOf(machine)?.untilWallUs ?? 0) < shown.untilWallUs)
@@ -104,7 +105,7 @@ export class OrdersFollowed extends Invariant {
       if (application === undefined || application.joining === joining) return;
       const { order } = application.joining;
       if (order.n === n && order.origin === origin && order.originBoot === originBoot)
-        this.judgeEnd(world, machine, application, body as Refused);
+        this.checkEnd(world, machine, application, body as Refused);
       return;
     }
     if (joining?.n !== n) return;
@@ -123,7 +124,7 @@ export class OrdersFollowed extends Invariant {
   }
 
   /** Checks that an applicant tries all its contacts. One sponsor's failure says nothing about the others. */
-  private judgeEnd(world: World, machine: Machine, { joining, asked }: Application, { code }: Refused): void {
+  private checkEnd(world: World, machine: Machine, { joining, asked }: Application, { code }: Refused): void {
     this.applications.delete(machine.index);
     this.checked++;
     const due = joining.contacts.length * machine.node.config.parameters.joinRounds;
@@ -138,18 +139,18 @@ export class OrdersFollowed extends Invariant {
       const { membership, affiliation, config } = machine.node;
       const isGone = affiliation?.leaving?.stage === GONE;
       if (isGone !== (membership === null) && config.detector !== 'heartbeat' && isHonest(machine))
-        this.judgeStanding(world, machine, isGone);
+        this.checkStanding(world, machine, isGone);
     }
   }
 
-  private judgeStanding(world: World, machine: Machine, isGone: boolean): void {
+  private checkStanding(world: World, machine: Machine, isGone: boolean): void {
     this.checked++;
     const admission = admissionOf(machine);
     if (isGone) this.violate(world, `${machine.spec.name} has left but still acts as a member`);
     else if (
       admission !== null &&
-      easeUs(world, machine) > LATE_US &&
-      holdsAt(world, machine, admission, LATE_US)
+      healthyForUs(world, machine) > LATE_US &&
+      isAdmissionValidAt(world, machine, admission, LATE_US)
     )
       this.violate(world, `${machine.spec.name} has a valid admission but is not a member`);
   }

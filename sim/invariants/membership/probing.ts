@@ -15,9 +15,9 @@ import {
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ALIVE, easeUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
+import { ALIVE, healthyForUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { PROMPT } from '../support/constants.ts';
+import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** Relays for indirect probes are sampled randomly, so a node occasionally finds too few. */
 const MOST_MISSED = 8;
@@ -58,7 +58,7 @@ interface Due {
 }
 
 /** Checks SWIM with the Lifeguard extensions against the messages that members send (R5.2-2). */
-export class ProbesKept extends Invariant {
+export class ProbingCheck extends Invariant {
   readonly name = 'probes-kept';
   readonly tier = 'internal';
   readonly promise =
@@ -98,7 +98,8 @@ export class ProbesKept extends Invariant {
     } else if (origin !== to) {
       const asked = this.onBehalf.get(keyOf(to, origin, n));
       // After a probe period, both the requester and the relay have given up.
-      const isAwaited = asked?.membership === membership && world.nowUs - asked.atUs < PROMPT * probeUs;
+      const isAwaited =
+        asked?.membership === membership && world.nowUs - asked.atUs < SURELY_UNEXPIRED * probeUs;
       // An answer from a node that has left since the probe is ignored.
       if (kind === ACK && isAwaited && isMember(world, machine, membership, from))
         this.due = { event, node: to, membership, kind: ACK, to: origin, n };
@@ -159,7 +160,7 @@ export class ProbesKept extends Invariant {
       if (world.nowUs - atUs < probeUs + LATE_US) continue;
       this.onBehalf.delete(key);
       const machine = world.machines[node];
-      if (machine.node.membership === membership && nacks > 0 && easeUs(world, machine) > LATE_US)
+      if (machine.node.membership === membership && nacks > 0 && healthyForUs(world, machine) > LATE_US)
         this.violate(world, `${machine.spec.name} has not reported the result of an indirect probe`);
     }
     for (const machine of world.machines) {
@@ -171,7 +172,7 @@ export class ProbesKept extends Invariant {
       // A node that was alone waits according to its current health score.
       const waitsUs = Math.max(lastsUs, machine.node.config.parameters.probeUs * (membership.score + 1));
       const isLate = world.nowUs > Math.max(sentUs, idleUs) + waitsUs + LATE_US;
-      if (isAlone || !isLate || easeUs(world, machine) <= LATE_US) continue;
+      if (isAlone || !isLate || healthyForUs(world, machine) <= LATE_US) continue;
       round.idleUs = world.nowUs;
       this.violate(world, `${machine.spec.name} has stopped probing`);
     }
@@ -221,7 +222,7 @@ export class ProbesKept extends Invariant {
     round.relays = 0;
     round.nacks = 0;
     round.live = membership.table.liveCount;
-    this.judgeTurn(world, machine, round);
+    this.checkTurn(world, machine, round);
   }
 
   private end(world: World, machine: Machine, round: Round): void {
@@ -268,7 +269,7 @@ export class ProbesKept extends Invariant {
   }
 
   /** Checks one member per probe: it must have been probed within the last five rounds, unless it is new. */
-  private judgeTurn(world: World, machine: Machine, round: Round): void {
+  private checkTurn(world: World, machine: Machine, round: Round): void {
     const { membership, lastTurns, target } = round;
     const { table } = membership;
     const turn = ++round.turn;

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { DEAD, easeUs, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
+import { DEAD, healthyForUs, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
 /** An isolated node contacts this many nodes at once. Its backoff grows by a factor of at most `LONGEST_REST`. */
@@ -10,7 +10,7 @@ const ASKED_AT_ONCE = 3;
 const LONGEST_REST = 8;
 
 /** A partitioned cluster heals only if members keep contacting the nodes that they lost (R5.2-2, R3-2). */
-export class LostSought extends Invariant {
+export class ReconnectionCheck extends Invariant {
   readonly name = 'lost-sought';
   readonly tier = 'internal';
   readonly promise =
@@ -26,13 +26,13 @@ export class LostSought extends Invariant {
     this.settle(world);
     for (const machine of world.machines) {
       const { membership } = machine.node;
-      if (membership !== null && membership.table.liveCount < 2) this.judgeAlone(world, machine);
+      if (membership !== null && membership.table.liveCount < 2) this.checkAlone(world, machine);
       else if (this.alone.size > 0) this.alone.delete(machine.index);
     }
   }
 
   /** An isolated node must try every contact, because any one may be the only live member (R5.1-1). */
-  private judgeAlone(world: World, machine: Machine): void {
+  private checkAlone(world: World, machine: Machine): void {
     const { index, node, spec } = machine;
     const alone = this.alone.get(index);
     const told = toldOf(machine);
@@ -40,7 +40,7 @@ export class LostSought extends Invariant {
       (Math.ceil(told.length / ASKED_AT_ONCE) + 1) * LONGEST_REST * node.config.parameters.joinUs;
     if (alone !== undefined && world.nowUs - alone.sinceUs < withinUs) return;
     this.alone.set(index, { sinceUs: world.nowUs, asked: new Set() });
-    if (alone === undefined || easeUs(world, machine) < withinUs || node.membership!.isLeaving) return;
+    if (alone === undefined || healthyForUs(world, machine) < withinUs || node.membership!.isLeaving) return;
     this.checked++;
     const unasked = told
       .map((peer) => worldPeerOf(world, machine, peer))

@@ -78,7 +78,7 @@ class Line {
 }
 
 /** Nearby nodes are tried first, so round-trip estimates affect routing (R3-4, R5.2-4). */
-export class RoundTripsTrue extends Invariant {
+export class RoundTripEstimateCheck extends Invariant {
   readonly name = 'round-trips-true';
   readonly tier = 'internal';
   readonly promise =
@@ -170,19 +170,19 @@ export class RoundTripsTrue extends Invariant {
       const { isUp, adversary, wire, node } = machine;
       if (!isUp || adversary !== null || wire !== null) continue;
       const { gateway, bridge, membership } = node;
-      if (gateway !== null) this.judgeTargets(world, machine, gateway.searcher);
-      if (bridge !== null) this.judgeTargets(world, machine, bridge.outward);
-      if (bridge !== null) this.judgeTargets(world, machine, bridge.inward);
+      if (gateway !== null) this.checkTargets(world, machine, gateway.searcher);
+      if (bridge !== null) this.checkTargets(world, machine, bridge.outward);
+      if (bridge !== null) this.checkTargets(world, machine, bridge.inward);
       for (const { peer, rttUs } of bridge?.sessions.sessions ?? [])
-        this.judge(world, machine, this.sessions, peer, rttUs);
+        this.check(world, machine, this.sessions, peer, rttUs);
       if (membership === null || membership.table.count < 2) continue;
       const row = 1 + (Math.floor(world.nowUs / 1_000_000) % (membership.table.count - 1));
-      this.judge(world, machine, this.probes, membership.table.peerAt(row), membership.table.rttUsAt(row));
+      this.check(world, machine, this.probes, membership.table.peerAt(row), membership.table.rttUsAt(row));
     }
   }
 
-  private judgeTargets(world: World, machine: Machine, { targets }: Searcher): void {
-    for (const [peer, { rttUs }] of targets) this.judge(world, machine, this.requests, peer, rttUs);
+  private checkTargets(world: World, machine: Machine, { targets }: Searcher): void {
+    for (const [peer, { rttUs }] of targets) this.check(world, machine, this.requests, peer, rttUs);
   }
 
   private lineOf(from: Peer, to: Peer): Line {
@@ -206,7 +206,7 @@ export class RoundTripsTrue extends Invariant {
     }
   }
 
-  private judge(world: World, machine: Machine, what: Measure, peer: Peer, rttUs: number): void {
+  private check(world: World, machine: Machine, what: Measure, peer: Peer, rttUs: number): void {
     if (rttUs === 0) return;
     const measured = what.measured[machine.index];
     const span = measured?.life === machine.lives ? measured.spans.get(peer) : undefined;

@@ -12,7 +12,7 @@ import {
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
-import { ALIVE, isHonest, rangesOf } from '../support/node-conditions.ts';
+import { ALIVE, isHonest, parameterRangesOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
 /** The core truncates logarithms to thousandths and times to milliseconds. */
@@ -28,7 +28,7 @@ interface Suspicion {
 }
 
 /** The suspicion timeout depends on the number of members and of confirmations (R5.2-2). */
-export class SuspicionsTimed extends Invariant {
+export class SuspicionTimeoutCheck extends Invariant {
   readonly name = 'suspicions-timed';
   readonly tier = 'internal';
   readonly promise =
@@ -114,14 +114,14 @@ export class SuspicionsTimed extends Invariant {
     // An adversary may forge accusations by other nodes.
     if (silent !== undefined && world.machines.every((machine) => machine.adversary === null))
       this.violate(world, `${accused} citing ${world.machines[silent].spec.name}, which made no accusation`);
-    const [{ buddy, probeTimeoutUs }] = rangesOf(world);
+    const [{ buddy, probeTimeoutUs }] = parameterRangesOf(world);
     const { sinceUs, fewest, most, toldUs } = suspicion;
     const passedUs = world.nowUs - sinceUs;
     const driftUs = ROUNDING_US + (passedUs * MAX_DRIFT_PPM) / 1_000_000;
     // Another member may have joined or left in the same step.
     let leastUs = Infinity;
     for (let count = fewest - 1; count <= most + 1; count++)
-      leastUs = Math.min(leastUs, lastsUs(rangesOf(world)[0], count, accusers.size - 1));
+      leastUs = Math.min(leastUs, lastsUs(parameterRangesOf(world)[0], count, accusers.size - 1));
     if (passedUs < leastUs - driftUs)
       this.violate(world, `${accused} after ${passedUs} µs instead of ${Math.floor(leastUs)} µs`);
     else if (buddy > 0 && world.nowUs - toldUs < probeTimeoutUs - driftUs)

@@ -25,15 +25,15 @@ import type {
 import type { CurrentRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, rangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
 import { Invariant, isCovered } from '../invariant.ts';
 import {
-  fellowsOf,
+  liveMembersOf,
   findDue,
   isGoodAt,
   isLoadedAt,
   isProvenAt,
-  isWholeAt,
+  isCompleteAt,
   isWithdrawnAt,
   labelOfVersion,
   LOOKED_US,
@@ -42,7 +42,7 @@ import {
   modelsOf,
   UPDATE,
 } from './expected-versions.ts';
-import { Lives, Spells } from '../support/per-boot.ts';
+import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 import { Trials } from './canary-trials.ts';
 
@@ -74,11 +74,11 @@ class Trying {
   /** Trial verdicts that it must publish, by version. */
   readonly verdicts = new Map<string, boolean>();
   readonly trials = new Trials();
-  readonly spells = new Spells();
+  readonly spells = new ConditionTimers();
 }
 
 /** Checks rollouts against the nodes' messages and disk writes (R7.2-1, R7.2-2). */
-export class VersionsTried extends Invariant {
+export class CanaryRolloutCheck extends Invariant {
   readonly name = 'versions-tried';
   readonly tier = 'internal';
   override readonly subject = 'releases';
@@ -89,7 +89,7 @@ export class VersionsTried extends Invariant {
     sent: [CANARY, FIND_CANARY, FIND_HOLDERS, HOLDER, INFER, SIGN, STORE],
     ticks: true,
   } as const;
-  private readonly trying = new Lives(() => new Trying());
+  private readonly trying = new PerBoot(() => new Trying());
 
   override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
     const machine = world.machines[to];
@@ -116,14 +116,14 @@ export class VersionsTried extends Invariant {
     if (models === null) return;
     const trying = this.trying.of(machine);
     const { nowUs } = world;
-    if (kind === STORE) this.judgeStore(world, machine, trying, body as Store);
-    else if (kind === INFER) this.judgeRun(world, machine, trying, body as Infer);
+    if (kind === STORE) this.checkStore(world, machine, trying, body as Store);
+    else if (kind === INFER) this.checkRun(world, machine, trying, body as Infer);
     else if (kind === SIGN) {
-      if (models.signing?.n === n) this.judgeVerdict(world, machine, trying, models.signing.terms);
+      if (models.signing?.n === n) this.checkVerdict(world, machine, trying, models.signing.terms);
     } else if (kind === HOLDER) {
       const { id, keeps } = body as Holder;
       if (keeps) trying.promised.set(id, nowUs + machine.node.config.parameters.keepCopyUs * 0.99);
-    } else if (kind === CANARY) this.judgeWill(world, machine, body as Canary);
+    } else if (kind === CANARY) this.checkWill(world, machine, body as Canary);
     else if (kind === FIND_HOLDERS) {
       const { id, isToPass } = body as FindHolders;
       if (isToPass) trying.sought.add(id);
@@ -137,7 +137,7 @@ export class VersionsTried extends Invariant {
   }
 
   /** A false yes makes other nodes wait needlessly, and a false no leads to two canaries. */
-  private judgeWill(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
+  private checkWill(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
     const { currents, registry, signing } = machine.node.models!;
     const { id: running = '', isTrial = false } = currents.get(model) ?? {};
     const entry = registry.entries.get(id);
@@ -157,7 +157,7 @@ export class VersionsTried extends Invariant {
   }
 
   /** The previous version serves while the new one is loading. */
-  private judgeRun(world: World, machine: Machine, { currents }: Trying, { model, version }: Infer): void {
+  private checkRun(world: World, machine: Machine, { currents }: Trying, { model, version }: Infer): void {
     const current = currents.get(model);
     if (version === '' || current === undefined) return;
     this.checked++;
@@ -168,7 +168,7 @@ export class VersionsTried extends Invariant {
       );
   }
 
-  private judgeVerdict(
+  private checkVerdict(
     world: World,
     machine: Machine,
     { currents, trials, verdicts }: Trying,
@@ -185,7 +185,7 @@ export class VersionsTried extends Invariant {
       );
   }
 
-  private judgeStore(world: World, machine: Machine, trying: Trying, { writes }: Store): void {
+  private checkStore(world: World, machine: Machine, trying: Trying, { writes }: Store): void {
     for (const { record } of writes) {
       const { verdict = null, current = null } = record?.model ?? {};
       if (verdict !== null && verdict.isGood && isKnownBad(machine, verdict.id))
@@ -212,9 +212,9 @@ export class VersionsTried extends Invariant {
       if (models === null) continue;
       const trying = this.trying.of(machine);
       // A node that knows no others has nobody to ask: its pull counts as a search.
-      if (models.pull !== null && fellowsOf(world, machine, 'compute').length === 0)
+      if (models.pull !== null && liveMembersOf(world, machine, 'compute').length === 0)
         trying.sought.add(models.pull.id);
-      const isAtEase = easeUs(world, machine) > 0;
+      const isAtEase = healthyForUs(world, machine) > 0;
       for (const [name, { id, previous, isTrial, isWanted }] of models.currents) {
         trying.currents.set(name, { id, previous, isTrial, isWanted });
         const fault = isAtEase ? findDelay(world, machine, trying, name) : '';
@@ -249,7 +249,7 @@ function findUndue(
 ): string | null {
   const label = labelOfVersion(world, id);
   const due = findDue(world, machine, name, previous);
-  const isAlone = fellowsOf(world, machine, 'compute').length === 0;
+  const isAlone = liveMembersOf(world, machine, 'compute').length === 0;
   // A node that runs no version and finds no holder of the previous one may take the untried version.
   const isLastResort =
     previous === '' &&
@@ -265,7 +265,7 @@ function findUndue(
   const poll = polls.get(id);
   if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
     return `tries ${label} without polling for another canary`;
-  const isEarly = world.nowUs - poll.atUs < poll.ahead.size * rangesOf(world)[0].canaryWaitUs;
+  const isEarly = world.nowUs - poll.atUs < poll.ahead.size * parameterRangesOf(world)[0].canaryWaitUs;
   return isEarly ? `tries ${label} although another node should go first` : null;
 }
 
@@ -294,7 +294,7 @@ function findGivenUp(
     return mayRun(world, machine, id)
       ? null
       : `rolls back to ${labelOfVersion(world, id)}, which it must not run`;
-  const hasWayBack = isWholeAt(machine, before.previous) && mayRun(world, machine, before.previous);
+  const hasWayBack = isCompleteAt(machine, before.previous) && mayRun(world, machine, before.previous);
   return hasWayBack ? `drops ${label} without rolling back to the previous version` : null;
 }
 

@@ -4,11 +4,17 @@ import { MODEL_NEWS, MODEL_ROUND } from '../../../core/schema/kinds.ts';
 import type { ModelNews, ModelRound } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, LATE_US, listensTo, ownPeerOf, rangesOf } from '../support/node-conditions.ts';
+import {
+  healthyForUs,
+  LATE_US,
+  acceptsFrom,
+  ownPeerOf,
+  parameterRangesOf,
+} from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { bordersOf, isExportedBy } from '../federation/session-terms.ts';
-import { fellowsOf, modelsOf } from './expected-versions.ts';
-import { Lives } from '../support/per-boot.ts';
+import { liveMembersOf, modelsOf } from './expected-versions.ts';
+import { PerBoot } from '../support/per-boot.ts';
 
 const KEEPERS = ['compute', 'bridge', 'gateway'];
 /** Stands for any receiver. */
@@ -24,7 +30,7 @@ interface Owed {
 }
 
 /** A withdrawal has no effect on a node that it does not reach (R7.1-1, R7.2-2). */
-export class ModelsTold extends Invariant {
+export class CatalogGossipCheck extends Invariant {
   readonly name = 'models-told';
   readonly tier = 'internal';
   override readonly subject = 'releases';
@@ -38,7 +44,7 @@ export class ModelsTold extends Invariant {
   /** Maps each checksum to the documents that its sender had. */
   private readonly sums = new Map<string, string>();
   /** When each node last started an anti-entropy round, or had no partner for one. */
-  private readonly rounds = new Lives(() => ({ atUs: Infinity }));
+  private readonly rounds = new PerBoot(() => ({ atUs: Infinity }));
   private owed: Owed[] = [];
   /** The bridge that has started a round in the current step. */
   private comparing: { readonly machine: Machine; readonly event: number } | null = null;
@@ -54,11 +60,11 @@ export class ModelsTold extends Invariant {
       void this.owed.push({ machine, life: machine.lives, to: whom, why, signatures });
     if (kind === MODEL_ROUND) {
       const isOther = this.sums.get((body as ModelRound).sum) !== own.join();
-      if (isOther && listensTo(world, machine, from)) owe(from, 'a node with a different catalog', own);
+      if (isOther && acceptsFrom(world, machine, from)) owe(from, 'a node with a different catalog', own);
       return;
     }
     const told = signaturesIn(body as ModelNews);
-    const isAsked = (body as ModelNews).asks && listensTo(world, machine, from);
+    const isAsked = (body as ModelNews).asks && acceptsFrom(world, machine, from);
     if (isAsked) owe(from, 'a node that asked for it', without(own, told));
     if (hasFellows(world, machine)) owe(ANYBODY, 'any node after an update', without(told, own));
   }
@@ -68,13 +74,13 @@ export class ModelsTold extends Invariant {
     const models = modelsOf(machine);
     if (models === null) return;
     if (kind === MODEL_ROUND) {
-      this.judgeSum(world, machine, models.registry, (body as ModelRound).sum);
+      this.checkSum(world, machine, models.registry, (body as ModelRound).sum);
       return;
     }
     const news = body as ModelNews;
     const told = signaturesIn(news);
     const isAbroad = world.machines[to] !== undefined && world.machines[to].cluster !== machine.cluster;
-    if (isAbroad) this.judgeBorder(world, machine, to, news);
+    if (isAbroad) this.checkBorder(world, machine, to, news);
     for (const owed of this.owed) {
       if (owed.machine !== machine || (owed.to === ANYBODY ? isAbroad : owed.to !== to)) continue;
       owed.signatures = without(owed.signatures, told);
@@ -82,7 +88,7 @@ export class ModelsTold extends Invariant {
     if (isAbroad) this.comparing = null;
   }
 
-  private judgeSum(world: World, machine: Machine, registry: Registry, sum: string): void {
+  private checkSum(world: World, machine: Machine, registry: Registry, sum: string): void {
     this.settle(world);
     this.checked++;
     this.rounds.of(machine).atUs = world.nowUs;
@@ -100,7 +106,7 @@ export class ModelsTold extends Invariant {
   }
 
   /** Verdicts and unexported models must stay within the cluster (R5.2-4). */
-  private judgeBorder(world: World, machine: Machine, to: number, news: ModelNews): void {
+  private checkBorder(world: World, machine: Machine, to: number, news: ModelNews): void {
     const peer = ownPeerOf(world, machine, to);
     const border = bordersOf(world, machine).find(({ session }) => session.peer === peer);
     if (border === undefined) return;
@@ -142,11 +148,11 @@ export class ModelsTold extends Invariant {
   override onTick(world: World): void {
     if (world.library === null) return;
     this.settle(world);
-    const mostUs = rangesOf(world)[1].modelRoundUs + LATE_US;
+    const mostUs = parameterRangesOf(world)[1].modelRoundUs + LATE_US;
     for (const machine of world.machines) {
       if (modelsOf(machine) === null) continue;
       const round = this.rounds.of(machine);
-      const isAble = easeUs(world, machine) > 0 && hasFellows(world, machine);
+      const isAble = healthyForUs(world, machine) > 0 && hasFellows(world, machine);
       if (!isAble || round.atUs > world.nowUs) round.atUs = world.nowUs;
       if (world.nowUs - round.atUs > 2 * mostUs)
         this.violate(world, `${machine.spec.name} has stopped anti-entropy for its model catalog`);
@@ -155,7 +161,7 @@ export class ModelsTold extends Invariant {
 }
 
 function hasFellows(world: World, machine: Machine): boolean {
-  return KEEPERS.some((type) => fellowsOf(world, machine, type).length > 0);
+  return KEEPERS.some((type) => liveMembersOf(world, machine, type).length > 0);
 }
 
 function without(all: readonly string[], others: readonly string[]): string[] {

@@ -4,8 +4,8 @@ import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import type { ModelRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { DEAD, easeUs, ownPeerOf, READY } from '../support/node-conditions.ts';
-import { hadFullDisk, Invariant, mayForget } from '../invariant.ts';
+import { DEAD, healthyForUs, ownPeerOf, READY } from '../support/node-conditions.ts';
+import { hadFullDisk, Invariant, mayLoseData } from '../invariant.ts';
 
 /** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;
@@ -17,7 +17,7 @@ const ROUND = 4;
 const KEPT_US = 5_000_000;
 
 /** After a crash, a node resumes its version and still knows the verdicts and the version that is due (R7.2-1, R7.2-2). */
-export class ModelsRemembered extends Invariant {
+export class CatalogPersistenceCheck extends Invariant {
   readonly name = 'models-remembered';
   readonly tier = 'internal';
   override readonly subject = 'releases';
@@ -61,7 +61,7 @@ export class ModelsRemembered extends Invariant {
   }
 
   /** A node that tries a version must keep the previous one for rollback. */
-  private judgeWayBack(world: World, { node, spec }: Machine): void {
+  private checkWayBack(world: World, { node, spec }: Machine): void {
     const { currents, held } = node.models!;
     for (const [name, { isTrial, previous }] of currents)
       if (isTrial && previous !== '' && held.get(previous)?.isWhole !== true)
@@ -73,11 +73,11 @@ export class ModelsRemembered extends Invariant {
     for (const machine of world.machines) {
       const { index, node, platter, diskLosses, spec } = machine;
       if (node.models === null || (index + this.turn) % ROUND !== 0 || platter.writes.length > 0) continue;
-      if (diskLosses > 0 || easeUs(world, machine) < KEPT_US || mayForget(world, spec.name)) continue;
+      if (diskLosses > 0 || healthyForUs(world, machine) < KEPT_US || mayLoseData(world, spec.name)) continue;
       // Writes that failed on a full disk are not retried.
       if (hadFullDisk(world, spec.name)) continue;
       this.checked++;
-      this.judgeWayBack(world, machine);
+      this.checkWayBack(world, machine);
       const lost = findLost(machine);
       if (lost === null || this.told.has(machine)) continue;
       this.told.add(machine);

@@ -3,11 +3,11 @@ import { CHUNK, FIND_HOLDERS, HOLDER } from '../../../core/schema/kinds.ts';
 import type { FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, listensTo, ownPeerOf, rangesOf } from '../support/node-conditions.ts';
+import { healthyForUs, acceptsFrom, ownPeerOf, parameterRangesOf } from '../support/node-conditions.ts';
 import { Invariant, isCovered } from '../invariant.ts';
 import { bordersOf, isExportedBy, type Border } from '../federation/session-terms.ts';
-import { isWholeAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
-import { Lives, Spells } from '../support/per-boot.ts';
+import { isCompleteAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
+import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 
 /** Requests to a bridge to fetch a version: the last one, the last from its own cluster, and the local nodes still waiting. */
@@ -18,17 +18,17 @@ interface Wish {
 }
 
 /** R7.2-1, R5.2-4. */
-export class CopiesHanded extends Invariant {
+export class ChunkServingCheck extends Invariant {
   readonly name = 'copies-handed';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node serves a model version to exactly the nodes that may have it; a bridge fetches and caches requested versions, from other clusters only for its own';
   readonly watches = { handled: [FIND_HOLDERS], sent: [FIND_HOLDERS, HOLDER, CHUNK], ticks: true } as const;
-  private readonly wishes = new Lives(() => new Map<string, Wish>());
+  private readonly wishes = new PerBoot(() => new Map<string, Wish>());
   /** The versions that each bridge's own cluster has ever requested. */
-  private readonly wanted = new Lives(() => new Set<string>());
-  private readonly spells = new Lives(() => new Spells());
+  private readonly wanted = new PerBoot(() => new Set<string>());
+  private readonly spells = new PerBoot(() => new ConditionTimers());
   /** A bridge that is searching for holders in this event and has not asked another cluster yet. */
   private homebound: { readonly machine: Machine; readonly id: string } | null = null;
   private searchedIn = -1;
@@ -44,7 +44,7 @@ export class CopiesHanded extends Invariant {
     if (isOwn) this.wanted.of(machine).add(id);
     if (!models.registry.entries.has(id) || !maySeed(world, machine)) return;
     // A version that the bridge holds for its own use is kept only as long as the bridge needs it.
-    if (isWholeAt(machine, id) && !models.passing.has(id)) return;
+    if (isCompleteAt(machine, id) && !models.passing.has(id)) return;
     if (isOwn || mayCross(world, machine, from, id)) this.askedIn = world.events;
   }
 
@@ -55,7 +55,7 @@ export class CopiesHanded extends Invariant {
     wishes.set(id, wish);
     wish.atUs = world.nowUs;
     if (isOwn) wish.ownUs = world.nowUs;
-    if (isOwn && !isWholeAt(machine, id)) wish.waiting.add(peer);
+    if (isOwn && !isCompleteAt(machine, id)) wish.waiting.add(peer);
   }
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
@@ -64,7 +64,7 @@ export class CopiesHanded extends Invariant {
     const { id, isWhole } = body as Holder;
     const isOwn = other.cluster === machine.cluster;
     if (kind === FIND_HOLDERS) {
-      if (machine.node.bridge !== null) this.judgeSearch(world, machine, id, isOwn);
+      if (machine.node.bridge !== null) this.checkSearch(world, machine, id, isOwn);
       return;
     }
     this.checked++;
@@ -75,10 +75,11 @@ export class CopiesHanded extends Invariant {
     if (kind === CHUNK || isWhole) {
       this.wishes.of(machine).get(id)?.waiting.delete(to);
       if (!isAllowed) say('wrongly offers');
-    } else if (isAllowed && isWholeAt(machine, id) && maySeed(world, machine)) say('wrongly denies having');
+    } else if (isAllowed && isCompleteAt(machine, id) && maySeed(world, machine))
+      say('wrongly denies having');
   }
 
-  private judgeSearch(world: World, machine: Machine, id: string, isAtHome: boolean): void {
+  private checkSearch(world: World, machine: Machine, id: string, isAtHome: boolean): void {
     const { pull, currents } = machine.node.models!;
     if (pull?.id !== id) return;
     const { entry } = world.library!.find(id)!;
@@ -94,7 +95,8 @@ export class CopiesHanded extends Invariant {
         !liars.includes(session.peer);
       const sinceUs = world.nowUs - (this.wishes.of(machine).get(id)?.ownUs ?? -Infinity);
       const isWanted =
-        currents.get(entry.name)?.isWanted === true || sinceUs < rangesOf(world)[0].passModelUs - LOOKED_US;
+        currents.get(entry.name)?.isWanted === true ||
+        sinceUs < parameterRangesOf(world)[0].passModelUs - LOOKED_US;
       if (isWanted && bordersOf(world, machine).some(hasIt)) this.homebound = { machine, id };
     }
     if (isAtHome) return;
@@ -122,7 +124,7 @@ export class CopiesHanded extends Invariant {
     for (const machine of world.machines) {
       if (machine.node.bridge === null || modelsOf(machine) === null) continue;
       const spells = this.spells.of(machine);
-      const fault = easeUs(world, machine) > 0 ? this.findFault(world, machine) : '';
+      const fault = healthyForUs(world, machine) > 0 ? this.findFault(world, machine) : '';
       this.checked++;
       if (spells.lastUs(world, 'passing', fault) >= LOOKED_US)
         this.violate(world, `${machine.spec.name} ${fault}`);
@@ -132,14 +134,14 @@ export class CopiesHanded extends Invariant {
   /** Returns '' if the bridge holds or is fetching exactly the recently requested versions, or else a description. */
   private findFault(world: World, machine: Machine): string {
     const { pull, held, passing } = machine.node.models!;
-    const [least] = rangesOf(world);
+    const [least] = parameterRangesOf(world);
     const wishes = this.wishes.of(machine);
     for (const [id, { atUs, waiting }] of wishes) {
       const label = labelOfVersion(world, id);
-      for (const peer of waiting) if (!listensTo(world, machine, peer)) waiting.delete(peer);
+      for (const peer of waiting) if (!acceptsFrom(world, machine, peer)) waiting.delete(peer);
       if (world.nowUs - atUs > least.passModelUs - LOOKED_US) wishes.delete(id);
       else if (!passing.has(id)) return `has forgotten that it was asked for ${label}`;
-      else if (isWholeAt(machine, id)) {
+      else if (isCompleteAt(machine, id)) {
         if (waiting.size > 0) return `has fetched ${label} but does not notify the nodes that asked`;
       } else if (pull === null && mayHold(world, machine, id) && hasRoomFor(machine, id))
         return `does not fetch ${label}, for which it was asked`;

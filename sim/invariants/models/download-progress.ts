@@ -11,10 +11,16 @@ import {
 import type { ChunkWanted, FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, LATE_US, ownPeerOf, rangesOf, SECOND_US } from '../support/node-conditions.ts';
-import { hadFullDisk, Invariant, isCovered, mayForget } from '../invariant.ts';
-import { fellowsOf, labelOfVersion, modelsOf } from './expected-versions.ts';
-import { Lives } from '../support/per-boot.ts';
+import {
+  healthyForUs,
+  LATE_US,
+  ownPeerOf,
+  parameterRangesOf,
+  SECOND_US,
+} from '../support/node-conditions.ts';
+import { hadFullDisk, Invariant, isCovered, mayLoseData } from '../invariant.ts';
+import { liveMembersOf, labelOfVersion, modelsOf } from './expected-versions.ts';
+import { PerBoot } from '../support/per-boot.ts';
 
 /** A node's download activity since it started. */
 class Fetching {
@@ -34,7 +40,7 @@ class Fetching {
 }
 
 /** R7.2-1. */
-export class PullsProceed extends Invariant {
+export class DownloadProgressCheck extends Invariant {
   readonly name = 'pulls-proceed';
   readonly tier = 'internal';
   override readonly subject = 'releases';
@@ -45,7 +51,7 @@ export class PullsProceed extends Invariant {
     sent: [FIND_HOLDERS, CHUNK_WANTED, PAGE_WANTED],
     ticks: true,
   } as const;
-  private readonly fetching = new Lives(() => new Fetching());
+  private readonly fetching = new PerBoot(() => new Fetching());
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[to];
@@ -67,7 +73,7 @@ export class PullsProceed extends Invariant {
     const { pull, liars } = models;
     if (pull?.id !== id || pull.wanted.length > 0 || liars.includes(ownPeerOf(world, machine, from))) return;
     const isFellow = (type: string): boolean =>
-      fellowsOf(world, machine, type).includes(world.machines[from]);
+      liveMembersOf(world, machine, type).includes(world.machines[from]);
     if (isFellow('compute') || isFellow('bridge')) fetching.offeredIn = world.events;
   }
 
@@ -76,12 +82,12 @@ export class PullsProceed extends Invariant {
     const pull = modelsOf(machine)?.pull ?? null;
     if (pull === null) return;
     const fetching = this.fetching.of(machine);
-    if (kind !== FIND_HOLDERS) this.judgeAsking(world, machine, fetching, to, body as ChunkWanted);
+    if (kind !== FIND_HOLDERS) this.checkAsking(world, machine, fetching, to, body as ChunkWanted);
     else if ((body as FindHolders).id === pull.id)
       this.noteSearch(world, machine, fetching, to, body as FindHolders);
   }
 
-  private judgeAsking(
+  private checkAsking(
     world: World,
     machine: Machine,
     fetching: Fetching,
@@ -96,12 +102,12 @@ export class PullsProceed extends Invariant {
     if (fetching.offeredIn === world.events) fetching.offeredIn = -1;
     if (fetching.offered.get(id)?.delete(to) !== true)
       say(`asks ${world.identities.names[to]}, which has not replied or is not an eligible holder`);
-    if (node.models!.pull!.wanted.length > rangesOf(world)[1].pullInFlight)
+    if (node.models!.pull!.wanted.length > parameterRangesOf(world)[1].pullInFlight)
       say('has too many chunks in flight');
     if (fetching.begun.has(id)) return;
     fetching.begun.add(id);
     const kept = platter.records.get(`model/held/${id}/${page}`)?.model?.held;
-    if (!kept || platter.writes.length > 0 || mayForget(world, spec.name) || hadFullDisk(world, spec.name))
+    if (!kept || platter.writes.length > 0 || mayLoseData(world, spec.name) || hadFullDisk(world, spec.name))
       return;
     // A request for a page of hashes has no `place`.
     if (place === undefined || kept.chunks.some(({ hash }) => hash === kept.hashes.hashes[place]))
@@ -121,7 +127,7 @@ export class PullsProceed extends Invariant {
       if (body.isToKeep) return;
       this.settle(world, machine, fetching);
       const isAgain = fetching.search?.pull === pull;
-      const isNarrow = fellowsOf(world, machine, 'bridge').some(
+      const isNarrow = liveMembersOf(world, machine, 'bridge').some(
         ({ peer }) => !liars.includes(ownPeerOf(world, machine, peer)),
       );
       fetching.search = { event: world.events, pull: pull!, isAgain, isNarrow };
@@ -179,9 +185,9 @@ function findUnkept({ node, platter }: Machine, { id, wanted }: Pull): string | 
 /** Checks that the download waits for the disk, a chunk or a new search, each with a bounded timeout. */
 function findStandstill(world: World, machine: Machine, { wanted, nextAskUs }: Pull): string | null {
   const { platter } = machine;
-  if (easeUs(world, machine) <= LATE_US || platter.writes.length > 0) return null;
+  if (healthyForUs(world, machine) <= LATE_US || platter.writes.length > 0) return null;
   if (wanted.some(({ storing }) => storing !== 0)) return null;
-  const [, { chunkUs, pullWaitMostUs }] = rangesOf(world);
+  const [, { chunkUs, pullWaitMostUs }] = parameterRangesOf(world);
   const inUs =
     Math.min(nextAskUs, ...wanted.map(({ dueUs }) => dueUs)) - world.stepper.clockOf(machine).monoUs;
   if (inUs < -LATE_US) return 'is late to try another holder';

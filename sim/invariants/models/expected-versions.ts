@@ -21,7 +21,7 @@ export function modelsOf(machine: Machine | undefined): ModelHost | null {
     : machine.node.models;
 }
 
-export function isWholeAt({ node }: Machine, id: string): boolean {
+export function isCompleteAt({ node }: Machine, id: string): boolean {
   return node.models!.held.get(id)?.isWhole === true;
 }
 
@@ -29,7 +29,7 @@ export function isLoadedAt({ node }: Machine, id: string): boolean {
   return node.models!.loads.some((load) => load.id === id && load.state === LOADED);
 }
 
-export function isAtWorkAt({ node }: Machine, id: string): boolean {
+export function isInUseAt({ node }: Machine, id: string): boolean {
   return node.compute?.jobs.some(({ isStarted, version }) => isStarted && version === id) === true;
 }
 
@@ -95,7 +95,7 @@ export function maySeed({ stepper }: World, machine: Machine): boolean {
 }
 
 /** Returns the other cluster members of this type that the node considers alive or suspect. */
-export function fellowsOf(world: World, machine: Machine, type: string): Machine[] {
+export function liveMembersOf(world: World, machine: Machine, type: string): Machine[] {
   const table = machine.node.membership?.table;
   return world.machines.filter((other) => {
     if (other === machine || other.cluster !== machine.cluster) return false;

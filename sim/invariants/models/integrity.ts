@@ -24,7 +24,7 @@ import { Invariant } from '../invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
 /** A partial model is never used or offered (R7.2-1). The simulator created each version, so it knows the true chunks. */
-export class ModelsWhole extends Invariant {
+export class ModelIntegrityCheck extends Invariant {
   readonly name = 'models-whole';
   readonly tier = 'guarantee';
   override readonly subject = 'releases';
@@ -71,14 +71,14 @@ export class ModelsWhole extends Invariant {
   override onSent(world: World, { kind, from, to, origin, n, body }: Envelope): void {
     const machine = world.machines[from];
     const { name } = machine.spec;
-    if (kind === LOAD_MODEL) this.judgeLoad(world, machine, body as LoadModel);
-    else if (kind === INFER) this.judgeRun(world, machine, body as Infer);
+    if (kind === LOAD_MODEL) this.checkLoad(world, machine, body as LoadModel);
+    else if (kind === INFER) this.checkRun(world, machine, body as Infer);
     else if (machine.adversary !== null) return;
     else if (kind === HOLDER) {
-      if ((body as Holder).isWhole) this.judgeWord(world, machine, (body as Holder).id);
+      if ((body as Holder).isWhole) this.checkWord(world, machine, (body as Holder).id);
     } else if (kind === MODEL_STATE) {
       const order = this.orders.get(keyOf(machine, `${origin}/${n}`));
-      this.judgeState(world, machine, order ?? CHECK, body as ModelState);
+      this.checkState(world, machine, order ?? CHECK, body as ModelState);
     } else if (kind === CHUNK) {
       this.checked++;
       if (isFalse(world, body as ChunkBrought)) this.violate(world, `${name} sends the wrong chunk`);
@@ -90,7 +90,7 @@ export class ModelsWhole extends Invariant {
   }
 
   /** Checks a node's claim to have a version, which other nodes and its operator rely on. */
-  private judgeWord(world: World, machine: Machine, id: string): void {
+  private checkWord(world: World, machine: Machine, id: string): void {
     const published = world.library?.find(id);
     if (published === undefined) return;
     this.checked++;
@@ -103,14 +103,14 @@ export class ModelsWhole extends Invariant {
   }
 
   /** Checks that an order is confirmed only once it is complete. */
-  private judgeState(
+  private checkState(
     world: World,
     machine: Machine,
     order: number,
     { model, installed, latest }: ModelState,
   ): void {
     this.checked++;
-    if (installed !== null) this.judgeWord(world, machine, installed.id);
+    if (installed !== null) this.checkWord(world, machine, installed.id);
     const isDone =
       order === CHECK ||
       ((order === REMOVE ? installed === null : installed !== null) &&
@@ -119,7 +119,7 @@ export class ModelsWhole extends Invariant {
       this.violate(world, `${machine.spec.name} confirms an order for ${model} that it has not completed`);
   }
 
-  private judgeLoad(world: World, machine: Machine, { id, chunks }: LoadModel): void {
+  private checkLoad(world: World, machine: Machine, { id, chunks }: LoadModel): void {
     this.checked++;
     const { name } = machine.spec;
     const published = world.library?.find(id);
@@ -137,7 +137,7 @@ export class ModelsWhole extends Invariant {
     if (missing === 0 && isTrue) this.loaded.add(keyOf(machine, id));
   }
 
-  private judgeRun(world: World, machine: Machine, { model, version }: Infer): void {
+  private checkRun(world: World, machine: Machine, { model, version }: Infer): void {
     if (version === '') return;
     this.checked++;
     if (!this.loaded.has(keyOf(machine, version)))

@@ -1,10 +1,10 @@
 import type { ModelCatalogue } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, isCovered, mayForget } from '../invariant.ts';
+import { Invariant, isCovered, mayLoseData } from '../invariant.ts';
 
 /** Nodes never remove the last copy in a region that is promised one (R7.2-1). Wiped or corrupt disks are excused. */
-export class LastCopyKept extends Invariant {
+export class LastCopyCheck extends Invariant {
   readonly name = 'last-copy-kept';
   readonly tier = 'guarantee';
   override readonly subject = 'releases';
@@ -18,10 +18,10 @@ export class LastCopyKept extends Invariant {
     if (library === null) return;
     for (const { name, moves } of scenario.models)
       for (const region of moves?.keptIn ?? [])
-        this.judge(world, library, name, region, moves!.versions.length);
+        this.check(world, library, name, region, moves!.versions.length);
   }
 
-  private judge(
+  private check(
     world: World,
     library: ModelCatalogue,
     model: string,
@@ -48,7 +48,7 @@ export class LastCopyKept extends Invariant {
     if (before.size > 0) this.checked++;
     if (isThere || removed.length === 0) return;
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
-    const isRotten = removed.some(([index]) => mayForget(world, world.machines[index].spec.name));
+    const isRotten = removed.some(([index]) => mayLoseData(world, world.machines[index].spec.name));
     // A node that claims to be in another region keeps no copy for this one.
     const isLiar = removed.some(
       ([index]) => world.machines[index].node.config.manifest.region !== world.machines[index].spec.region,

@@ -11,7 +11,7 @@ import {
 import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs } from '../support/node-conditions.ts';
+import { healthyForUs } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { LOADED, memoryFor } from './expected-versions.ts';
 
@@ -19,7 +19,7 @@ import { LOADED, memoryFor } from './expected-versions.ts';
 const SWEPT_US = 3_000_000;
 
 /** Tracks memory from the commands sent to the accelerator (R7.2-3). A restart empties it. */
-export class MemoryReserved extends Invariant {
+export class MemoryLimitCheck extends Invariant {
   readonly name = 'memory-reserved';
   readonly tier = 'internal';
   override readonly subject = 'releases';
@@ -71,7 +71,7 @@ export class MemoryReserved extends Invariant {
   override onTick(world: World): void {
     for (const machine of world.machines) {
       const { index, node, spec, lives } = machine;
-      if (node.models === null || easeUs(world, machine) < SWEPT_US) continue;
+      if (node.models === null || healthyForUs(world, machine) < SWEPT_US) continue;
       const running = new Set(
         [...node.models.currents.values()].flatMap(({ id, previous }) => [id, previous]),
       );

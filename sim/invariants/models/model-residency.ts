@@ -6,7 +6,7 @@ import { Invariant, isCovered } from '../invariant.ts';
 import { KnownPeerings } from '../federation/peering-history.ts';
 
 /** Checks against the publisher's regions and the signed peerings, regardless of what nodes believe (R7.2-1, R5.2-4). */
-export class CopiesAllowed extends Invariant {
+export class ModelResidencyCheck extends Invariant {
   readonly name = 'copies-allowed';
   readonly tier = 'guarantee';
   override readonly subject = 'releases';

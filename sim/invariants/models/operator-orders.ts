@@ -3,13 +3,13 @@ import { FIND_HOLDERS, HOLDER, MODEL, MODEL_STATE, REFUSED } from '../../../core
 import type { FindHolders, Holder, ModelOrder, ModelState } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, SECOND_US } from '../support/node-conditions.ts';
+import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
 import { Invariant, isCovered } from '../invariant.ts';
 import {
   CHECK,
-  fellowsOf,
+  liveMembersOf,
   findDue,
-  isWholeAt,
+  isCompleteAt,
   LOOKED_US,
   mayRun,
   maySeed,
@@ -19,7 +19,7 @@ import {
   REMOVE,
   UPDATE,
 } from './expected-versions.ts';
-import { Lives, Spells } from '../support/per-boot.ts';
+import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 
 /** How long a node waits for others to confirm that they keep a copy. */
@@ -42,7 +42,7 @@ interface Open extends ModelOrder {
 
 class Ordered {
   open: Open[] = [];
-  readonly spells = new Spells();
+  readonly spells = new ConditionTimers();
   /** Until when the node has promised to keep each version. */
   readonly promised = new Map<string, number>();
   /** Whether each model should be present, according to the last completed order. */
@@ -50,7 +50,7 @@ class Ordered {
 }
 
 /** R7.2-1. */
-export class ModelOrdersKept extends Invariant {
+export class ModelOperatorOrdersCheck extends Invariant {
   readonly name = 'model-orders-kept';
   readonly tier = 'internal';
   override readonly subject = 'releases';
@@ -61,7 +61,7 @@ export class ModelOrdersKept extends Invariant {
     sent: [MODEL_STATE, REFUSED, HOLDER, FIND_HOLDERS],
     ticks: true,
   } as const;
-  private readonly ordered = new Lives(() => new Ordered());
+  private readonly ordered = new PerBoot(() => new Ordered());
   /** The last event in which a node was asked to keep a copy. */
   private askedIn = -1;
 
@@ -84,7 +84,8 @@ export class ModelOrdersKept extends Invariant {
       const sequence = models.registry.channels.get(model)?.sequence ?? 0;
       const keptIn = order === REMOVE ? (world.library!.find(id)?.entry.keptIn ?? []) : [];
       const unsure = keptIn.filter((one) => isCovered(machine.node.config.manifest.region, [one]));
-      const unasked = unsure.length === 0 ? [] : fellowsOf(world, machine, 'compute').map(({ peer }) => peer);
+      const unasked =
+        unsure.length === 0 ? [] : liveMembersOf(world, machine, 'compute').map(({ peer }) => peer);
       const when = { key: `${origin} ${n}`, atUs: world.nowUs, event: world.events };
       open.push({ order, model, ...when, id, sequence, unsure, unasked });
     }
@@ -96,7 +97,7 @@ export class ModelOrdersKept extends Invariant {
     if (modelsOf(machine) === null) return;
     const ordered = this.ordered.of(machine);
     if (kind === HOLDER) {
-      this.judgePromise(world, machine, ordered, body as Holder);
+      this.checkPromise(world, machine, ordered, body as Holder);
       return;
     }
     if (ordered.open.length === 0) return;
@@ -123,7 +124,7 @@ export class ModelOrdersKept extends Invariant {
   }
 
   /** Two nodes that are both about to remove their copies must not rely on each other. */
-  private judgePromise(
+  private checkPromise(
     world: World,
     machine: Machine,
     ordered: Ordered,
@@ -136,7 +137,7 @@ export class ModelOrdersKept extends Invariant {
     if (keeps) ordered.promised.set(id, world.nowUs + machine.node.config.parameters.keepCopyUs * 1.01);
     if (keeps && (isRemoving || !isWhole))
       this.violate(world, `${name} promises to keep a copy that it lacks or is about to remove`);
-    if (!keeps && !isRemoving && isWholeAt(machine, id) && maySeed(world, machine))
+    if (!keeps && !isRemoving && isCompleteAt(machine, id) && maySeed(world, machine))
       this.violate(world, `${name} has a copy but does not promise to keep it`);
   }
 
@@ -148,7 +149,7 @@ export class ModelOrdersKept extends Invariant {
       const { open, spells, wanted } = this.ordered.of(machine);
       const { name } = machine.spec;
       for (const one of open) {
-        const fault = easeUs(world, machine) > 0 ? findUnanswered(world, machine, one) : '';
+        const fault = healthyForUs(world, machine) > 0 ? findUnanswered(world, machine, one) : '';
         if (spells.lastUs(world, one.key, fault) >= LOOKED_US) this.violate(world, `${name} ${fault}`);
       }
       for (const [model, isWanted] of wanted) {

@@ -5,13 +5,13 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { READY } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Lives } from '../support/per-boot.ts';
+import { PerBoot } from '../support/per-boot.ts';
 
 /**
  * Applies to nodes that have received the withdrawal, by their own clocks (R7.2-2). Delivery to all nodes is a liveness
  * goal, which faults may delay.
  */
-export class RevokedNotServed extends Invariant {
+export class ModelRevocationCheck extends Invariant {
   readonly name = 'revoked-not-served';
   readonly tier = 'guarantee';
   override readonly subject = 'releases';
@@ -19,7 +19,7 @@ export class RevokedNotServed extends Invariant {
     'a node that has received a version’s withdrawal neither runs nor offers it after the deadline';
   readonly watches = { handled: [MODEL_NEWS], sent: [BEAT, INFER] };
   /** The earliest wall-clock deadline that a node has received for each version. */
-  private readonly told = new Lives(() => new Map<string, number>());
+  private readonly told = new PerBoot(() => new Map<string, number>());
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     const machine = world.machines[to];
@@ -33,19 +33,19 @@ export class RevokedNotServed extends Invariant {
 
   override onSent(world: World, { kind, from, body }: Envelope): void {
     if (kind === BEAT) {
-      this.judgeOffer(world, from, body as Beat);
+      this.checkOffer(world, from, body as Beat);
       return;
     }
     const { version, model } = body as Infer;
     for (const id of world.rollouts.withdrawn.keys()) {
       const untilUs = this.boundOf(world, from, id);
       if (world.library!.find(id)!.model === model && untilUs < Infinity)
-        this.judge(world, from, model, version === id ? untilUs : Infinity);
+        this.check(world, from, model, version === id ? untilUs : Infinity);
     }
   }
 
   /** Checks a heartbeat, because a node that offers a model would run it on request. */
-  private judgeOffer(world: World, node: number, { load }: Beat): void {
+  private checkOffer(world: World, node: number, { load }: Beat): void {
     if (world.rollouts.withdrawn.size === 0) return;
     const { spec, clock, adversary, node: state } = world.machines[node];
     if (state.models === null || adversary !== null) return;
@@ -62,7 +62,7 @@ export class RevokedNotServed extends Invariant {
   }
 
   /** Checks a run at a node that knows of a withdrawal. `untilUs` is Infinity if the run uses another version. */
-  private judge(world: World, node: number, model: string, untilUs: number): void {
+  private check(world: World, node: number, model: string, untilUs: number): void {
     this.checked++;
     const { spec, clock } = world.machines[node];
     if (world.nowUs + clock.wallOffsetUs >= untilUs)

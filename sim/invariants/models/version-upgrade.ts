@@ -4,24 +4,24 @@ import { BEAT, MODEL_LOADED, type Beat } from '../../../core/schema/kinds.ts';
 import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, rangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import {
   countAhead,
-  fellowsOf,
+  liveMembersOf,
   findDue,
-  isAtWorkAt,
+  isInUseAt,
   isGoodAt,
   isLoadedAt,
   isProvenAt,
-  isWholeAt,
+  isCompleteAt,
   isWithdrawnAt,
   labelOfVersion,
   LOOKED_US,
   memoryFor,
   modelsOf,
 } from './expected-versions.ts';
-import { Lives, Spells } from '../support/per-boot.ts';
+import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { bytesOf, hasRoomFor } from './disk-space.ts';
 
 /** How long a node waits for replies to a canary poll, and when it polls again. */
@@ -31,7 +31,7 @@ const POLL_AGAIN_US = 30 * SECOND_US;
 const REST_US = 2 * SECOND_US;
 
 class Following {
-  readonly spells = new Spells();
+  readonly spells = new ConditionTimers();
   /** Consecutive load failures and the end of the backoff, by version. */
   readonly setbacks = new Map<string, { readonly times: number; readonly untilUs: number }>();
   /** The versions stored at the last tick. `ran` lists those that were running. */
@@ -42,14 +42,14 @@ class Following {
 }
 
 /** Uses each node's own catalog, so the check also holds in a network partition (R7.2-1, R7.2-2). */
-export class VersionsFollowed extends Invariant {
+export class VersionUpgradeCheck extends Invariant {
   readonly name = 'versions-followed';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node fetches, loads, offers and runs the due version as soon as it is its turn and there is room, and drops bad, withdrawn and replaced versions';
   readonly watches = { handled: [MODEL_LOADED], sent: [BEAT], ticks: true } as const;
-  private readonly following = new Lives(() => new Following());
+  private readonly following = new PerBoot(() => new Following());
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     if (from >= 0) return;
@@ -100,22 +100,22 @@ export class VersionsFollowed extends Invariant {
       if (models === null || machine.node.compute === null) continue;
       const { name, wantedModels = [] } = machine.spec;
       const following = this.following.of(machine);
-      this.judgeDisk(world, machine, following);
+      this.checkDisk(world, machine, following);
       const missed = wantedModels.find((model) => !models.currents.has(model));
       if (missed !== undefined)
         this.violate(world, `${name} is configured to have ${missed} but does not track it`);
-      const isAtEase = easeUs(world, machine) > 0;
+      const isAtEase = healthyForUs(world, machine) > 0;
       for (const [model, current] of models.currents) {
         this.checked++;
         const fault = isAtEase ? this.findFault(world, machine, model, current) : '';
         if (following.spells.lastUs(world, model, fault) >= LOOKED_US)
           this.violate(world, `${name} ${fault}`);
-        this.judgeTurn(world, machine, model, current, isAtEase);
+        this.checkTurn(world, machine, model, current, isAtEase);
       }
     }
   }
 
-  private judgeDisk(world: World, machine: Machine, following: Following): void {
+  private checkDisk(world: World, machine: Machine, following: Following): void {
     const { spec, node } = machine;
     const models = node.models!;
     const held = [...models.held.keys()];
@@ -124,7 +124,7 @@ export class VersionsFollowed extends Invariant {
       this.violate(world, `${spec.name} fetches a version for which its disk has no room`);
     const runs = [...models.currents.values()].map(({ id }) => id);
     const isKept = (id: string): boolean =>
-      isGoodAt(machine, id) === false && isWholeAt(machine, id) && node.bridge === null;
+      isGoodAt(machine, id) === false && isCompleteAt(machine, id) && node.bridge === null;
     const isBeside = (id: string): boolean =>
       [...models.currents.values()].some((one) => one.previous === id);
     const kept = following.ran.find((id) => !runs.includes(id) && !isBeside(id) && isKept(id));
@@ -149,18 +149,18 @@ export class VersionsFollowed extends Invariant {
     if (id === '') return '';
     if (isWithdrawnAt(world, machine, id) || isGoodAt(machine, id) === false)
       return `keeps running ${label}, which is bad or withdrawn`;
-    if (!isWholeAt(machine, id)) return `should run ${label} but does not have it`;
+    if (!isCompleteAt(machine, id)) return `should run ${label} but does not have it`;
     if (!isTrial && findDue(world, machine, model, id) !== id) return '';
     if (loads.every((load) => load.id !== id))
       return this.isResting(world, machine, id) || !hasMemoryFor(world, machine, current)
         ? ''
         : `does not load ${label}`;
-    const isOver = !isTrial && previous !== '' && isLoadedAt(machine, id) && !isAtWorkAt(machine, previous);
+    const isOver = !isTrial && previous !== '' && isLoadedAt(machine, id) && !isInUseAt(machine, previous);
     return isOver ? `runs ${label} but keeps the previous version` : '';
   }
 
   /** Checks that a node fetches and adopts the due version when it is the canary or has waited long enough for one. */
-  private judgeTurn(
+  private checkTurn(
     world: World,
     machine: Machine,
     model: string,
@@ -172,7 +172,7 @@ export class VersionsFollowed extends Invariant {
     const { pull, registry } = machine.node.models!;
     const due = isAtEase && isWanted && !isTrial ? findDue(world, machine, model, id) : id;
     // A node that was alone polls again when other nodes appear.
-    const isAlone = due !== id && fellowsOf(world, machine, 'compute').length === 0;
+    const isAlone = due !== id && liveMembersOf(world, machine, 'compute').length === 0;
     // A node also polls again if its own trial ended because the version failed to load.
     const tries = setbacks.get(due)?.times ?? 0;
     const wish =
@@ -184,9 +184,10 @@ export class VersionsFollowed extends Invariant {
     const waits = Math.min(countAhead(world, machine), Math.max(1, current.ahead.length));
     // `versions-tried` checks that the node does not stop waiting too early.
     const hasWaited = current.pollFor === due && monoUs >= current.waitUntilUs;
-    const isPassedOver = hasWaited || waitedUs > waits * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
+    const isPassedOver =
+      hasWaited || waitedUs > waits * parameterRangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
     const isTurn = wish !== '' && (isFree || isPassedOver || !(isOvertaken || isPolling));
-    const isIdle = isTurn && (isWholeAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
+    const isIdle = isTurn && (isCompleteAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
     const { name } = machine.spec;
     if (spells.lastUs(world, `${model} idle`, isIdle ? wish : '') >= LOOKED_US)
       this.violate(
@@ -205,6 +206,6 @@ function hasMemoryFor(world: World, machine: Machine, { id, previous, isTrial }:
   if (!isTrial && [...machine.node.models!.currents.values()].some((other) => other.isTrial)) return false;
   let bytes = world.library!.find(id)!.entry.requiredMemoryBytes;
   for (const load of machine.node.models!.loads)
-    if (load.id !== previous || isAtWorkAt(machine, previous)) bytes += load.memoryBytes;
+    if (load.id !== previous || isInUseAt(machine, previous)) bytes += load.memoryBytes;
   return bytes <= memoryFor(world, machine);
 }

@@ -3,7 +3,7 @@ import { ANSWER, type Answer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 
-export class AnswersDerived extends Invariant {
+export class AnswerProvenanceCheck extends Invariant {
   readonly name = 'answers-derived';
   readonly tier = 'guarantee';
   readonly promise =

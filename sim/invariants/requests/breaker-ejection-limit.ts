@@ -34,7 +34,7 @@ interface Choice {
 }
 
 /** R5.3-3. */
-export class BreakersBounded extends Invariant {
+export class BreakerEjectionLimitCheck extends Invariant {
   readonly name = 'breakers-bounded';
   readonly tier = 'internal';
   readonly promise =

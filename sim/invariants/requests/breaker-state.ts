@@ -13,7 +13,7 @@ import type { Searcher } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { rangesOf, searchersOf } from '../support/node-conditions.ts';
+import { parameterRangesOf, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
@@ -28,7 +28,7 @@ const BROKEN: readonly number[] = [10, 12];
 const [LOCAL, FEDERATION] = [0, 2];
 
 /** R5.3-3. */
-export class BreakersTrue extends Invariant {
+export class BreakerTransitionsCheck extends Invariant {
   readonly name = 'breakers-true';
   readonly tier = 'internal';
   readonly promise =
@@ -62,7 +62,7 @@ export class BreakersTrue extends Invariant {
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null) return;
     if (kind !== ANSWER) {
-      this.judgeChoice(world, machine, envelope);
+      this.checkChoice(world, machine, envelope);
       return;
     }
     const { answered } = this;
@@ -113,7 +113,7 @@ export class BreakersTrue extends Invariant {
 
   /** Checks that failure and ejection counts are consistent. */
   override onTick(world: World): void {
-    const [least, most] = rangesOf(world);
+    const [least, most] = parameterRangesOf(world);
     for (const machine of world.machines) {
       if (!machine.isUp || machine.wire !== null) continue;
       for (const { targets } of searchersOf(machine.node))
@@ -134,7 +134,7 @@ export class BreakersTrue extends Invariant {
   }
 
   /** Checks that a node tracks each target, unless its table is full of recently used ones. */
-  private judgeRoom(
+  private checkRoom(
     world: World,
     { spec, node }: Machine,
     targets: Searcher['targets'],
@@ -148,7 +148,7 @@ export class BreakersTrue extends Invariant {
   }
 
   /** Checks that an ejected node is chosen only if there is no other, or too many are ejected. */
-  private judgeChoice(world: World, machine: Machine, envelope: Envelope): void {
+  private checkChoice(world: World, machine: Machine, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
     if (request === null || machine.adversary !== null) return;
     const { origin, originBoot, n, to } = envelope;
@@ -156,7 +156,7 @@ export class BreakersTrue extends Invariant {
     for (const { searches, targets } of searchersOf(machine.node)) {
       const search = searches.get(origin, originBoot, n);
       const target = targets.get(to);
-      if (search?.asked === to && target === undefined) this.judgeRoom(world, machine, targets, monoUs);
+      if (search?.asked === to && target === undefined) this.checkRoom(world, machine, targets, monoUs);
       if (search?.asked !== to || search.candidates === null || target === undefined) continue;
       // The local stage has no other candidates, also for a request that returns from another cluster.
       if (search.stage === LOCAL) return;

@@ -2,14 +2,14 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, lastHarmUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
+import { healthyForUs, lastFaultUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 
 /** After a fault, a job orphaned by an earlier attempt is cancelled through its keep-alives, hop by hop. */
 const AFTER_FAULT_US = 10 * SECOND_US;
 
 /** Applies only while the network loses nothing and no node is faulty or overloaded (R5.3-6). */
-export class CancelsObeyed extends Invariant {
+export class CancellationCheck extends Invariant {
   readonly name = 'cancels-obeyed';
   readonly tier = 'guarantee';
   readonly promise =
@@ -28,8 +28,8 @@ export class CancelsObeyed extends Invariant {
   override onTick(world: World): void {
     const { machines, nowUs, scenario } = world;
     const quietUs = machines.reduce(
-      (least, machine) => Math.min(least, easeUs(world, machine)),
-      nowUs - lastHarmUs(world),
+      (least, machine) => Math.min(least, healthyForUs(world, machine)),
+      nowUs - lastFaultUs(world),
     );
     for (const [request, atUs] of this.cancelled) {
       if (nowUs < atUs + SECOND_US) continue;

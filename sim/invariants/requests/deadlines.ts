@@ -34,7 +34,7 @@ interface Given {
 }
 
 /** A request carries two deadlines (R5.3-3): a wall time, and the time left, which a gateway counts down even while frozen. */
-export class DeadlinesKept extends Invariant {
+export class DeadlinesCheck extends Invariant {
   readonly name = 'deadlines-kept';
   readonly tier = 'guarantee';
   readonly promise =
@@ -79,7 +79,7 @@ export class DeadlinesKept extends Invariant {
     this.given.set(key, { life, soonestUs, notAfterWallUs });
   }
 
-  private judgeRefusal(world: World, { from }: Envelope, request: UserRequest, key: number): void {
+  private checkRefusal(world: World, { from }: Envelope, request: UserRequest, key: number): void {
     const machine = world.machines[from];
     const given = this.given.get(key);
     if (given?.life !== machine.lives || machine.adversary !== null) return;
@@ -104,7 +104,7 @@ export class DeadlinesKept extends Invariant {
     if (request === null || from >= world.machines.length) return;
     const key = request.index * world.machines.length + from;
     if (kind === REFUSED && (envelope.body as Refused).code === DEADLINE_EXCEEDED)
-      this.judgeRefusal(world, envelope, request, key);
+      this.checkRefusal(world, envelope, request, key);
     if (to !== request.user || this.streaming.has(request)) return;
     const taken = this.taken.get(key);
     if (taken === undefined || taken.life !== world.machines[from].lives) return;

@@ -21,7 +21,7 @@ interface Work {
  * Duplicates cost one run (R5.3-2). Failed runs do not count, because their results are not remembered. Nor do a node's
  * calls to itself, which no network can duplicate.
  */
-export class WorkOnce extends Invariant {
+export class DuplicateExecutionCheck extends Invariant {
   readonly name = 'work-once';
   readonly tier = 'internal';
   readonly promise =

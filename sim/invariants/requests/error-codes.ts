@@ -4,7 +4,7 @@ import type { Search } from '../../../core/requests/search-state.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { isPlain, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
+import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
 import { Invariant, isCovered, labelOf, trustFor } from '../invariant.ts';
 import {
   CLUSTER_UNREACHABLE,
@@ -15,8 +15,8 @@ import {
   OVERLOADED,
   PEER,
   SKEW_US,
-  STRANGER,
-  TO_BE_RETRIED,
+  NO_ACCOUNT_DETAIL,
+  RETRYABLE,
   TRUST_TOO_LOW,
 } from '../support/constants.ts';
 
@@ -36,7 +36,7 @@ const LEAST_SHARE = 5 / 8;
 const TRUST = 3;
 
 /** R5.3-1. */
-export class RefusalsTrue extends Invariant {
+export class RejectionCodesCheck extends Invariant {
   readonly name = 'refusals-true';
   readonly tier = 'internal';
   readonly promise =
@@ -113,7 +113,7 @@ export class RefusalsTrue extends Invariant {
     const untilUs = this.fullUntilUs.get(question) ?? 0;
     if (struck.length > 0 && want.pods.length === 0)
       this.fullUntilUs.set(question, Math.max(untilUs, world.nowUs + retryAfterUs * 1.001));
-    if (struck.length > 0 || world.nowUs <= untilUs || detail.startsWith(STRANGER)) return null;
+    if (struck.length > 0 || world.nowUs <= untilUs || detail.startsWith(NO_ACCOUNT_DETAIL)) return null;
     const { gateway: own, config } = machine.node;
     // With billing, the last slots are reserved for higher priorities.
     const share = world.treasurers.list.length > 0 ? LEAST_SHARE : 1;
@@ -150,7 +150,7 @@ function searchOf(
 /** Describes what is wrong with the error that a user gets, or returns null. */
 function faultToUser(world: World, { want }: UserRequest, gateway: number, refused: Refused): string | null {
   const { code, struck, retryAfterUs } = refused;
-  if (retryAfterUs > 0 !== TO_BE_RETRIED.includes(code))
+  if (retryAfterUs > 0 !== RETRYABLE.includes(code))
     return `with code ${code} and an inconsistent retry delay of ${retryAfterUs} µs`;
   const isOfReasons = BY_REASON.some(([named]) => named === code);
   if (!isOfReasons || struck.length === 0) return null;
@@ -168,7 +168,7 @@ function faultToUser(world: World, { want }: UserRequest, gateway: number, refus
       return `for lack of memory at ${spec.name}, which has enough`;
     // A node that forwards non-test requests needs trust level `community`, whatever the request asks for.
     const least = want.minTrust >= PEER ? Math.max(want.minTrust, COMMUNITY) : trustFor(want);
-    const isTrusted = isPlain(world, peer) && trustOf(world, peer) >= least;
+    const isTrusted = hasFixedTrust(world, peer) && trustOf(world, peer) >= least;
     if (reason === TRUST && isTrusted && cluster === world.machines[gateway].cluster)
       return `for the trust level of ${spec.name}, which is sufficient`;
   }

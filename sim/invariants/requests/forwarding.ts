@@ -4,7 +4,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, LATE_US, rangesOf } from '../support/node-conditions.ts';
+import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
 import { Invariant, labelOf, trustFor } from '../invariant.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
@@ -37,7 +37,7 @@ interface Holding {
 }
 
 /** Checks what each hop of a request owes to its caller (R5.3-1, R5.3-3). */
-export class RequestsRelayed extends Invariant {
+export class ForwardingCheck extends Invariant {
   readonly name = 'requests-relayed';
   readonly tier = 'internal';
   readonly promise =
@@ -95,7 +95,7 @@ export class RequestsRelayed extends Invariant {
       const holding = this.holdings.get(key);
       if (holding === undefined && this.ended.has(key)) return;
       const isOffer = kind === CROSS && !isAbroad && (body as Cross).waitUs !== null;
-      this.judge(
+      this.check(
         world,
         envelope,
         request,
@@ -120,7 +120,7 @@ export class RequestsRelayed extends Invariant {
 
   /** Checks that a healthy node sends keep-alives and ends a request at its deadline. */
   override onTick(world: World): void {
-    const [, { workingUs }] = rangesOf(world);
+    const [, { workingUs }] = parameterRangesOf(world);
     for (const [key, holding] of this.holdings) {
       const { node, life, role, request, takenUs, timeLeftUs, saidUs } = holding;
       const machine = world.machines[node];
@@ -129,7 +129,7 @@ export class RequestsRelayed extends Invariant {
         continue;
       }
       this.checked++;
-      if (easeUs(world, machine) <= LATE_US) continue;
+      if (healthyForUs(world, machine) <= LATE_US) continue;
       // A compute node checks a queued job's deadline only when the job's turn comes.
       const isLate = role !== COMPUTING && world.nowUs > takenUs + timeLeftUs + LATE_US;
       const isSilent = world.nowUs > saidUs + workingUs + LATE_US;
@@ -140,7 +140,7 @@ export class RequestsRelayed extends Invariant {
     }
   }
 
-  private judge(
+  private check(
     world: World,
     { kind, from, to, body }: Envelope,
     request: UserRequest,

@@ -27,7 +27,7 @@ interface Work {
 }
 
 /** Checks the requests to accelerators and their replies (R3-4, R6.2-4). */
-export class JobsRun extends Invariant {
+export class JobExecutionCheck extends Invariant {
   readonly name = 'jobs-run';
   readonly tier = 'internal';
   readonly promise =
@@ -56,8 +56,8 @@ export class JobsRun extends Invariant {
   override onSent(world: World, { kind, from, n, body }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
-    if (kind === INFER) this.judgeBeginning(world, machine, n, body as Infer);
-    else if (this.made?.event === world.events) this.judgeAnswer(world, machine, body as Answer);
+    if (kind === INFER) this.checkBeginning(world, machine, n, body as Infer);
+    else if (this.made?.event === world.events) this.checkAnswer(world, machine, body as Answer);
   }
 
   /** Checks that no slot is idle while a job is ready. Jobs that wait for a pod or a model use no slot. */
@@ -77,7 +77,7 @@ export class JobsRun extends Invariant {
     return work;
   }
 
-  private judgeBeginning(world: World, machine: Machine, number: number, infer: Infer): void {
+  private checkBeginning(world: World, machine: Machine, number: number, infer: Infer): void {
     const { node, spec } = machine;
     const { begun, found } = this.workOf(machine);
     const say = (what: string): void => this.violate(world, `${spec.name} ${what}`);
@@ -121,7 +121,7 @@ export class JobsRun extends Invariant {
       say('passes a model data that differs from the job’s pods');
   }
 
-  private judgeAnswer(world: World, { spec }: Machine, answer: Answer): void {
+  private checkAnswer(world: World, { spec }: Machine, answer: Answer): void {
     const { infer, inferred } = this.made!;
     this.checked++;
     const isTrue =

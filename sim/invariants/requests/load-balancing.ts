@@ -30,7 +30,7 @@ interface Chance {
  * A statistical test of power-of-two-choices routing (R3-4). The two sampled nodes are not observable, but the expected
  * rank of the better one can be computed and compared over many choices.
  */
-export class ChoicesBetter extends Invariant {
+export class LoadBalancingCheck extends Invariant {
   readonly name = 'choices-better';
   readonly tier = 'internal';
   readonly promise =
@@ -50,7 +50,7 @@ export class ChoicesBetter extends Invariant {
       const search = searcher?.searches.get(origin, originBoot, n);
       if (search === undefined || search.asked !== to || search.candidates === null) continue;
       const isFirst = search.tried.length === 1;
-      this.judgeWait(world, machine, search, searcher === gateway?.searcher);
+      this.checkWait(world, machine, search, searcher === gateway?.searcher);
       // A high-priority request may displace queued ones (R2-5).
       const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
       const waits = waitsIn(
@@ -67,7 +67,7 @@ export class ChoicesBetter extends Invariant {
   }
 
   /** Checks the wait implied by the chosen node's reported load, which is a lower bound (R5.3-1). */
-  private judgeWait(world: World, { node, spec }: Machine, search: Search, isAtHome: boolean): void {
+  private checkWait(world: World, { node, spec }: Machine, search: Search, isAtHome: boolean): void {
     const { candidates, asked, hasLeft, want, waitUs, stage } = search;
     const load = candidates!.find(({ peer }) => peer === asked)?.load;
     if (load === undefined || stage === LOCAL || (isAtHome ? hasLeft || want.pods.length > 0 : waitUs === 0))

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, STORE } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
-import type { Asked } from '../../checks/lineage.ts';
+import type { ContentOrigin } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { refsIn } from '../../base/contents.ts';
@@ -13,7 +13,7 @@ const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
 );
 
 /** Both computing on data and holding it briefly count as export (R6.1-2). Uses true regions, not those in manifests. */
-export class RegionsHonoured extends Invariant {
+export class PromptResidencyCheck extends Invariant {
   readonly name = 'regions-honoured';
   readonly tier = 'guarantee';
   readonly promise =
@@ -28,12 +28,12 @@ export class RegionsHonoured extends Invariant {
     for (const content of refsIn(kind, envelope.body)) {
       for (const request of this.lineage.requestsOf(content.hash)) {
         this.checked++;
-        this.judge(world, world.machines[to], kind, request);
+        this.check(world, world.machines[to], kind, request);
       }
     }
   }
 
-  private judge(world: World, { spec, cluster }: Machine, kind: number, request: Asked): void {
+  private check(world: World, { spec, cluster }: Machine, kind: number, request: ContentOrigin): void {
     const { allowedRegions } = request.want;
     if (isCovered(spec.region, allowedRegions)) return;
     // A pod host that lies about its region is believed in its other roles too.

@@ -29,7 +29,7 @@ const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
 const NONE: readonly Candidate[] = [];
 
 /** A node's routing state for one request. */
-interface Hearing {
+interface RoutingState {
   readonly life: number;
   /** The number of its last lookup or attempt. Replies to earlier ones are stale. */
   attempt: number;
@@ -52,7 +52,7 @@ interface Hearing {
 }
 
 /** R5.3-1, R3-4. */
-export class RefusedForCause extends Invariant {
+export class RejectionCauseCheck extends Invariant {
   readonly name = 'refused-for-cause';
   readonly tier = 'internal';
   readonly promise =
@@ -63,7 +63,7 @@ export class RefusedForCause extends Invariant {
     notes: [NOTE_DEAD],
   };
   /** Keyed by request and node. */
-  private readonly hearings = new Map<number, Hearing>();
+  private readonly hearings = new Map<number, RoutingState>();
   /** Requests that a peer cluster may decline unless it is faster than their home cluster. */
   private readonly offers = new Set<number>();
   /** The remote bridge that sent each request. The same request from another bridge may be rejected. */
@@ -111,10 +111,10 @@ export class RefusedForCause extends Invariant {
         path.length === 0 &&
         (waitUs ?? 0) <= world.machines[envelope.from].node.config.parameters.leaveAfterUs
       )
-        this.judgeNeglect(world, request, envelope, hearing, 'sent it to another cluster');
+        this.checkNeglect(world, request, envelope, hearing, 'sent it to another cluster');
       if (path.length === 0) noteTried(hearing, envelope, true);
     } else {
-      if (this.cancelledIn !== world.events) this.judge(world, request, envelope, hearing);
+      if (this.cancelledIn !== world.events) this.check(world, request, envelope, hearing);
       if (isLastWord) this.hearings.delete(key);
     }
   }
@@ -158,7 +158,7 @@ export class RefusedForCause extends Invariant {
     hearing.candidates = hearing.found.candidates;
   }
 
-  private judge(world: World, request: UserRequest, envelope: Envelope, hearing: Hearing): void {
+  private check(world: World, request: UserRequest, envelope: Envelope, hearing: RoutingState): void {
     const { code } = envelope.body as Refused;
     const refuser = world.machines[envelope.from].spec.name;
     if (code === UNKNOWN_MODEL) {
@@ -170,14 +170,14 @@ export class RefusedForCause extends Invariant {
     const isDeclined = this.offers.delete(keyOf(world, request, envelope.from));
     // A gateway that is also a bridge tells itself that no other cluster is faster, and then tries its own cluster.
     if (NOBODY_CODES.includes(code) && !isDeclined && envelope.to !== envelope.from)
-      this.judgeNeglect(world, request, envelope, hearing, 'rejected it');
-    if (NOBODY_CODES.includes(code) && isDeclined) this.judgeDeclined(world, request, envelope, hearing);
+      this.checkNeglect(world, request, envelope, hearing, 'rejected it');
+    if (NOBODY_CODES.includes(code) && isDeclined) this.checkDeclined(world, request, envelope, hearing);
     if (envelope.to !== envelope.from && !isDeclined && (NOBODY_CODES.includes(code) || code === NOT_READY))
-      this.judgeTries(world, request, envelope, hearing);
+      this.checkTries(world, request, envelope, hearing);
   }
 
   /** Checks that an offer is not declined while a node has a free slot. */
-  private judgeDeclined(world: World, request: UserRequest, { from }: Envelope, hearing: Hearing): void {
+  private checkDeclined(world: World, request: UserRequest, { from }: Envelope, hearing: RoutingState): void {
     const { node, spec, wire } = world.machines[from];
     if (hearing.candidates === null || hearing.asked > 0 || node.bridge === null || wire !== null) return;
     this.checked++;
@@ -197,11 +197,16 @@ export class RefusedForCause extends Invariant {
   }
 
   /** Checks that a rejected request is retried elsewhere while attempts remain (R5.3-3). */
-  private judgeTries(world: World, request: UserRequest, { from, to }: Envelope, hearing: Hearing): void {
+  private checkTries(
+    world: World,
+    request: UserRequest,
+    { from, to }: Envelope,
+    hearing: RoutingState,
+  ): void {
     const { found, tried, declined, isFinal } = hearing;
     const { retries, retryBudgetLeast } = world.machines[from].node.config.parameters;
     if (found === null || isFinal || tried.length > retries) return;
-    // `judgeNeglect` covers the case in which no node was called.
+    // `checkNeglect` covers the case in which no node was called.
     if (tried.length === 0 && (to !== request.user || found.bridges.length === 0)) return;
     const { gateway, bridge } = world.machines[from].node;
     // Other retries may have used up the retry budget.
@@ -222,7 +227,7 @@ export class RefusedForCause extends Invariant {
   }
 
   /** Counts the other retries of a node from its messages. Its own counter is read after the step, when some may have ended. */
-  private countRetried({ machines, users }: World, node: number, but: Hearing): number {
+  private countRetried({ machines, users }: World, node: number, but: RoutingState): number {
     return [...this.hearings].filter(
       ([key, one]) =>
         key % machines.length === node &&
@@ -234,16 +239,16 @@ export class RefusedForCause extends Invariant {
   }
 
   /** Returns true if the peer has not timed out or been declared dead since the lookup, and is not known to be gone. */
-  private mayAsk(world: World, machine: Machine, { foundUs, silent }: Hearing, peer: number): boolean {
+  private mayAsk(world: World, machine: Machine, { foundUs, silent }: RoutingState, peer: number): boolean {
     const deathUs = this.deathsUs.get(peer * world.machines.length + machine.peer) ?? -1;
     return deathUs < foundUs && !silent.has(peer) && !isGone(world, machine, peer);
   }
 
-  private judgeNeglect(
+  private checkNeglect(
     world: World,
     request: UserRequest,
     { from }: Envelope,
-    hearing: Hearing,
+    hearing: RoutingState,
     does: string,
   ): void {
     if (hearing.candidates === null) return;
@@ -261,7 +266,7 @@ export class RefusedForCause extends Invariant {
   }
 }
 
-function createHearing(life: number): Hearing {
+function createHearing(life: number): RoutingState {
   return {
     life,
     attempt: 0,
@@ -278,7 +283,7 @@ function createHearing(life: number): Hearing {
   };
 }
 
-function noteTried(hearing: Hearing, { to, attempt }: Envelope, isAbroad: boolean): void {
+function noteTried(hearing: RoutingState, { to, attempt }: Envelope, isAbroad: boolean): void {
   hearing.tried.push(to);
   if (isAbroad) hearing.silent.add(to);
   hearing.attempt = hearing.triedAs = attempt;

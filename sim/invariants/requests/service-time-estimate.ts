@@ -14,7 +14,7 @@ interface Served {
 }
 
 /** Other nodes route by this estimate (R3-4). */
-export class ServicesTimed extends Invariant {
+export class ServiceTimeEstimateCheck extends Invariant {
   readonly name = 'services-timed';
   readonly tier = 'internal';
   readonly promise = 'a node’s reported service time lies between its shortest and longest actual job';
@@ -25,7 +25,7 @@ export class ServicesTimed extends Invariant {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
     if (kind === INFER) this.servedBy(machine).begunUs.set(n, world.stepper.clockOf(machine).monoUs);
-    else if ((body as Answer).servedBy === from) this.judge(world, machine);
+    else if ((body as Answer).servedBy === from) this.check(world, machine);
   }
 
   override onHandled(world: World, { to, n }: Envelope): void {
@@ -46,7 +46,7 @@ export class ServicesTimed extends Invariant {
     return served;
   }
 
-  private judge(world: World, machine: Machine): void {
+  private check(world: World, machine: Machine): void {
     const { leastUs, mostUs } = this.servedBy(machine);
     const serviceUs = machine.node.compute?.serviceUs ?? 0;
     if (mostUs === 0 || serviceUs === 0) return;

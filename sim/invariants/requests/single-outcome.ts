@@ -12,13 +12,13 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf, OK } from '../invariant.ts';
-import { NOT_TAKEN_UP } from '../support/constants.ts';
+import { NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
 
 /** R5.3-2. */
-export class OneOutcome extends Invariant {
+export class SingleOutcomeCheck extends Invariant {
   readonly name = 'one-outcome';
   readonly tier = 'guarantee';
   readonly promise =
@@ -35,7 +35,7 @@ export class OneOutcome extends Invariant {
     const { from: node } = envelope;
     const { note, code } = envelope.body as Noted;
     if (note === NOTE_OPENED) {
-      this.judgeOpened(world, request, node);
+      this.checkOpened(world, request, node);
       return;
     }
     this.checked++;
@@ -57,7 +57,7 @@ export class OneOutcome extends Invariant {
     if (request === null || envelope.to !== request.user) return;
     const { from: node, kind, body } = envelope;
     const outcome = kind === ANSWER ? (body as Answer).answer.hash : (body as Refused).code;
-    if (typeof outcome === 'number' && NOT_TAKEN_UP.includes(outcome)) return;
+    if (typeof outcome === 'number' && NOT_ACCEPTED.includes(outcome)) return;
     this.checked++;
     const said = { node, life: world.machines[node].lives, outcome, atUs: world.nowUs };
     const key = request.index * world.machines.length + node;
@@ -72,7 +72,7 @@ export class OneOutcome extends Invariant {
   }
 
   /** Checks that a duplicate of a finished request is not processed again while its outcome is remembered. */
-  private judgeOpened(world: World, request: UserRequest, node: number): void {
+  private checkOpened(world: World, request: UserRequest, node: number): void {
     const told = this.told.get(request.index * world.machines.length + node);
     const { lives, node: own } = world.machines[node];
     const { rememberUs, maxRemembered } = own.config.parameters;

@@ -14,7 +14,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 import { RECEIPT } from '../economy/usage/accounts.ts';
-import { NOT_TAKEN_UP } from '../support/constants.ts';
+import { NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The part of a stream that one gateway has sent during its current boot. */
 interface Sent {
@@ -26,7 +26,7 @@ interface Sent {
 }
 
 /** R5.3-5, R5.3-6. */
-export class StreamsWhole extends Invariant {
+export class StreamOrderCheck extends Invariant {
   readonly name = 'streams-whole';
   readonly tier = 'guarantee';
   readonly promise =
@@ -57,7 +57,7 @@ export class StreamsWhole extends Invariant {
     const sent = this.streams.get(key);
     if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
     if (kind === REFUSED) {
-      if (sent?.end === 'open' && !NOT_TAKEN_UP.includes((body as Refused).code)) sent.end = 'refused';
+      if (sent?.end === 'open' && !NOT_ACCEPTED.includes((body as Refused).code)) sent.end = 'refused';
       return null;
     }
     if (sent !== undefined || request.isCancelled) this.checked++;

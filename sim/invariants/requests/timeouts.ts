@@ -12,9 +12,9 @@ import {
 import type { Search } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
+import { healthyForUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { PROMPT } from '../support/constants.ts';
+import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** A call in progress. `heardUs` is the time of the call or its last keep-alive. */
 interface Wait {
@@ -29,7 +29,7 @@ interface Wait {
 }
 
 /** R5.3-3. */
-export class SilencesTimed extends Invariant {
+export class TimeoutsCheck extends Invariant {
   readonly name = 'silences-timed';
   readonly tier = 'internal';
   readonly promise =
@@ -83,7 +83,7 @@ export class SilencesTimed extends Invariant {
     this.checked++;
     const { spec, node } = wait.machine;
     const silentUs = world.nowUs - wait.heardUs;
-    if (silentUs < PROMPT * node.config.parameters.silenceUs)
+    if (silentUs < SURELY_UNEXPIRED * node.config.parameters.silenceUs)
       this.violate(
         world,
         `${spec.name} times out ${world.machines[chosen].spec.name} after only ${silentUs} µs`,
@@ -102,7 +102,7 @@ export class SilencesTimed extends Invariant {
     this.checked++;
     const silentUs = heardUs + machine.node.config.parameters.silenceUs;
     const dueUs = refusedUs < 0 ? silentUs : Math.min(silentUs, refusedUs);
-    if (world.nowUs < dueUs + SECOND_US || easeUs(world, machine) <= LATE_US) return false;
+    if (world.nowUs < dueUs + SECOND_US || healthyForUs(world, machine) <= LATE_US) return false;
     this.violate(
       world,
       `${machine.spec.name} keeps waiting for ${world.machines[asked].spec.name} after a timeout`,

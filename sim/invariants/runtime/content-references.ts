@@ -11,7 +11,7 @@ const ALL_KINDS: readonly number[] = KINDS.flatMap((entry) => (entry === undefin
  * Contents stay out of the core: only declared reference fields may name one, and it must exist. This scans every
  * message, note and node state, so it runs only with `isChecking`.
  */
-export class ContentsDeclared extends Invariant {
+export class ContentReferencesCheck extends Invariant {
   readonly name = 'contents-declared';
   readonly tier = 'internal';
   readonly promise = 'only declared references name a content, and only contents that exist';

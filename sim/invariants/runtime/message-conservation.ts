@@ -6,7 +6,7 @@ import { Invariant } from '../invariant.ts';
 const PERIOD_US = 10_000_000;
 
 /** Checks the simulated network itself: it counts every message that it drops. */
-export class MessagesConserved extends Invariant {
+export class MessageConservationCheck extends Invariant {
   readonly name = 'messages-conserved';
   readonly tier = 'internal';
   readonly promise =

@@ -7,7 +7,7 @@ import { Invariant } from '../invariant.ts';
 const SLACK_US = 2;
 
 /** All timeouts depend on the monotonic clock, which may drift but never jumps. */
-export class ClocksSteady extends Invariant {
+export class MonotonicClocksCheck extends Invariant {
   readonly name = 'clocks-steady';
   readonly tier = 'internal';
   readonly promise = 'a monotonic clock starts at each boot, never jumps, and drifts by at most 200 ppm';

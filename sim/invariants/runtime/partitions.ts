@@ -31,7 +31,7 @@ const MAX_TURNS = 64;
 const ON_LINKS = KINDS.flatMap((entry) => (entry !== undefined && entry.kind < STORE ? [entry.kind] : []));
 
 /** Checks the simulated network itself: a message sent during a partition never arrives. */
-export class CutsRespected extends Invariant {
+export class PartitionsCheck extends Invariant {
   readonly name = 'cuts-respected';
   readonly tier = 'internal';
   readonly promise = 'no message that was sent across a network partition is delivered';
@@ -46,10 +46,10 @@ export class CutsRespected extends Invariant {
     // A piece from an accelerator crosses no link.
     if (envelope.from < 0) return;
     this.cuts ??= cutsOf(world);
-    if (this.cuts.length > 0) this.judge(world, this.cuts, envelope, cause);
+    if (this.cuts.length > 0) this.check(world, this.cuts, envelope, cause);
   }
 
-  private judge(world: World, cuts: readonly Watched[], { kind, from, to }: Envelope, cause: number): void {
+  private check(world: World, cuts: readonly Watched[], { kind, from, to }: Envelope, cause: number): void {
     const { machines } = world;
     if (from >= machines.length || to >= machines.length || from === to) return;
     for (const cut of cuts) {

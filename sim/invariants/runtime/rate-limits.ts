@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { REFUSED, RUN, WORKING, type Refused } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
-import { isPlain, trustOf } from '../trust/attested-trust.ts';
+import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
 import { Invariant } from '../invariant.ts';
 import { OVERLOADED, PEER } from '../support/constants.ts';
 
@@ -17,7 +17,7 @@ interface Served {
 }
 
 /** A node at trust level `peer` serves public requests at a limited rate (R8.1-2). */
-export class RatesKept extends Invariant {
+export class RateLimitsCheck extends Invariant {
   readonly name = 'rates-kept';
   readonly tier = 'internal';
   readonly promise =
@@ -33,7 +33,7 @@ export class RatesKept extends Invariant {
     if (
       !isPublic(body as RequestSpec) ||
       machine.adversary !== null ||
-      !isPlain(world, to) ||
+      !hasFixedTrust(world, to) ||
       trustOf(world, to) !== PEER
     )
       return;

@@ -7,15 +7,15 @@ import type { Node } from '../../../core/node/node-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, GONE } from '../support/node-conditions.ts';
-import { Invariant, mayForget } from '../invariant.ts';
+import { healthyForUs, GONE } from '../support/node-conditions.ts';
+import { Invariant, mayLoseData } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** A healthy disk completes a write within this time. */
 const LATE_US = 5_000_000;
 
 /**
- * Time for a stalled write to fail (10 s), be retried (5 s) and complete. `easeUs` may start up to a second before the
+ * Time for a stalled write to fail (10 s), be retried (5 s) and complete. `healthyForUs` may start up to a second before the
  * fault ends.
  */
 const AGAIN_US = 17_000_000;
@@ -41,7 +41,7 @@ interface Reading {
  * Covers membership, admissions, evidence and uptime records (R5.1-1, R4-3, R8.1-3). Pods, models and agents have their
  * own invariants.
  */
-export class RestartsRemembered extends Invariant {
+export class RestartRecoveryCheck extends Invariant {
   readonly name = 'restarts-remembered';
   readonly tier = 'internal';
   readonly promise =
@@ -74,7 +74,7 @@ export class RestartsRemembered extends Invariant {
 
   override onNoted(world: World, { from }: Envelope): void {
     const machine = world.machines[from];
-    this.judgeBoot(world, machine);
+    this.checkBoot(world, machine);
     const reading = this.readings.get(from);
     this.readings.delete(from);
     if (reading === undefined || machine.wire !== null) return;
@@ -88,7 +88,7 @@ export class RestartsRemembered extends Invariant {
   }
 
   /** Boot numbers must increase, because other nodes use them to detect that a node has lost its state. */
-  private judgeBoot(world: World, { peer, lives, bootCount, spec }: Machine): void {
+  private checkBoot(world: World, { peer, lives, bootCount, spec }: Machine): void {
     const before = this.boots.get(peer);
     if (before?.life === lives) return;
     this.boots.set(peer, { life: lives, number: bootCount });
@@ -99,7 +99,7 @@ export class RestartsRemembered extends Invariant {
   /** Records disk writes. A node that has left must still be gone after a restart. */
   override onSent(world: World, { kind, from, to, n, body }: Envelope): void {
     if (kind === JOINED) {
-      if (to >= world.machines.length) this.judgeJoined(world, world.machines[from], body as Joined);
+      if (to >= world.machines.length) this.checkJoined(world, world.machines[from], body as Joined);
       return;
     }
     const { lives } = world.machines[from];
@@ -118,10 +118,10 @@ export class RestartsRemembered extends Invariant {
   }
 
   /** An admission must be on disk before it is confirmed, because operators take no further action after that. */
-  private judgeJoined(world: World, machine: Machine, { certificate }: Joined): void {
+  private checkJoined(world: World, machine: Machine, { certificate }: Joined): void {
     const { node, spec, platter, wire, adversary } = machine;
     const { subject, untilWallUs } = certificate;
-    if (subject !== machine.peer || wire !== null || adversary !== null || mayForget(world, spec.name))
+    if (subject !== machine.peer || wire !== null || adversary !== null || mayLoseData(world, spec.name))
       return;
     const kept = platter.records.get(AFFILIATION)?.affiliation?.certificate;
     this.checked++;
@@ -135,7 +135,7 @@ export class RestartsRemembered extends Invariant {
       const { isUp, lives, node, spec } = world.machines[peer];
       if (!isUp || lives !== life) continue;
       this.checked++;
-      this.judgeAffiliation(world, world.machines[peer]);
+      this.checkAffiliation(world, world.machines[peer]);
       const isGone = node.affiliation?.leaving?.stage === GONE;
       if (isGone !== hasLeft)
         this.violate(
@@ -145,10 +145,10 @@ export class RestartsRemembered extends Invariant {
     }
     for (const machine of world.machines) {
       const { index } = machine.node;
-      if (index !== null && index.book !== null) this.judgeConduct(world, machine);
+      if (index !== null && index.book !== null) this.checkConduct(world, machine);
       if (index === null || index.evidence.size === 0 || machine.wire !== null) continue;
-      if (easeUs(world, machine) < LATE_US || machine.diskLosses > 0) continue;
-      if (mayForget(world, machine.spec.name)) continue;
+      if (healthyForUs(world, machine) < LATE_US || machine.diskLosses > 0) continue;
+      if (mayLoseData(world, machine.spec.name)) continue;
       const { unsaved, flying } = index.keepsakes;
       for (const culprit of index.evidence.keys()) {
         this.checked++;
@@ -162,10 +162,10 @@ export class RestartsRemembered extends Invariant {
   }
 
   /** Checks that a failed write of the membership status is retried. */
-  private judgeAffiliation(world: World, machine: Machine): void {
+  private checkAffiliation(world: World, machine: Machine): void {
     const { node, platter, spec } = machine;
     const { storing, storeAtUs, leaving, certificate } = node.affiliation ?? {};
-    if (storing !== 0 || storeAtUs! < NEVER_US || mayForget(world, spec.name)) return;
+    if (storing !== 0 || storeAtUs! < NEVER_US || mayLoseData(world, spec.name)) return;
     const kept = platter.records.get(AFFILIATION)?.affiliation;
     if (
       kept?.hasLeft !== (leaving?.stage === GONE) ||
@@ -175,10 +175,10 @@ export class RestartsRemembered extends Invariant {
   }
 
   /** Checks that uptime records are saved, because they take days to collect. */
-  private judgeConduct(world: World, machine: Machine): void {
+  private checkConduct(world: World, machine: Machine): void {
     const { node, platter, spec } = machine;
     const everyUs = node.config.parameters.conductSaveUs + LATE_US;
-    if (easeUs(world, machine) < everyUs + AGAIN_US || mayForget(world, spec.name)) return;
+    if (healthyForUs(world, machine) < everyUs + AGAIN_US || mayLoseData(world, spec.name)) return;
     if (![...node.index!.book!.conduct.values()].some(({ observedUs }) => observedUs > LATE_US)) return;
     this.checked++;
     const keptWallUs = platter.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
@@ -187,7 +187,7 @@ export class RestartsRemembered extends Invariant {
   }
 
   /** Checks that the retry of a failed write cannot overwrite a newer value. */
-  private judgeRefused(world: World, { node, spec }: Machine, keys: ReadonlyMap<string, number>): void {
+  private checkRefused(world: World, { node, spec }: Machine, keys: ReadonlyMap<string, number>): void {
     for (const [n, { key, hasFailed }] of node.features.writes ?? []) {
       if (!hasFailed) continue;
       this.checked++;
@@ -200,10 +200,10 @@ export class RestartsRemembered extends Invariant {
     for (const [peer, { life, keys, asked }] of this.kept) {
       const machine = world.machines[peer];
       const { lives, diskLosses, platter, spec } = machine;
-      if (machine.isUp && lives === life) this.judgeRefused(world, machine, keys);
+      if (machine.isUp && lives === life) this.checkRefused(world, machine, keys);
       if (asked.size === 0) continue;
-      if (lives !== life || diskLosses > 0 || easeUs(world, machine) < AGAIN_US) continue;
-      if (mayForget(world, spec.name)) continue;
+      if (lives !== life || diskLosses > 0 || healthyForUs(world, machine) < AGAIN_US) continue;
+      if (mayLoseData(world, spec.name)) continue;
       for (const [key, { document, askedUs }] of asked) {
         if (world.nowUs - askedUs < LATE_US) continue;
         // A disk that was stalled may still have the write queued.

@@ -8,7 +8,7 @@ import { Invariant } from '../invariant.ts';
 const MAX_SESSIONS = 256;
 
 /** No input from other nodes can exhaust a node's memory. */
-export class TablesBounded extends Invariant {
+export class TableBoundsCheck extends Invariant {
   readonly name = 'tables-bounded';
   readonly tier = 'internal';
   readonly promise = 'every table of a node stays within the limit that its parameters set';
@@ -20,10 +20,10 @@ export class TablesBounded extends Invariant {
   private readonly over = new Map<string, number>();
 
   override onTick(world: World): void {
-    for (const machine of world.machines) if (machine.isUp) this.judge(world, machine);
+    for (const machine of world.machines) if (machine.isUp) this.check(world, machine);
   }
 
-  private judge(world: World, { node, spec, index: place }: Machine): void {
+  private check(world: World, { node, spec, index: place }: Machine): void {
     const { parameters } = node.config;
     this.isChanged = this.known[place] !== undefined && this.known[place] !== parameters;
     this.known[place] = parameters;

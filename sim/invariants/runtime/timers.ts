@@ -8,12 +8,19 @@ import type { Node } from '../../../core/node/node-state.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
-import { easeUs, isHonest, LATE_US, ownPeerOf, READY, searchersOf } from '../support/node-conditions.ts';
+import {
+  healthyForUs,
+  isHonest,
+  LATE_US,
+  ownPeerOf,
+  READY,
+  searchersOf,
+} from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** A node has a single alarm for all its timers, so a timer that the alarm misses never fires. */
-export class AlarmsKept extends Invariant {
+export class TimersCheck extends Invariant {
   readonly name = 'alarms-kept';
   readonly tier = 'internal';
   readonly promise =
@@ -39,7 +46,7 @@ export class AlarmsKept extends Invariant {
       readClock(machine.clock, world.nowUs, this.now);
       const overslept = isHonest(machine) ? findOverslept(machine.node, this.now) : null;
       if (overslept !== null) this.violate(world, `${machine.spec.name} would not wake in time ${overslept}`);
-      if (easeUs(world, machine) <= LATE_US) continue;
+      if (healthyForUs(world, machine) <= LATE_US) continue;
       this.checked++;
       const byUs = this.now.monoUs - LATE_US;
       const { node } = machine;

@@ -21,11 +21,11 @@ export const NOT_ADMITTED = 9;
 export const NOT_READY = 10;
 export const UNKNOWN_OUTCOME = 11;
 /** Errors after which a retry may succeed. */
-export const TO_BE_RETRIED: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
+export const RETRYABLE: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 /** NOT_ADMITTED and NOT_READY: the node never accepted the request, so the error is not its final outcome. */
-export const NOT_TAKEN_UP: readonly number[] = [9, 10];
+export const NOT_ACCEPTED: readonly number[] = [9, 10];
 /** Start of the error detail when the daily quota for users without an account is used up. */
-export const STRANGER = 'who has no account';
+export const NO_ACCOUNT_DETAIL = 'who has no account';
 
 /** The states of a running and a failed agent. */
 export const BEGUN = 0;
@@ -45,4 +45,4 @@ export const SKEW_US = 30_000_000;
 /** Maximum drift between monotonic clocks over the longest lease. */
 export const DRIFT_US = 10_000;
 /** The fraction of a timeout that has certainly not expired, given clock drift. */
-export const PROMPT = 0.99;
+export const SURELY_UNEXPIRED = 0.99;

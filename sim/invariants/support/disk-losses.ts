@@ -2,7 +2,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
 /** Time after the last fault by which a lost disk's data has been repaired from other replicas. */
-export const MADE_GOOD_US = 60_000_000;
+export const REPAIR_US = 60_000_000;
 
 /** Tracks disk losses and their repair. Until one is repaired, a second loss may destroy data that was on two disks. */
 export class DiskLosses {
@@ -17,20 +17,20 @@ export class DiskLosses {
   /** Call this every simulated second. */
   onTick(world: World): void {
     const { nowUs, machines } = world;
-    if (isHindered(world)) this.hinderedUs = nowUs;
+    if (isRepairBlocked(world)) this.hinderedUs = nowUs;
     let lostUs = -1;
     for (const machine of machines) {
       lostUs = Math.max(lostUs, machine.diskLostUs);
       if ((machine.node.affiliation?.leaving ?? null) !== null) this.leftUs.set(machine, nowUs);
     }
-    const isTime = nowUs - Math.max(lostUs, this.hinderedUs) >= MADE_GOOD_US;
+    const isTime = nowUs - Math.max(lostUs, this.hinderedUs) >= REPAIR_US;
     this.isMadeGood = isTime && lostUs >= 0;
     if (isTime) this.madeGoodUs = nowUs;
   }
 
   /** Returns true if a host has handed over its data and has had no time to get it back. */
   hasLeftLately(machine: Machine): boolean {
-    return (this.leftUs.get(machine) ?? -Infinity) > this.madeGoodUs - MADE_GOOD_US;
+    return (this.leftUs.get(machine) ?? -Infinity) > this.madeGoodUs - REPAIR_US;
   }
 
   /** Returns true if more than one disk has an unrepaired loss, so data on two disks may be gone. */
@@ -40,7 +40,7 @@ export class DiskLosses {
 }
 
 /** Returns true if repair may be blocked: a fault is active, or a pod host is down, frozen, Byzantine or has corrupt records. */
-function isHindered({ faults, machines }: World): boolean {
+function isRepairBlocked({ faults, machines }: World): boolean {
   if (faults.counts.some(({ isActing }) => isActing)) return true;
   return machines.some(
     ({ spec, isUp, pauses, adversary, platter }) =>

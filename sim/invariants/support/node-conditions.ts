@@ -34,7 +34,7 @@ const ranges = new WeakMap<ResolvedScenario, readonly [least: Parameters, most: 
  * Returns the minimum and maximum of each parameter over all nodes and the whole run, since operators may change them.
  * Use these for properties that span time or nodes, and a node's own configuration for a single step.
  */
-export function rangesOf({ scenario }: World): readonly [least: Parameters, most: Parameters] {
+export function parameterRangesOf({ scenario }: World): readonly [least: Parameters, most: Parameters] {
   let range = ranges.get(scenario);
   if (range === undefined) {
     const { parameters, orders = [] } = scenario;
@@ -82,18 +82,18 @@ const eased = new WeakMap<World, { atUs: number; readonly sinceUs: Float64Array 
  * All invariants share one sample per tick, so some invariant must call this every tick; `alarms-kept` does.
  * Disturbances between two samples go unnoticed, except for restarts.
  */
-export function easeUs(world: World, machine: Machine): number {
+export function healthyForUs(world: World, machine: Machine): number {
   const { machines, nowUs } = world;
   let ease = eased.get(world);
   if (ease === undefined) eased.set(world, (ease = { atUs: -1, sinceUs: new Float64Array(machines.length) }));
   if (ease.atUs !== nowUs) {
     ease.atUs = nowUs;
-    for (let i = 0; i < machines.length; i++) if (!isAtEase(machines[i], nowUs)) ease.sinceUs[i] = nowUs;
+    for (let i = 0; i < machines.length; i++) if (!isHealthy(machines[i], nowUs)) ease.sinceUs[i] = nowUs;
   }
   return nowUs - ease.sinceUs[machine.index];
 }
 
-function isAtEase(
+function isHealthy(
   { isUp, pauses, isHarmed, adversary, inbox, busyUntilUs, anchorUs }: Machine,
   nowUs: number,
 ): boolean {
@@ -102,7 +102,7 @@ function isAtEase(
 }
 
 /** Returns when a fault was last active anywhere. */
-export function lastHarmUs({ faults, nowUs }: World): number {
+export function lastFaultUs({ faults, nowUs }: World): number {
   return faults.counts.reduce(
     (lastUs, { isActing, endedUs }) => Math.max(lastUs, isActing ? nowUs : endedUs),
     0,
@@ -126,7 +126,7 @@ export function versionListed(directory: Directory, peer: Peer): ManifestVersion
 }
 
 /** Returns true if the node considers the peer a member, and so accepts member-only messages from it. */
-export function listensTo(world: World, machine: Machine, peer: Peer): boolean {
+export function acceptsFrom(world: World, machine: Machine, peer: Peer): boolean {
   const { membership, config, phase } = machine.node;
   if (membership === null) return config.detector === 'heartbeat' && phase === READY;
   const { table } = membership;
@@ -159,7 +159,12 @@ export function updatesOf(kind: number, body: unknown): readonly Member[] {
  * Returns true if a node must accept the admission and has had to for `forUs`. Under governance, the node may not know
  * later signers, or may know that the subject was removed.
  */
-export function holdsAt(world: World, machine: Machine, certificate: Certificate, forUs = 0): boolean {
+export function isAdmissionValidAt(
+  world: World,
+  machine: Machine,
+  certificate: Certificate,
+  forUs = 0,
+): boolean {
   const { fromWallUs, untilWallUs, subject } = certificate;
   const { wallUs } = world.stepper.clockOf(machine);
   if (wallUs - forUs < fromWallUs || wallUs >= untilWallUs) return false;

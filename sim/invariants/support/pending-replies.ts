@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
-interface Debt {
+interface PendingReply {
   readonly event: number;
   readonly by: Machine;
   readonly kind: number;
@@ -12,8 +12,8 @@ interface Debt {
 }
 
 /** Tracks messages that nodes must send in the current step. A step's messages are observed after it, in the same event. */
-export class Owed {
-  private readonly debts: Debt[] = [];
+export class PendingReplies {
+  private readonly debts: PendingReply[] = [];
 
   add({ events }: World, by: Machine, kind: number, to: number, fails: string): void {
     this.debts.push({ event: events, by, kind, to, fails });

@@ -2,7 +2,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
 /** Per-node state of an invariant that is reset when the node restarts. */
-export class Lives<T> {
+export class PerBoot<T> {
   private readonly noted = new Map<number, { readonly life: number; readonly what: T }>();
   private readonly create: () => T;
 
@@ -18,7 +18,7 @@ export class Lives<T> {
 }
 
 /** Measures how long a condition has lasted across ticks. */
-export class Spells {
+export class ConditionTimers {
   private readonly spells = new Map<string, { readonly how: string; readonly sinceUs: number }>();
 
   /** Returns how long `what` has been in state `how`. A new state restarts the timer, and '' clears it. */

@@ -7,7 +7,7 @@ import { COMMUNITY } from '../support/constants.ts';
 const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();
 
 /** Returns true if a node's trust level is just its attested one: it neither gives nor receives vouches, and has no audit. */
-export function isPlain(world: World, peer: number): boolean {
+export function hasFixedTrust(world: World, peer: number): boolean {
   let spoken = spokenFor.get(world);
   if (spoken === undefined) {
     const { vouches = [], audits = [], malice = [] } = world.scenario;
@@ -37,7 +37,7 @@ export function ownLevelOf(world: World, machine: Machine): number {
 }
 
 /** Returns the node's latest due vouch for each subject, or none if its level is too low to vouch. */
-export function lastWordsOf(world: World, machine: Machine): readonly Vouch[] {
+export function latestVouchesOf(world: World, machine: Machine): readonly Vouch[] {
   const { vouches } = machine.node.config;
   if (vouches.length === 0 || Math.min(trustOf(world, machine.peer), ownLevelOf(world, machine)) < COMMUNITY)
     return [];

@@ -9,14 +9,14 @@ import {
   type Find,
   type Found,
 } from '../../../core/schema/kinds.ts';
-import type { LevelTold } from '../../../core/schema/standing-documents.ts';
+import type { LevelReport } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { lastWordsOf } from './attested-trust.ts';
-import { isHonest, listensTo } from '../support/node-conditions.ts';
+import { latestVouchesOf } from './attested-trust.ts';
+import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-import { Owed } from '../support/pending-replies.ts';
+import { PendingReplies } from '../support/pending-replies.ts';
 import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
 
@@ -27,7 +27,7 @@ type Book = NonNullable<Index['book']>;
  * Recomputes trust levels from an index node's documents and uptime records (R8.1-2, R8.1-3). `levels-earned` checks
  * the documents.
  */
-export class LevelsDue extends Invariant {
+export class LevelAssignmentCheck extends Invariant {
   readonly name = 'levels-due';
   readonly tier = 'internal';
   readonly promise =
@@ -38,15 +38,15 @@ export class LevelsDue extends Invariant {
     steps: true,
     ticks: true,
   } as const;
-  private readonly owed = new Owed();
+  private readonly owed = new PendingReplies();
   /** When each node was last notified of its level or had just its attested level, on the index node's clock. */
   private readonly toldUs = new WeakMap<Book, Map<number, number>>();
   /** The level notification that the current step handles. */
-  private heard: LevelTold | null = null;
+  private heard: LevelReport | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[to];
-    if (machine.wire !== null || !isHonest(machine) || !listensTo(world, machine, from)) return;
+    if (machine.wire !== null || !isHonest(machine) || !acceptsFrom(world, machine, from)) return;
     const { wallUs, monoUs } = world.stepper.clockOf(machine);
     const { index, config } = machine.node;
     if (kind === FIND) {
@@ -59,8 +59,8 @@ export class LevelsDue extends Invariant {
       if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not answer the lookup of');
       else this.owed.add(world, machine, REFUSED, from, 'does not reject the lookup of the untrusted node');
     } else if (!world.machines[from].spec.types.includes('index')) return;
-    else if (kind === LEVEL) this.heard = body as LevelTold;
-    else if (config.audits.length > 0 || lastWordsOf(world, machine).length > 0)
+    else if (kind === LEVEL) this.heard = body as LevelReport;
+    else if (config.audits.length > 0 || latestVouchesOf(world, machine).length > 0)
       this.owed.add(world, machine, TESTIMONY, from, 'does not send its vouches or audits to');
   }
 
@@ -75,7 +75,7 @@ export class LevelsDue extends Invariant {
     }
     // The index node has just recomputed all levels.
     if (index !== null && index.book?.countedUs === monoUs && machine.wire === null && isHonest(machine))
-      this.judgeLevels(world, machine, index, monoUs);
+      this.checkLevels(world, machine, index, monoUs);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -90,7 +90,7 @@ export class LevelsDue extends Invariant {
       this.violate(world, `${machine.spec.name} gives ${world.machines[peer].spec.name} ${how}`);
     if (kind === LEVEL) {
       this.toldIn(index.book).set(to, monoUs);
-      const { level, holdsUs } = body as LevelTold;
+      const { level, holdsUs } = body as LevelReport;
       const earned = index.book.earned.get(to);
       const dueUs = Math.min(machine.node.config.parameters.levelUs, (earned?.untilWallUs ?? 0) - wallUs);
       if (level !== earned?.level || holdsUs !== dueUs)
@@ -112,7 +112,7 @@ export class LevelsDue extends Invariant {
     return told;
   }
 
-  private judgeLevels(world: World, machine: Machine, index: Index, monoUs: number): void {
+  private checkLevels(world: World, machine: Machine, index: Index, monoUs: number): void {
     const book = index.book!;
     const { wallUs } = world.stepper.clockOf(machine);
     const toldUs = this.toldIn(book);

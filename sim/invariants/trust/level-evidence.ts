@@ -10,12 +10,19 @@ import {
   type Found,
   type Noted,
 } from '../../../core/schema/kinds.ts';
-import type { LevelTold, TestimonyHeard, Vouch } from '../../../core/schema/standing-documents.ts';
+import type { LevelReport, TestimonyMessage, Vouch } from '../../../core/schema/standing-documents.ts';
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ConductSeen } from './observed-uptime.ts';
-import { easeUs, isHonest, listensTo, ownPeerOf, rangesOf, worldPeerOf } from '../support/node-conditions.ts';
+import { UptimeAudit } from './observed-uptime.ts';
+import {
+  healthyForUs,
+  isHonest,
+  acceptsFrom,
+  ownPeerOf,
+  parameterRangesOf,
+  worldPeerOf,
+} from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
@@ -39,7 +46,7 @@ interface TrustLog {
 }
 
 /** An index node's levels must follow from the vouches that it received and that were not withdrawn (R8.1-3). */
-export class LevelsEarned extends Invariant {
+export class LevelEvidenceCheck extends Invariant {
   readonly name = 'levels-earned';
   readonly tier = 'internal';
   readonly promise =
@@ -56,7 +63,7 @@ export class LevelsEarned extends Invariant {
   private due: { readonly event: number; readonly by: number; readonly subject: number } | null = null;
   private readonly logs: (TrustLog | undefined)[] = [];
   /** Keyed by index node. */
-  private readonly conduct = new Map<number, ConductSeen>();
+  private readonly conduct = new Map<number, UptimeAudit>();
   /** Signatures of vouches that their vouchers really sent. `firstUs` has the time of each subject's first vouch. */
   private readonly signed = new Set<string>();
   private readonly firstUs = new Map<number, number>();
@@ -65,7 +72,7 @@ export class LevelsEarned extends Invariant {
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     const machine = world.machines[to];
-    const { speaker, vouches } = (body as TestimonyHeard).testimony;
+    const { speaker, vouches } = (body as TestimonyMessage).testimony;
     if (machine === undefined || machine.node.index === null) return;
     if (from !== speaker && !world.machines[from].spec.types.includes('index')) return;
     // Only an attested level entitles a node to vouch. A level earned through vouches does not.
@@ -74,7 +81,7 @@ export class LevelsEarned extends Invariant {
     const isRoom = heard === undefined || heard.size < machine.node.config.parameters.maxSpeakers;
     const isTaken = isRoom || heard.has(ownPeerOf(world, machine, speaker));
     // A leaving node still accepts its own messages.
-    if (!isTaken || (from !== to && !listensTo(world, machine, from))) return;
+    if (!isTaken || (from !== to && !acceptsFrom(world, machine, from))) return;
     const log = this.logOf(machine);
     for (const vouch of vouches) {
       const { subject, version, level } = vouch;
@@ -113,13 +120,13 @@ export class LevelsEarned extends Invariant {
     this.settle(world);
     for (const log of this.logs) if (log !== undefined) countAway(world, log);
     for (const machine of world.machines)
-      if (isHonest(machine) && (machine.node.index?.book ?? null) !== null) this.judgeConduct(world, machine);
+      if (isHonest(machine) && (machine.node.index?.book ?? null) !== null) this.checkConduct(world, machine);
     if (world.scenario.vouches === undefined) return;
     for (const machine of world.machines) {
       if (machine.node.config.vouches.length === 0) continue;
       this.noteUnheard(world, machine);
       const isHeard = world.nowUs - (this.unheardUs[machine.index] ?? -Infinity) > 2 * SAID_US;
-      if (isHeard && easeUs(world, machine) > SAID_US) this.judgeSilence(world, machine);
+      if (isHeard && healthyForUs(world, machine) > SAID_US) this.checkSilence(world, machine);
     }
   }
 
@@ -127,10 +134,10 @@ export class LevelsEarned extends Invariant {
     if ((node.membership?.indexNodes.length ?? 0) === 0) this.unheardUs[index] = nowUs;
   }
 
-  private judgeConduct(world: World, machine: Machine): void {
+  private checkConduct(world: World, machine: Machine): void {
     const { book, directory } = machine.node.index!;
     let conduct = this.conduct.get(machine.index);
-    if (conduct === undefined) this.conduct.set(machine.index, (conduct = new ConductSeen()));
+    if (conduct === undefined) this.conduct.set(machine.index, (conduct = new UptimeAudit()));
     this.checked++;
     const fault = conduct.findFault(machine, book!, directory);
     if (fault === null) return;
@@ -140,7 +147,7 @@ export class LevelsEarned extends Invariant {
   }
 
   /** Checks that a voucher announces a withdrawn or renewed vouch with its next heartbeat. */
-  private judgeSilence(world: World, { node, clock, spec }: Machine): void {
+  private checkSilence(world: World, { node, clock, spec }: Machine): void {
     const { vouches } = node.config;
     if (node.affiliation !== null) return;
     // A node that was assigned a level may have been demoted or forgotten a promotion, and does not vouch meanwhile.
@@ -171,16 +178,16 @@ export class LevelsEarned extends Invariant {
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[from];
     if (kind === LEVEL && this.due?.by === from && this.due.subject === to) this.due = null;
-    if (kind === TESTIMONY) this.onSaid(world, from, body as TestimonyHeard);
+    if (kind === TESTIMONY) this.onSaid(world, from, body as TestimonyMessage);
     else if (machine.adversary === null && !machine.isHarmed && this.logs[from]?.life === machine.lives) {
-      if (kind === LEVEL) this.judge(world, machine, to, (body as LevelTold).level, VERIFIED);
+      if (kind === LEVEL) this.check(world, machine, to, (body as LevelReport).level, VERIFIED);
       else
         for (const { peer, trust } of (body as Found).candidates)
-          this.judge(world, machine, peer, trust, world.machines[peer].spec.claimedTrust);
+          this.check(world, machine, peer, trust, world.machines[peer].spec.claimedTrust);
     }
   }
 
-  private onSaid({ nowUs }: World, from: number, { testimony }: TestimonyHeard): void {
+  private onSaid({ nowUs }: World, from: number, { testimony }: TestimonyMessage): void {
     if (testimony.speaker !== from) return;
     for (const { subject, signature } of testimony.vouches) {
       this.signed.add(signature);
@@ -195,7 +202,7 @@ export class LevelsEarned extends Invariant {
     return log;
   }
 
-  private judge(world: World, machine: Machine, subject: number, told: number, claimed: number): void {
+  private check(world: World, machine: Machine, subject: number, told: number, claimed: number): void {
     const log = this.logs[machine.index]!;
     if (!this.firstUs.has(subject) && !log.vouches.has(subject)) return;
     this.checked++;
@@ -239,7 +246,7 @@ function countAway(world: World, { index, life, vouches, seen }: TrustLog): void
  */
 function wasAway(world: World, { life, seen }: TrustLog, subject: number): boolean {
   const one = seen.get(subject);
-  const [{ peerUptimePpm, risePeerUs, riseCommunityUs }] = rangesOf(world);
+  const [{ peerUptimePpm, risePeerUs, riseCommunityUs }] = parameterRangesOf(world);
   if (one === undefined || life > 1 || one.seconds * 1_000_000 >= 2 * Math.max(risePeerUs, riseCommunityUs))
     return false;
   return one.away - AWAY_SLACK_S > (one.seconds * (1_000_000 - peerUptimePpm)) / 1_000_000;
@@ -250,7 +257,7 @@ function levelBy(world: World, log: TrustLog, subject: number, wallUs: number, o
   const { machines } = world;
   const { vouches } = log;
   const [{ risePeerUs, riseCommunityUs, communityVouches, communityControllers }, { maxVouches }] =
-    rangesOf(world);
+    parameterRangesOf(world);
   const isInForce = ({ level, fromWallUs, untilWallUs }: Vouch): boolean =>
     level > 0 && wallUs >= fromWallUs && wallUs < untilWallUs;
   const isThere = machines[subject].spec.attestedTrust >= PEER || !wasAway(world, log, subject);

@@ -15,7 +15,7 @@ interface Seen {
 }
 
 /** Checks one index node's uptime accounting. All elapsed time counts as up while a subject is listed, and as down otherwise. */
-export class ConductSeen {
+export class UptimeAudit {
   private life = -1;
   private countedUs = 0;
   private seen = new Map<number, Seen>();

@@ -3,16 +3,16 @@ import { RUN, TESTIMONY } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
-import { TrueStanding } from './trust-history.ts';
+import { TrustUpperBound } from './trust-history.ts';
 
 /** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */
-export class TrustHonoured extends Invariant {
+export class RequestedTrustCheck extends Invariant {
   readonly name = 'trust-honoured';
   readonly tier = 'guarantee';
   readonly promise =
     'a prompt is sent for computing only to nodes with the trust level that its user asked for';
   readonly watches = { sent: [TESTIMONY], handled: [RUN] };
-  private readonly standing = new TrueStanding();
+  private readonly standing = new TrustUpperBound();
 
   override onSent(world: World, envelope: Envelope): void {
     this.standing.onTestimony(world, envelope);

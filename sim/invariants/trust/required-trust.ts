@@ -12,16 +12,16 @@ import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts'
 import type { World } from '../../world/world.ts';
 import { ownLevelOf } from './attested-trust.ts';
 import { Invariant, labelOf } from '../invariant.ts';
-import { TrueStanding } from './trust-history.ts';
+import { TrustUpperBound } from './trust-history.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
-export class TrustEarned extends Invariant {
+export class RequiredTrustCheck extends Invariant {
   readonly name = 'trust-earned';
   readonly tier = 'guarantee';
   readonly promise =
     'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';
   readonly watches = { sent: [TESTIMONY, INFER, RUN, CROSS, POD_COPY, POD_WRITTEN] } as const;
-  private readonly standing = new TrueStanding();
+  private readonly standing = new TrustUpperBound();
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from } = envelope;
@@ -33,18 +33,18 @@ export class TrustEarned extends Invariant {
     // An adversary can make its own core believe anything, so only the nodes that trust it are checked.
     if (machine.adversary !== null) return;
     if (kind === POD_COPY || kind === POD_WRITTEN) {
-      this.judgePod(world, envelope);
+      this.checkPod(world, envelope);
       return;
     }
     if (kind === INFER) {
       for (const request of this.lineage.requestsOf((envelope.body as Infer).prompt.hash))
-        this.judge(world, from, labelOf(request), request.want.minTrust, request.want.minTrust, 'works on');
+        this.check(world, from, labelOf(request), request.want.minTrust, request.want.minTrust, 'works on');
       return;
     }
     const request = world.users.requestOf(envelope);
     if (request === null) return;
     const { minTrust } = request.want;
-    this.judge(world, from, labelOf(request), minTrust >= PEER ? COMMUNITY : 1, minTrust, 'brings');
+    this.check(world, from, labelOf(request), minTrust >= PEER ? COMMUNITY : 1, minTrust, 'brings');
     // No index node filters a request that a gateway computes itself, so the gateway must check its own level.
     if (
       kind === RUN &&
@@ -59,7 +59,7 @@ export class TrustEarned extends Invariant {
   }
 
   /** Checks the level of a host that receives a replica, or that acknowledges a write as the primary (R8.1-2). */
-  private judgePod(world: World, { kind, to, body }: Envelope): void {
+  private checkPod(world: World, { kind, to, body }: Envelope): void {
     this.checked++;
     const isCopy = kind === POD_COPY;
     const host = world.machines[isCopy ? to : (body as PodWritten).primary];
@@ -70,7 +70,7 @@ export class TrustEarned extends Invariant {
       this.violate(world, `${host.spec.name} of level ${level} ${does}`);
   }
 
-  private judge(
+  private check(
     world: World,
     node: number,
     label: string,

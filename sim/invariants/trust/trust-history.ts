@@ -1,11 +1,11 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { TestimonyHeard } from '../../../core/schema/standing-documents.ts';
+import type { TestimonyMessage } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { ResolvedAudit } from '../../scenario/trust/resolved-audits.ts';
 import type { ResolvedNode } from '../../scenario/resolved.ts';
 import type { World } from '../../world/world.ts';
-import { rangesOf } from '../support/node-conditions.ts';
+import { parameterRangesOf } from '../support/node-conditions.ts';
 
 interface Said {
   readonly level: number;
@@ -17,13 +17,13 @@ interface Said {
  * An upper bound on each node's trust level, from attestations and the vouches that were really sent. Every doubt
  * (withdrawals in flight, downtime) is resolved in the node's favour, so exceeding the bound is always a violation.
  */
-export class TrueStanding {
+export class TrustUpperBound {
   /** The highest vouch ever sent, by subject and then by voucher. */
   private readonly said = new Map<number, Map<number, Said>>();
 
   /** Records a testimony sent by its own speaker, whether or not that node is honest. */
   onTestimony(world: World, { from, body }: Envelope): void {
-    const { speaker, vouches } = (body as TestimonyHeard).testimony;
+    const { speaker, vouches } = (body as TestimonyMessage).testimony;
     if (from !== speaker) return;
     for (const { subject, voucher, level, untilWallUs } of vouches) {
       if (voucher !== speaker || level === 0) continue;
@@ -48,7 +48,7 @@ export class TrueStanding {
   private earnedBy(world: World, peer: number): number {
     if (!this.said.has(peer)) return 1;
     const [{ risePeerUs, riseCommunityUs, communityVouches, communityControllers }, { levelUs }] =
-      rangesOf(world);
+      parameterRangesOf(world);
     // An assigned level stays valid for `levelUs`.
     const wallUs = WALL_EPOCH_US + world.nowUs - levelUs;
     const ever = [...(this.said.get(peer) ?? [])].filter(
@@ -70,7 +70,7 @@ export class TrueStanding {
 
 /** Returns true if the node has a valid audit, or had one within `levelUs`. */
 function isAudited(world: World, spec: ResolvedNode): boolean {
-  const [, { levelUs }] = rangesOf(world);
+  const [, { levelUs }] = parameterRangesOf(world);
   return auditsOf(world, spec).some(
     ({ fromUs, untilUs }) => world.nowUs >= fromUs && world.nowUs < untilUs + levelUs,
   );
@@ -81,7 +81,7 @@ export function auditsOf(world: World, { name, cluster }: ResolvedNode): readonl
   const { scenario } = world;
   if (scenario.audits === undefined) return [];
   const accredited = scenario.clusters.find((one) => one.name === cluster)?.auditors ?? [];
-  const [{ auditPledgePpm }, { auditUs }] = rangesOf(world);
+  const [{ auditPledgePpm }, { auditUs }] = parameterRangesOf(world);
   return scenario.audits.filter(
     ({ by, subject, promisedPpm, disclosure, fromUs, untilUs }) =>
       subject === name &&

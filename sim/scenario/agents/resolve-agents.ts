@@ -1,7 +1,7 @@
 import type { Agents } from './agents-schema.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
-import { checkGateway, resolveRegions, type Town } from '../resolve-users.ts';
+import { checkGateway, resolveRegions, type WorkloadContext } from '../resolve-users.ts';
 import type { ResolvedAgents } from './resolved-agents.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../units.ts';
@@ -19,7 +19,7 @@ export function agentsStopUs(durationUs: number, budgetUs = TIME_US): number {
 }
 
 /** Returns one group of agent owners for each named cluster. */
-export function resolveAgents({ place, value }: Item<Agents>, town: Town): ResolvedAgents[] {
+export function resolveAgents({ place, value }: Item<Agents>, town: WorkloadContext): ResolvedAgents[] {
   if (value === null) return [];
   const { problems, clusters, durationUs, models } = town;
   const names = resolvePlaces(value.in, place.at('in'), clusters, problems);

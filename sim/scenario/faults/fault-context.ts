@@ -4,10 +4,10 @@ import type { ResolvedNode } from '../resolved.ts';
 import type { Lasting, ResolvedFault } from './resolved-faults.ts';
 import type { Cluster } from '../schema.ts';
 import type { Items } from '../sections.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 
 /** The clusters and nodes that faults can target. */
-export interface Ground {
+export interface ResolveContext {
   readonly durationUs: number;
   readonly clusters: Items<Cluster>;
   /** Nodes by cluster. The value is null if the cluster has an error that was already reported. */
@@ -15,7 +15,7 @@ export interface Ground {
   readonly problems: Problems;
 }
 
-export interface Stage extends Ground {
+export interface FaultContext extends ResolveContext {
   /** The names of all faults, or null if an invalid fault makes the list incomplete. */
   readonly faultNames: readonly string[] | null;
 }
@@ -27,7 +27,7 @@ export type EffectOf<F extends ResolvedFault> = F extends unknown ? Omit<F, keyo
 export type ResolveEffects<F extends ResolvedFault> = {
   readonly [K in F['kind'] & keyof Fault]: (
     written: NonNullable<Fault[K]>,
-    place: Place,
-    stage: Stage,
+    place: SourcePath,
+    stage: FaultContext,
   ) => EffectOf<F>[];
 };

@@ -2,9 +2,9 @@ import { z } from 'zod';
 import { WORLD_EVENTS } from '../../base/world-events.ts';
 import { countField, durationField, mapField, NAME, quantilesField, wordField } from '../fields.ts';
 
-/** Maximum number of repetitions of a fault. `MOST_TURNS` limits the state changes of a flapping fault. */
-export const MOST_TIMES = 1_000;
-export const MOST_TURNS = 100_000;
+/** Maximum number of repetitions of a fault. `MAX_FLAPS` limits the state changes of a flapping fault. */
+export const MAX_REPEATS = 1_000;
+export const MAX_FLAPS = 100_000;
 const LEAST_TURN_US = 100_000;
 
 const EVENTS = Object.keys(WORLD_EVENTS);
@@ -41,7 +41,7 @@ export const faultTimes = {
   every: positive(
     'Interval between the starts of a repeating fault. It is also the default for `at`.',
   ).optional(),
-  times: countField('Number of occurrences. Requires `every`.', 1, MOST_TIMES).optional(),
+  times: countField('Number of occurrences. Requires `every`.', 1, MAX_REPEATS).optional(),
   until: positive(
     'Time at which the fault stops repeating. Requires `every`. Default: the end of the run.',
   ).optional(),

@@ -2,12 +2,12 @@ import { TYPES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 
 /** Types that `only` cannot name: dropping only heartbeats would fake a crash, and devices are not peers. */
-const UNHARMED: readonly string[] = ['HEARTBEAT', 'DEVICE'];
+const EXEMPT_TYPES: readonly string[] = ['HEARTBEAT', 'DEVICE'];
 
 /** The message types and operations that `only` can name. */
-export const HARMED_MESSAGES = [
-  ...TYPES.filter((type) => !UNHARMED.includes(type)),
+export const FAULTABLE_MESSAGES = [
+  ...TYPES.filter((type) => !EXEMPT_TYPES.includes(type)),
   ...KINDS.flatMap((entry) =>
-    entry === undefined || UNHARMED.includes(TYPES[entry.kind >> 5]) ? [] : [entry.name],
+    entry === undefined || EXEMPT_TYPES.includes(TYPES[entry.kind >> 5]) ? [] : [entry.name],
   ),
 ] as [string, ...string[]];

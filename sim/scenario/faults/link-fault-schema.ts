@@ -10,15 +10,15 @@ import {
   quantilesField,
   sizeField,
 } from '../fields.ts';
-import { HARMED_MESSAGES } from './faultable-messages.ts';
+import { FAULTABLE_MESSAGES } from './faultable-messages.ts';
 import { placesField } from '../places/place-fields.ts';
 
 const harmedMessage = z
-  .enum(HARMED_MESSAGES, {
+  .enum(FAULTABLE_MESSAGES, {
     error: ({ input }) =>
       typeof input === 'string' && input.startsWith('HEARTBEAT')
         ? 'another type: dropping only heartbeats would make live nodes look dead. A cut without "only" drops them too'
-        : oneOf(HARMED_MESSAGES),
+        : oneOf(FAULTABLE_MESSAGES),
   })
   .meta({ description: 'A message type or an operation.' });
 

@@ -1,21 +1,21 @@
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import type { Fault } from './fault-schema.ts';
 import { WORLD_EVENTS, type SubjectKind, type WorldEvent } from '../../base/world-events.ts';
-import type { Stage } from './fault-context.ts';
-import { MOST_TIMES, MOST_TURNS } from './fault-times-schema.ts';
+import type { FaultContext } from './fault-context.ts';
+import { MAX_REPEATS, MAX_FLAPS } from './fault-times-schema.ts';
 import { resolveNodeWords } from './resolve-node-faults.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import type { Lasting, Momentary, ResolvedAnchor, ResolvedFlap } from './resolved-faults.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 import { formatDuration } from '../units.ts';
 
 /** Returns the timing of each occurrence of a fault. Instantaneous faults have no end time. */
 export function resolveTimes(
   fault: Fault,
-  place: Place,
+  place: SourcePath,
   kind: string,
   isMoment: boolean,
-  stage: Stage,
+  stage: FaultContext,
 ): (Momentary | Lasting)[] {
   const { problems } = stage;
   if (isMoment) {
@@ -42,7 +42,7 @@ export function resolveTimes(
   });
 }
 
-function checkedStart(atUs: number, place: Place, { durationUs, problems }: Stage): number {
+function checkedStart(atUs: number, place: SourcePath, { durationUs, problems }: FaultContext): number {
   if (atUs >= durationUs) {
     const found = `this begins at ${formatDuration(atUs)}, and the scenario ends at ${formatDuration(durationUs)}`;
     problems.add(place.at('at'), found, 'a time before the end');
@@ -51,7 +51,7 @@ function checkedStart(atUs: number, place: Place, { durationUs, problems }: Stag
 }
 
 /** Returns the start time of each occurrence. */
-function startsOf(fault: Fault, place: Place, stage: Stage): number[] {
+function startsOf(fault: Fault, place: SourcePath, stage: FaultContext): number[] {
   const { every, times, until } = fault;
   const { problems, durationUs } = stage;
   const firstUs = fault.at ?? every;
@@ -78,8 +78,8 @@ function startsOf(fault: Fault, place: Place, stage: Stage): number[] {
     );
   const endUs = Math.min(until ?? durationUs, durationUs);
   const most = Math.max(1, Math.ceil((endUs - firstUs) / every));
-  if (Math.min(times ?? most, most) > MOST_TIMES) {
-    problems.add(place.at('every'), `the fault would repeat ${most} times`, `at most ${MOST_TIMES} times`);
+  if (Math.min(times ?? most, most) > MAX_REPEATS) {
+    problems.add(place.at('every'), `the fault would repeat ${most} times`, `at most ${MAX_REPEATS} times`);
     return [firstUs];
   }
   if (times !== undefined && times > most)
@@ -91,22 +91,26 @@ function startsOf(fault: Fault, place: Place, stage: Stage): number[] {
   return Array.from({ length: Math.min(times ?? most, most) }, (_, i) => firstUs + i * every);
 }
 
-function resolveFlap(fault: Fault, place: Place, { durationUs, problems }: Stage): ResolvedFlap | undefined {
+function resolveFlap(
+  fault: Fault,
+  place: SourcePath,
+  { durationUs, problems }: FaultContext,
+): ResolvedFlap | undefined {
   if (fault.flap === undefined) return undefined;
   const { down, up } = fault.flap;
   const [onUs, offUs] = [down, up].map((turn) => (typeof turn === 'number' ? [turn, turn] : turn));
   const lengthUs = Math.min(fault.for ?? durationUs, durationUs);
   const turns = Math.floor((2 * lengthUs) / (Math.min(...onUs) + Math.min(...offUs)));
-  if (turns > MOST_TURNS)
+  if (turns > MAX_FLAPS)
     problems.add(
       place.at('flap'),
       `the fault could switch on or off ${turns} times`,
-      `at most ${MOST_TURNS} switches`,
+      `at most ${MAX_FLAPS} switches`,
     );
   return { onUs, offUs };
 }
 
-function resolveAnchor(fault: Fault, place: Place, stage: Stage): ResolvedAnchor {
+function resolveAnchor(fault: Fault, place: SourcePath, stage: FaultContext): ResolvedAnchor {
   const written = fault.after!;
   const { event: text, delay, nth } = typeof written === 'string' ? { event: written } : written;
   const at = typeof written === 'string' ? place : place.at('event');
@@ -125,8 +129,8 @@ function resolveAnchor(fault: Fault, place: Place, stage: Stage): ResolvedAnchor
 function resolveSubjects(
   subject: SubjectKind,
   words: readonly string[],
-  place: Place,
-  stage: Stage,
+  place: SourcePath,
+  stage: FaultContext,
 ): string[] {
   const checked = (what: string, known: readonly string[]): string[] => {
     for (const word of words) if (!known.includes(word)) stage.problems.addUnknown(place, what, word, known);

@@ -1,11 +1,11 @@
-import type { EffectOf, Ground, ResolveEffects, Stage } from './fault-context.ts';
+import type { EffectOf, ResolveContext, ResolveEffects, FaultContext } from './fault-context.ts';
 import { resolveTimes } from './resolve-fault-times.ts';
 import { LINK_EFFECTS } from './resolve-link-faults.ts';
 import { NODE_EFFECTS } from './resolve-node-faults.ts';
 import type { FaultKind, ResolvedFault } from './resolved-faults.ts';
 import { FAULT_KINDS, type Fault } from './fault-schema.ts';
 import type { Item } from '../sections.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 
 const EFFECTS: ResolveEffects<ResolvedFault> = { ...LINK_EFFECTS, ...NODE_EFFECTS };
 
@@ -13,7 +13,7 @@ const EFFECTS: ResolveEffects<ResolvedFault> = { ...LINK_EFFECTS, ...NODE_EFFECT
 const MOMENTS: readonly FaultKind[] = ['heal', 'restart', 'bitRot'];
 
 /** Returns all faults, sorted by start time. */
-export function resolveFaults(items: readonly Item<Fault>[], ground: Ground): ResolvedFault[] {
+export function resolveFaults(items: readonly Item<Fault>[], ground: ResolveContext): ResolvedFault[] {
   const names = new Set<string>();
   for (const { place, value } of items) {
     const name = value?.name;
@@ -27,7 +27,7 @@ export function resolveFaults(items: readonly Item<Fault>[], ground: Ground): Re
 }
 
 /** Expands one entry into a fault for each occurrence and for each cluster in `within`. */
-function resolveFault({ place, value }: Item<Fault>, stage: Stage): ResolvedFault[] {
+function resolveFault({ place, value }: Item<Fault>, stage: FaultContext): ResolvedFault[] {
   if (value === null) return [];
   const kinds = FAULT_KINDS.filter((kind) => value[kind] !== undefined);
   if (kinds.length !== 1) {
@@ -41,8 +41,8 @@ function resolveFault({ place, value }: Item<Fault>, stage: Stage): ResolvedFaul
   // TypeScript cannot correlate the kind with the type of its value.
   const resolve = EFFECTS[kind] as (
     written: unknown,
-    place: Place,
-    stage: Stage,
+    place: SourcePath,
+    stage: FaultContext,
   ) => EffectOf<ResolvedFault>[];
   const effects = resolve(value[kind], place.at(kind), stage);
   return times.flatMap((time) => effects.map((effect) => ({ ...effect, ...time }) as ResolvedFault));

@@ -1,8 +1,8 @@
-import type { EffectOf, ResolveEffects, Stage } from './fault-context.ts';
+import type { EffectOf, ResolveEffects, FaultContext } from './fault-context.ts';
 import type { OnLinksWritten } from './link-fault-schema.ts';
 import { resolveLinks, type Links } from '../places/resolve-links.ts';
 import type { LinkFault, ResolvedLinkFault } from './resolved-link-faults.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 
 const QUEUE_BYTES = 1_000_000;
 const ALWAYS_PPM = 1_000_000;
@@ -11,7 +11,7 @@ const ALWAYS_PPM = 1_000_000;
 function on<W extends OnLinksWritten, F extends LinkFault>(
   harm: (written: W) => Omit<EffectOf<F>, keyof Links>,
 ) {
-  return (written: W, place: Place, stage: Stage): EffectOf<F>[] =>
+  return (written: W, place: SourcePath, stage: FaultContext): EffectOf<F>[] =>
     resolveLinks(written, place, stage).map((links) => ({ ...harm(written), ...links }) as EffectOf<F>);
 }
 

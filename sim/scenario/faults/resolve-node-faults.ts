@@ -1,9 +1,9 @@
 import { WIRE_VERSION } from '../../../core/node/codec.ts';
 import type { Fault } from './fault-schema.ts';
-import type { Ground, ResolveEffects, Stage } from './fault-context.ts';
+import type { ResolveContext, ResolveEffects, FaultContext } from './fault-context.ts';
 import { placeOfWord } from '../places/resolve-places.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 
 type Written<K extends keyof Fault> = NonNullable<Fault[K]>;
 type NodesKind = {
@@ -13,11 +13,15 @@ type NodesKind = {
 /** Builds a resolver for a fault kind whose only argument is a list of nodes. */
 const onNodes =
   <K extends NodesKind>(kind: K) =>
-  (words: readonly string[], place: Place, stage: Stage): { kind: K; nodes: string[] }[] => [
+  (words: readonly string[], place: SourcePath, stage: FaultContext): { kind: K; nodes: string[] }[] => [
     { kind, nodes: resolveNodeWords(words, place, stage) },
   ];
 
-function nodesOf({ nodes }: { readonly nodes: readonly string[] }, place: Place, stage: Stage): string[] {
+function nodesOf(
+  { nodes }: { readonly nodes: readonly string[] },
+  place: SourcePath,
+  stage: FaultContext,
+): string[] {
   return resolveNodeWords(nodes, place.at('nodes'), stage);
 }
 
@@ -76,8 +80,8 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
 /** Expands names of nodes, groups and clusters into node names. */
 export function resolveNodeWords(
   words: readonly string[],
-  place: Place,
-  { nodes, problems }: Pick<Ground, 'nodes' | 'problems'>,
+  place: SourcePath,
+  { nodes, problems }: Pick<ResolveContext, 'nodes' | 'problems'>,
 ): string[] {
   const found = new Set<string>();
   words.forEach((word, i) => {

@@ -7,19 +7,21 @@ import { writeBandwidth, writeDuration, writeShare, writeSize } from '../write-q
 
 /** Converts resolved faults back to scenario syntax. This is the inverse of `resolve-faults.ts`. */
 
-export type Harmed = Pick<ResolvedScenario, 'nodes'>;
+export type FaultTargets = Pick<ResolvedScenario, 'nodes'>;
 
 type Written = Record<string, unknown>;
 type OfKind<K extends ResolvedFault['kind']> = Extract<ResolvedFault, { readonly kind: K }>;
-type Effects = { readonly [K in ResolvedFault['kind']]: (fault: OfKind<K>, harmed: Harmed) => unknown[] };
+type Effects = {
+  readonly [K in ResolvedFault['kind']]: (fault: OfKind<K>, harmed: FaultTargets) => unknown[];
+};
 
 const DEFAULT_SHARE_PPM = 500_000;
 const DEFAULT_QUEUE_BYTES = 1_000_000;
 
 /** Returns one entry of `faults` for each pair of sides, or a single entry for other faults. */
-export function writeFault(fault: ResolvedFault, harmed: Harmed): Written[] {
+export function writeFault(fault: ResolvedFault, harmed: FaultTargets): Written[] {
   // TypeScript cannot correlate the kind with the type of the fault.
-  const write = EFFECTS[fault.kind] as (fault: ResolvedFault, harmed: Harmed) => unknown[];
+  const write = EFFECTS[fault.kind] as (fault: ResolvedFault, harmed: FaultTargets) => unknown[];
   return write(fault, harmed).map((effect) => ({ ...writeTimes(fault), [fault.kind]: effect }));
 }
 
@@ -67,12 +69,12 @@ function writeFlap({ onUs, offUs }: ResolvedFlap): Written {
   return { down: turn(onUs), up: turn(offUs) };
 }
 
-const nodes = (fault: { readonly nodes: readonly string[] }, harmed: Harmed): unknown[] => [
+const nodes = (fault: { readonly nodes: readonly string[] }, harmed: FaultTargets): unknown[] => [
   writeNodes(fault.nodes, harmed),
 ];
 const nodesAnd =
   <F extends { readonly nodes: readonly string[] }>(how: (fault: F) => Written) =>
-  (fault: F, harmed: Harmed): unknown[] => [{ nodes: writeNodes(fault.nodes, harmed), ...how(fault) }];
+  (fault: F, harmed: FaultTargets): unknown[] => [{ nodes: writeNodes(fault.nodes, harmed), ...how(fault) }];
 const links =
   <F extends OnLinks>(how: (fault: F) => Written) =>
   (fault: F): unknown[] =>

@@ -1,8 +1,8 @@
 import type { z } from 'zod';
-import type { Ground } from '../faults/fault-context.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
 import type { maliceSchema } from './malice-schema.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
-import { LIARS_ABOUT_REGIONS, TYPE_OF_ROLE, type ResolvedMalice } from './resolved-malice.ts';
+import { REGION_LIAR_ROLES, TYPE_OF_ROLE, type ResolvedMalice } from './resolved-malice.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../units.ts';
 
@@ -11,7 +11,7 @@ const MOST_MALICIOUS = 32;
 
 type Written = z.output<typeof maliceSchema>;
 
-export function resolveMalice(items: readonly Item<Written>[], stage: Ground): ResolvedMalice[] {
+export function resolveMalice(items: readonly Item<Written>[], stage: ResolveContext): ResolvedMalice[] {
   const found = new Map<string, ResolvedMalice>();
   for (const item of items) {
     for (const malice of resolveEntry(item, stage)) {
@@ -29,7 +29,7 @@ export function resolveMalice(items: readonly Item<Written>[], stage: Ground): R
   return [...found.values()];
 }
 
-function resolveEntry({ place, value }: Item<Written>, stage: Ground): ResolvedMalice[] {
+function resolveEntry({ place, value }: Item<Written>, stage: ResolveContext): ResolvedMalice[] {
   if (value === null) return [];
   const { problems, durationUs } = stage;
   const { as, share, region, until = null, from = 0 } = value;
@@ -40,13 +40,13 @@ function resolveEntry({ place, value }: Item<Written>, stage: Ground): ResolvedM
       'this ends before it begins',
       `a time before ${formatDuration(end)}`,
     );
-  if (LIARS_ABOUT_REGIONS.includes(as) !== (region !== undefined))
+  if (REGION_LIAR_ROLES.includes(as) !== (region !== undefined))
     problems.add(
       region === undefined ? place : place.at('region'),
       region === undefined ? `a ${as} without a region` : `a ${as} with a region`,
       region === undefined
         ? 'the region that it claims'
-        : `"region" only with ${LIARS_ABOUT_REGIONS.join(', ')}`,
+        : `"region" only with ${REGION_LIAR_ROLES.join(', ')}`,
     );
   if (as === 'region-lying-host' && (value.from !== undefined || value.until !== undefined))
     problems.add(

@@ -50,7 +50,7 @@ export const TYPE_OF_ROLE: Readonly<Record<MaliciousRole, string | null>> = {
 };
 
 /** Roles that claim a false region. A pod host makes the claim in its manifest, from the start of the run. */
-export const LIARS_ABOUT_REGIONS: readonly MaliciousRole[] = ['region-liar', 'region-lying-host'];
+export const REGION_LIAR_ROLES: readonly MaliciousRole[] = ['region-liar', 'region-lying-host'];
 
 /** One Byzantine node, either scripted or randomly generated. */
 export interface ResolvedMalice {

@@ -1,6 +1,6 @@
 import { findPolicyFault } from '../../../core/schema/location-policy.ts';
 import { podNamesOf } from '../../people/pod-names.ts';
-import type { Ground } from '../faults/fault-context.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../parameters-schema.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
@@ -12,11 +12,11 @@ import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
 import type { ResolvedPods } from '../pods/resolved-pods.ts';
 import type { Model } from '../schema.ts';
 import type { Item, Items } from '../sections.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 import { formatDuration } from '../units.ts';
 
 /** The nodes, models and pods that orders can refer to. */
-interface Stage extends Ground {
+interface OrderContext extends ResolveContext {
   readonly models: Items<Model>;
   readonly pods: readonly ResolvedPods[];
 }
@@ -29,18 +29,18 @@ type Effect = ResolvedOrder extends infer Order
 type Resolve = {
   readonly [K in OrderKind]: (
     written: NonNullable<WrittenOrder[K]>,
-    place: Place,
-    stage: Stage,
+    place: SourcePath,
+    stage: OrderContext,
     kind: K,
   ) => readonly Effect[];
 };
 
 /** Returns all orders, sorted by time. */
-export function resolveOrders(items: readonly Item<WrittenOrder>[], stage: Stage): ResolvedOrder[] {
+export function resolveOrders(items: readonly Item<WrittenOrder>[], stage: OrderContext): ResolvedOrder[] {
   return items.flatMap((item) => resolveOrder(item, stage)).sort((left, right) => left.atUs - right.atUs);
 }
 
-function resolveOrder({ place, value }: Item<WrittenOrder>, stage: Stage): ResolvedOrder[] {
+function resolveOrder({ place, value }: Item<WrittenOrder>, stage: OrderContext): ResolvedOrder[] {
   if (value === null) return [];
   const { problems, durationUs } = stage;
   if (value.at >= durationUs)
@@ -62,8 +62,8 @@ function resolveOrder({ place, value }: Item<WrittenOrder>, stage: Stage): Resol
   // TypeScript cannot correlate the kind with the type of its value.
   const resolve = RESOLVE[kind] as (
     written: unknown,
-    place: Place,
-    stage: Stage,
+    place: SourcePath,
+    stage: OrderContext,
     kind: string,
   ) => readonly Effect[];
   const effects = resolve(value[kind], place.at(kind), stage, kind);
@@ -72,15 +72,15 @@ function resolveOrder({ place, value }: Item<WrittenOrder>, stage: Stage): Resol
 
 const toNodes = (
   words: readonly string[],
-  place: Place,
-  stage: Stage,
+  place: SourcePath,
+  stage: OrderContext,
   kind: 'join' | 'leave' | 'releasePods',
 ): Effect[] => [{ kind, nodes: resolveNodeWords(words, place, stage) }];
 
 const onModel = (
   { nodes, model }: NonNullable<WrittenOrder['pull']>,
-  place: Place,
-  stage: Stage,
+  place: SourcePath,
+  stage: OrderContext,
   kind: 'pull' | 'remove' | 'check' | 'update',
 ): Effect[] => {
   checkModel(model, 1, place, stage);
@@ -89,15 +89,15 @@ const onModel = (
 
 const inClusters = (
   words: readonly string[],
-  place: Place,
-  { clusters, problems }: Stage,
+  place: SourcePath,
+  { clusters, problems }: OrderContext,
   kind: 'stopAgents' | 'revokeAgents' | 'askAgents' | 'listClusters',
 ): Effect[] => [{ kind, clusters: resolvePlaces(words, place, clusters, problems) }];
 
 const ofPods = (
   words: readonly string[],
-  place: Place,
-  stage: Stage,
+  place: SourcePath,
+  stage: OrderContext,
   kind: 'deletePods' | 'withdrawConsents' | 'takeReceipts',
 ): Effect[] => {
   return [{ kind, pods: findPods(words, place, stage).map(({ number }) => `p${number}`) }];
@@ -166,7 +166,11 @@ const RESOLVE: Resolve = {
 };
 
 /** Pairs each cluster of the first side with each of the second, and checks that all have a bridge. */
-function pairsOf(sides: readonly (readonly string[])[], place: Place, stage: Stage): [string, string][] {
+function pairsOf(
+  sides: readonly (readonly string[])[],
+  place: SourcePath,
+  stage: OrderContext,
+): [string, string][] {
   const { clusters, nodes, problems } = stage;
   const [lefts, rights] = resolveSides(sides, [place.at(0), place.at(1)], clusters, problems);
   const pairs = lefts.flatMap((left) =>
@@ -181,7 +185,12 @@ function pairsOf(sides: readonly (readonly string[])[], place: Place, stage: Sta
   return pairs;
 }
 
-function checkModel(model: string, version: number, place: Place, { models, problems }: Stage): void {
+function checkModel(
+  model: string,
+  version: number,
+  place: SourcePath,
+  { models, problems }: OrderContext,
+): void {
   const known = models.get(model);
   if (known === undefined) problems.addUnknown(place.at('model'), 'model', model, models.keys());
   else if (known.value !== null && known.value.size === undefined)
@@ -198,8 +207,8 @@ function checkModel(model: string, version: number, place: Place, { models, prob
 /** Resolves pod names (`france/pod-3` or `p3`) to their number in the scenario and their home region. */
 function findPods(
   words: readonly string[],
-  place: Place,
-  { pods, problems }: Stage,
+  place: SourcePath,
+  { pods, problems }: OrderContext,
 ): { readonly number: number; readonly homeRegion: string }[] {
   const all = podNamesOf(pods);
   return words.flatMap((word, i) => {

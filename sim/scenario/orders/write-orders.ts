@@ -10,7 +10,7 @@ import { writeDuration, writeShare } from '../write-quantities.ts';
 
 /** Converts orders and protocol parameters back to scenario syntax. This is the inverse of `resolve-orders.ts`. */
 
-type Told = Pick<ResolvedScenario, 'nodes' | 'pods'>;
+type OrderTargets = Pick<ResolvedScenario, 'nodes' | 'pods'>;
 type OfKind<K extends OrderKind> = ResolvedOrder extends infer Order
   ? Order extends { readonly kind: infer Kind }
     ? K extends Kind
@@ -18,11 +18,11 @@ type OfKind<K extends OrderKind> = ResolvedOrder extends infer Order
       : never
     : never
   : never;
-type Write<K extends OrderKind> = (order: OfKind<K>, told: Told) => unknown;
+type Write<K extends OrderKind> = (order: OfKind<K>, told: OrderTargets) => unknown;
 
-export function writeOrder(order: ResolvedOrder, told: Told): Record<string, unknown> {
+export function writeOrder(order: ResolvedOrder, told: OrderTargets): Record<string, unknown> {
   // TypeScript cannot correlate the kind with the type of the order.
-  const write = ORDERS[order.kind] as (order: ResolvedOrder, told: Told) => unknown;
+  const write = ORDERS[order.kind] as (order: ResolvedOrder, told: OrderTargets) => unknown;
   return { at: writeDuration(order.atUs), [order.kind]: write(order, told) };
 }
 
@@ -32,7 +32,8 @@ const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }
   model,
 });
 const inClusters = ({ clusters }: { readonly clusters: readonly string[] }): unknown => writeWords(clusters);
-const ofPods = ({ pods }: { readonly pods: readonly string[] }, told: Told): unknown => writePods(pods, told);
+const ofPods = ({ pods }: { readonly pods: readonly string[] }, told: OrderTargets): unknown =>
+  writePods(pods, told);
 
 const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   join: toNodes,
@@ -67,7 +68,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
 };
 
 /** Converts pod numbers such as `p3` to full names such as `france/pod-3`. */
-function writePods(numbers: readonly string[], { pods }: Told): string | string[] {
+function writePods(numbers: readonly string[], { pods }: OrderTargets): string | string[] {
   const names = podNamesOf(pods ?? []);
   return writeWords(numbers.map((number) => names[Number(number.slice(1)) - 1]?.name ?? number));
 }

@@ -1,5 +1,5 @@
 import type { Computer } from './computer-schema.ts';
-import type { Ground } from '../faults/fault-context.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import type { ResolvedComputer } from '../resolved.ts';
 import type { Item } from '../sections.ts';
@@ -7,7 +7,7 @@ import type { Item } from '../sections.ts';
 /** Resolves `computers` and checks that no node is placed on two of them. */
 export function resolveComputers(
   items: readonly Item<Computer>[],
-  ground: Pick<Ground, 'nodes' | 'problems'>,
+  ground: Pick<ResolveContext, 'nodes' | 'problems'>,
 ): ResolvedComputer[] {
   const placed = new Set<string>();
   return items.flatMap(({ place, value }) => {

@@ -1,9 +1,9 @@
-import type { Stage } from '../faults/fault-context.ts';
+import type { FaultContext } from '../faults/fault-context.ts';
 import type { OnLinksWritten } from '../faults/link-fault-schema.ts';
 import { apartOf, halvesOf, ringOf, type Shape } from '../faults/link-shapes.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { OTHERS, placeOfWord, resolvePlaces } from './resolve-places.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 
 /** The links that a fault affects. */
 export interface Links extends Shape {
@@ -16,14 +16,14 @@ type Way = (typeof WAYS)[number] | 'from';
 /** A link selector from the scenario, with the context needed to resolve it. */
 interface Written {
   readonly on: OnLinksWritten;
-  readonly place: Place;
-  readonly stage: Stage;
+  readonly place: SourcePath;
+  readonly stage: FaultContext;
   /** Clusters that are excluded from all sides. */
   readonly bridge: readonly string[];
 }
 
 /** Resolves the link selector of one fault. `within` gives one result per cluster, and other selectors give one in all. */
-export function resolveLinks(on: OnLinksWritten, place: Place, stage: Stage): Links[] {
+export function resolveLinks(on: OnLinksWritten, place: SourcePath, stage: FaultContext): Links[] {
   const ways: Way[] = WAYS.filter((way) => on[way] !== undefined);
   if (on.from !== undefined || on.to !== undefined) ways.push('from');
   if (ways.length !== 1 || (on.from === undefined) !== (on.to === undefined)) {
@@ -74,7 +74,7 @@ function linksOf(way: Way, written: Written): Links[] {
 /** Resolves two sides. One may be `others`, which means all clusters that are not on the opposite side. */
 function pairOf(
   sides: readonly (readonly string[])[],
-  places: readonly Place[],
+  places: readonly SourcePath[],
   written: Written,
   bothWays: boolean,
 ): Links[] {
@@ -125,7 +125,7 @@ function some(shape: Shape | null): Links[] {
 /** Checks that the sides are disjoint and that excluding the bridge leaves none empty. */
 function checkApart(
   sides: readonly (readonly string[])[],
-  places: readonly Place[],
+  places: readonly SourcePath[],
   { stage, bridge }: Written,
 ): void {
   const { problems } = stage;
@@ -142,8 +142,8 @@ function checkApart(
 function several(
   words: 'all' | readonly string[],
   least: number,
-  place: Place,
-  { clusters, problems }: Stage,
+  place: SourcePath,
+  { clusters, problems }: FaultContext,
   besides: readonly string[],
 ): string[] {
   const all = words === 'all' || (words.length === 1 && words[0] === 'all' && !clusters.has('all'));
@@ -160,7 +160,7 @@ function several(
 }
 
 /** Expands regions to clusters, and groups to nodes. */
-function resolveSide(words: readonly string[], place: Place, { stage, bridge }: Written): string[] {
+function resolveSide(words: readonly string[], place: SourcePath, { stage, bridge }: Written): string[] {
   const { clusters, problems } = stage;
   const isNode = (word: string): boolean => word.includes('/') && clusters.has(word.split('/')[0]);
   const places = words.filter((word) => !isNode(word));

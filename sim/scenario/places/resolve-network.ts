@@ -5,7 +5,7 @@ import type { Problems } from '../problems.ts';
 import type { ResolvedNetwork, ResolvedRegion } from '../resolved.ts';
 import type { Cluster, networkSchema, Region } from '../schema.ts';
 import type { Item, Items } from '../sections.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 
 const FIXED_PPM = 900_000;
 const INSIDE_US = 2_000;
@@ -35,7 +35,7 @@ export function resolveRegions(
 
 /** Records a problem if the selector matches no region. */
 export function checkSelector(
-  place: Place,
+  place: SourcePath,
   selector: string,
   regions: Items<Region>,
   problems: Problems,
@@ -61,7 +61,7 @@ export function resolveNetwork(
   known: Items<Region>,
   problems: Problems,
 ): ResolvedNetwork {
-  const given = new Map<string, { readonly us: number; readonly place: Place }>();
+  const given = new Map<string, { readonly us: number; readonly place: SourcePath }>();
   for (const { name, place, value } of roundTrips) {
     if (!known.has(name)) problems.addUnknown(place, 'region', name, known.keys(), true);
     for (const [other, us] of Object.entries(value ?? {})) {

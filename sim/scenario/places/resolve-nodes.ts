@@ -4,7 +4,7 @@ import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
 import { type Cluster, type Group, type Model, type Template } from '../schema.ts';
 import { TRUST_LEVELS, type TrustLevel } from '../word-fields.ts';
 import type { Item, Items } from '../sections.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 
 export const NODE_DEFAULTS = {
   slots: 1,
@@ -28,11 +28,11 @@ interface Definitions {
 /** The fields of a node group merged with those of its template, with their source locations. */
 class Fields {
   readonly all: Template;
-  private readonly group: Place;
+  private readonly group: SourcePath;
   private readonly own: Group;
   private readonly template: Item<Template> | null;
 
-  constructor(group: Place, own: Group, template: Item<Template> | null) {
+  constructor(group: SourcePath, own: Group, template: Item<Template> | null) {
     this.group = group;
     this.own = own;
     this.template = template;
@@ -40,7 +40,7 @@ class Fields {
   }
 
   /** Returns the location of the field, or of the group if the field is not set. */
-  placeOf(field: keyof Template): Place {
+  placeOf(field: keyof Template): SourcePath {
     if (this.own[field] !== undefined) return this.group.at(field);
     return this.template?.value?.[field] === undefined ? this.group : this.template.place.at(field);
   }
@@ -79,7 +79,7 @@ function resolveGroup(
   cluster: string,
   region: string,
   group: string,
-  place: Place,
+  place: SourcePath,
   own: Group,
   definitions: Definitions,
 ): ResolvedNode[] | null {

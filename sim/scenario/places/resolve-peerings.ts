@@ -6,10 +6,10 @@ import type { ResolvedPaying, ResolvedPeering, ResolvedPrice } from '../resolved
 import type { peeringsSchema, WrittenPeering } from './peering-schema.ts';
 import type { Cluster, Model } from '../schema.ts';
 import type { Item, Items } from '../sections.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 import { formatDuration } from '../units.ts';
 
-interface Ground {
+interface PeeringContext {
   readonly clusters: Items<Cluster>;
   readonly models: Items<Model>;
   readonly durationUs: number;
@@ -27,13 +27,13 @@ export function exportsOf(written: 'all' | readonly string[] | undefined): reado
 /** Returns one peering per pair of clusters. Each pair is ordered as in the `clusters` section. */
 export function resolvePeerings(
   peerings: Item<z.output<typeof peeringsSchema>> | null,
-  ground: Ground,
+  ground: PeeringContext,
 ): ResolvedPeering[] {
   const names = [...ground.clusters.keys()];
   const written = peerings?.value ?? null;
   if (peerings === null || written === null) return [];
   if (written === 'full-mesh')
-    return names.flatMap((left, i) => names.slice(i + 1).map((right) => usualPeering(left, right, ground)));
+    return names.flatMap((left, i) => names.slice(i + 1).map((right) => defaultPeering(left, right, ground)));
   const found = new Map<string, { readonly peering: ResolvedPeering; readonly hasTerms: boolean }>();
   (written as Written[]).forEach((entry, i) => {
     const place = peerings.place.at(i);
@@ -43,7 +43,7 @@ export function resolvePeerings(
       const key = `${left} ${right}`;
       const before = found.get(key);
       if (before === undefined) {
-        const usual = usualPeering(left, right, ground);
+        const usual = defaultPeering(left, right, ground);
         found.set(key, { peering: hasTerms ? withTerms(usual, entry) : usual, hasTerms });
       } else if (hasTerms || before.hasTerms)
         ground.problems.add(
@@ -57,7 +57,12 @@ export function resolvePeerings(
   return [...found.values()].map(({ peering }) => peering);
 }
 
-function pairsOf(entry: Written, place: Place, names: readonly string[], ground: Ground): [string, string][] {
+function pairsOf(
+  entry: Written,
+  place: SourcePath,
+  names: readonly string[],
+  ground: PeeringContext,
+): [string, string][] {
   const { clusters, problems } = ground;
   const [sides, where] = Array.isArray(entry) ? [entry, place] : [entry.between, place.at('between')];
   const [lefts, rights] = resolveSides(sides, [where.at(0), where.at(1)], clusters, problems);
@@ -74,7 +79,7 @@ function pairsOf(entry: Written, place: Place, names: readonly string[], ground:
 }
 
 /** Returns the default peering, which is permanent and unlimited and uses each cluster's own `exports`. */
-function usualPeering(left: string, right: string, { clusters }: Ground): ResolvedPeering {
+function defaultPeering(left: string, right: string, { clusters }: PeeringContext): ResolvedPeering {
   const exportsTo = (name: string): readonly string[] => exportsOf(clusters.get(name)?.value?.exports);
   const exports = [exportsTo(left), exportsTo(right)] as const;
   return { between: [left, right], exports, fromUs: 0, untilUs: null, maxInFlight: null };
@@ -124,8 +129,8 @@ function isMoney(price: NonNullable<WrittenPeering['price']>): price is Money {
 function checkTerms(
   { exports, from, until, price = {}, pays = {} }: WrittenPeering,
   sides: readonly string[],
-  place: Place,
-  ground: Ground,
+  place: SourcePath,
+  ground: PeeringContext,
 ): void {
   const { clusters, models, durationUs, problems } = ground;
   const end = Math.min(until ?? durationUs, durationUs);
@@ -135,7 +140,7 @@ function checkTerms(
       'this ends before it begins',
       `a time before ${formatDuration(end)}`,
     );
-  const checkSide = (cluster: string, at: Place): void => {
+  const checkSide = (cluster: string, at: SourcePath): void => {
     if (!clusters.has(cluster)) problems.addUnknown(at, 'cluster', cluster, clusters.keys(), true);
     else if (!sides.includes(cluster))
       problems.addOfKey(at, `${cluster} is not part of this peering`, 'a cluster listed in "between"');

@@ -2,14 +2,14 @@ import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
 import type { Cluster } from '../schema.ts';
 import type { Items } from '../sections.ts';
-import type { Place } from '../source.ts';
+import type { SourcePath } from '../source.ts';
 import { prefixesOf } from './resolve-network.ts';
 
 /** The keyword for all clusters that are not on the opposite side. */
 export const OTHERS = 'others';
 
 /** Returns the location of the i-th name in a field that holds either a list or a single name. */
-export function placeOfWord(place: Place, words: readonly string[], i: number): Place {
+export function placeOfWord(place: SourcePath, words: readonly string[], i: number): SourcePath {
   const { source, path } = place;
   let written: unknown = source.data;
   for (const step of path) written = (written as Record<string | number, unknown>)[step];
@@ -19,7 +19,7 @@ export function placeOfWord(place: Place, words: readonly string[], i: number): 
 /** Expands cluster and region names to distinct cluster names, in definition order. */
 export function resolvePlaces(
   words: readonly string[],
-  place: Place,
+  place: SourcePath,
   clusters: Items<Cluster>,
   problems: Problems,
 ): string[] {
@@ -42,7 +42,7 @@ export function resolvePlaces(
 /** Resolves two sides to cluster names. One side may be `others`. */
 export function resolveSides(
   sides: readonly (readonly string[])[],
-  places: readonly Place[],
+  places: readonly SourcePath[],
   clusters: Items<Cluster>,
   problems: Problems,
 ): [string[], string[]] {

@@ -17,13 +17,13 @@ export function writeCosts({ messageUs, requestUs, framingBytes }: ResolvedCosts
 }
 
 /** Overrides that apply to every node group. */
-interface OfAll {
+interface NodeOverrides {
   readonly costs?: ResolvedCosts | undefined;
   readonly room?: Pick<ResolvedNode, 'slots' | 'queueLimit'> | undefined;
 }
 
 /** Returns the `clusters` section with the given costs, slots and queue limit set on every node group. */
-export function withOfAll(clusters: unknown, { costs, room }: OfAll): object {
+export function withNodeFields(clusters: unknown, { costs, room }: NodeOverrides): object {
   const ofAll = {
     ...(costs === undefined ? {} : { costs: writeCosts(costs) }),
     ...(room === undefined ? {} : { slots: room.slots, queue: room.queueLimit }),
@@ -39,7 +39,7 @@ export function withOfAll(clusters: unknown, { costs, room }: OfAll): object {
 }
 
 /** Returns the `clusters` section with group fields overridden. `fieldsOf` receives the first node of each group. */
-export function withOfGroups(
+export function withGroupFields(
   clusters: unknown,
   nodes: readonly ResolvedNode[],
   fieldsOf: (node: ResolvedNode) => object,

@@ -1,7 +1,7 @@
 import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import type { PodPolicyWritten, Pods } from './pods-schema.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
-import { checkGateway, type Town } from '../resolve-users.ts';
+import { checkGateway, type WorkloadContext } from '../resolve-users.ts';
 import type { ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../units.ts';
@@ -18,7 +18,7 @@ export function podsStopUs(durationUs: number): number {
 }
 
 /** Returns one group of pod owners for each named cluster. */
-export function resolvePods({ place, value }: Item<Pods>, town: Town): ResolvedPods[] {
+export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext): ResolvedPods[] {
   if (value === null) return [];
   const { problems, clusters, nodes, durationUs } = town;
   const names = resolvePlaces(value.in, place.at('in'), clusters, problems);
@@ -81,7 +81,7 @@ export const LEAST_PEOPLE = 3;
 
 function checkConsent(
   { place, value }: { readonly place: Item<Pods>['place']; readonly value: Pods },
-  { problems }: Town,
+  { problems }: WorkloadContext,
 ): void {
   const { clarified = 0, rejected = 0, modified = 0, deferred = 0 } = value.consent ?? {};
   const { standing = 0, delegated = 0, emergency = 0 } = value.consent ?? {};

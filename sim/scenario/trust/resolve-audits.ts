@@ -1,6 +1,6 @@
 import { MAX_AUDITS } from '../../../core/schema/standing-documents.ts';
 import type { Audits } from './audit-schema.ts';
-import type { Ground } from '../faults/fault-context.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import type { ResolvedAudit } from './resolved-audits.ts';
 import type { Item } from '../sections.ts';
@@ -11,7 +11,7 @@ const PROMISED_PPM = 999_000;
 const YEAR_US = 366 * 86_400_000_000;
 
 /** Returns one audit for each named node. */
-export function resolveAudits(items: readonly Item<Audits>[], stage: Ground): ResolvedAudit[] {
+export function resolveAudits(items: readonly Item<Audits>[], stage: ResolveContext): ResolvedAudit[] {
   const counts = new Map<string, number>();
   return items.flatMap(({ place, value }) => {
     if (value === null) return [];

@@ -1,5 +1,5 @@
 import { MAX_SUBJECTS } from '../../../core/schema/standing-documents.ts';
-import type { Ground } from '../faults/fault-context.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import type { ResolvedVouch } from './resolved-vouches.ts';
@@ -8,7 +8,7 @@ import { formatDuration } from '../units.ts';
 import type { Vouches } from './vouch-schema.ts';
 
 /** Returns one vouch for each pair of voucher and subject. */
-export function resolveVouches(items: readonly Item<Vouches>[], stage: Ground): ResolvedVouch[] {
+export function resolveVouches(items: readonly Item<Vouches>[], stage: ResolveContext): ResolvedVouch[] {
   const found = new Map<string, ResolvedVouch>();
   const counts = new Map<string, number>();
   for (const { place, value } of items) {

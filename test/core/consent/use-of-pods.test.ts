@@ -13,10 +13,10 @@ import {
   type Pattern,
   type Permission,
 } from '../../../core/schema/consent-documents.ts';
-import { joinLogs, pruneLog } from '../../../core/consent/consent-log.ts';
+import { mergeLogs, pruneLog } from '../../../core/consent/consent-log.ts';
 import { patternHash, proposedHash } from '../../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
-import { decideUse, type PodUse, type Spent } from '../../../core/consent/authorisation.ts';
+import { decideUse, type PodUse, type UseCount } from '../../../core/consent/authorisation.ts';
 import { permit, signPattern, signWithdrawal, signWord } from '../../../sim/people/signed-consent.ts';
 import { Cast } from '../../cast.ts';
 import { asking, patternOf, propose } from '../../pods.ts';
@@ -36,7 +36,7 @@ function decide(
   permission: Permission | null,
   use: Partial<PodUse> = {},
   log: Partial<ConsentLog> = {},
-  { afterUs = 1_000_000, spent = [] as Spent[] } = {},
+  { afterUs = 1_000_000, spent = [] as UseCount[] } = {},
 ): string {
   const asked = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr', ...use };
   const today = { wallUs: NOW + afterUs, emergencyUs: HOUR_US };
@@ -131,7 +131,7 @@ describe('the decision on a use of a pod', () => {
     // Whoever knows of the withdrawal can grant anew, even where the clock is behind.
     for (const after of [grant(NOW), explicit(NOW)])
       expect(decide(after, {}, { withdrawals })).to.equal('granted');
-    const later = joinLogs(
+    const later = mergeLogs(
       cast,
       ann,
       { ...EMPTY_CONSENT_LOG, withdrawals },

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { balanceOf, billOf, billsOf, type Bill } from '../../../core/economy/billing/bill.ts';
-import { isBeyondRegion, keepBooks } from '../../../core/economy/billing/bookkeeping.ts';
+import { isBeyondRegion, deriveBooks } from '../../../core/economy/billing/bookkeeping.ts';
 import type { LedgerDocument, Use } from '../../../core/economy/ledger/documents.ts';
-import { gather } from '../../../core/economy/ledger/records.ts';
+import { collectRecords } from '../../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import {
   ANN,
@@ -35,9 +35,9 @@ const uses = [
 ];
 
 const billFor = (all: readonly Use[], month = JANUARY, of: readonly LedgerDocument[] = documents): Bill =>
-  billOf(gather(cast, of, all), DEFAULT_PARAMETERS, ANN, month)!;
+  billOf(collectRecords(cast, of, all), DEFAULT_PARAMETERS, ANN, month)!;
 const balanceAt = (date: string, all: readonly LedgerDocument[]): number | null =>
-  balanceOf(gather(cast, all, uses), DEFAULT_PARAMETERS, ANN, at(date));
+  balanceOf(collectRecords(cast, all, uses), DEFAULT_PARAMETERS, ANN, at(date));
 
 describe('bills and books', () => {
   it('R2-2: a bill has lifelines by day first, then what is prepaid, then blocks whose price rises', () => {
@@ -114,7 +114,7 @@ describe('bills and books', () => {
         .lines.slice(-3)
         .map(({ freeTokens }) => freeTokens),
     ).to.deep.equal([100, 10_000, 1]);
-    const bills = billsOf(gather(cast, all, uses), DEFAULT_PARAMETERS, ANN, at('2026-06-01'))!;
+    const bills = billsOf(collectRecords(cast, all, uses), DEFAULT_PARAMETERS, ANN, at('2026-06-01'))!;
     expect(bills.map(({ micros }) => micros)).to.deep.equal([5_000_501]);
     expect(billFor([], JANUARY + 1, all).micros).to.equal(0);
   });
@@ -128,9 +128,9 @@ describe('bills and books', () => {
       documentOf({ spending: spendingOf('infrastructure', 900_000, { isImport: true }) }),
       documentOf({ spending: spendingOf('rebate', 30_000, { subscriber: ANN }) }),
     ];
-    const { balances, transactions } = keepBooks(
+    const { balances, transactions } = deriveBooks(
       cast,
-      gather(cast, all, uses),
+      collectRecords(cast, all, uses),
       DEFAULT_PARAMETERS,
       at('2026-01-31'),
     )!;
@@ -155,7 +155,12 @@ describe('bills and books', () => {
   it('R2-3: what comes in is set aside for renewal, jobs and others as the tariff says', () => {
     const fixed = tariffOf({ fixedMicros: 1_000, renewalPpm: 300_000, jobsPpm: 200_000, levyPpm: 100_000 });
     const all = [documentOf({ tariff: fixed }), documentOf({ subscription })];
-    const { transactions } = keepBooks(cast, gather(cast, all), DEFAULT_PARAMETERS, at('2026-01-31'))!;
+    const { transactions } = deriveBooks(
+      cast,
+      collectRecords(cast, all),
+      DEFAULT_PARAMETERS,
+      at('2026-01-31'),
+    )!;
     expect(transactions.flatMap(({ entries }) => entries.map(({ micros }) => micros))).to.deep.equal([
       1_000, -400, -300, -200, -100,
     ]);
@@ -169,7 +174,12 @@ describe('bills and books', () => {
         }),
       ),
     );
-    const { transactions } = keepBooks(cast, gather(cast, all), DEFAULT_PARAMETERS, at('2026-01-31'))!;
+    const { transactions } = deriveBooks(
+      cast,
+      collectRecords(cast, all),
+      DEFAULT_PARAMETERS,
+      at('2026-01-31'),
+    )!;
     const leaves = transactions.map(({ entries }) =>
       entries.filter(({ account }) => !isBeyondRegion(account)).reduce((sum, { micros }) => sum + micros, 0),
     );
@@ -195,9 +205,9 @@ describe('bills and books', () => {
     expect(balanceAt('2026-01-31', paid(most - 3, 3))).to.equal(most);
     expect(balanceAt('2026-01-31', paid(most - 3, 4))).to.equal(null);
     for (const all of [paid(most, 9), paid(9, most)])
-      expect(keepBooks(cast, gather(cast, [...all, given]), DEFAULT_PARAMETERS, at('2026-01-31'))).to.equal(
-        null,
-      );
+      expect(
+        deriveBooks(cast, collectRecords(cast, [...all, given]), DEFAULT_PARAMETERS, at('2026-01-31')),
+      ).to.equal(null);
     const dear = tariffOf({ lifelineRequests: 0, blocks: blocksOf([0, 1_000_000_000_000]) });
     const used = (tokens: number): Bill =>
       billFor([useOf(ANN, '2026-01-01T08:00', tokens)], JANUARY, [

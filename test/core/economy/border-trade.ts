@@ -1,15 +1,15 @@
 import { debtOf } from '../../../core/economy/settlement/arrears.ts';
 import {
   REMITTANCE,
-  REMITTANCE_TAKEN,
-  type RemittanceTaken,
+  REMITTANCE_RESULT,
+  type RemittanceResult,
 } from '../../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { Remittance, Statement } from '../../../core/economy/settlement/documents.ts';
 import {
   unsettledOf,
   rankBridges,
-  type Held,
+  type AccountState,
   type Settlement,
   type SettlementStep,
 } from '../../../core/economy/settlement/state.ts';
@@ -81,7 +81,7 @@ export class BorderTrade {
     this.rig.advance(count * MONTH_US);
   }
 
-  held(node: string, other: string): Held | undefined {
+  held(node: string, other: string): AccountState | undefined {
     const state = this.rig.node(node).features['settlement'] as Settlement | null;
     const { own, held } = this.rig.node(node).bridge!.agreements;
     const key = [...held.keys()].find((one) => {
@@ -170,8 +170,8 @@ export class BorderTrade {
     const remittance: Remittance = { ...terms, operator, signature };
     rig.deliver(envelopeOf(REMITTANCE, operator, rig.peer(node), remittance, { n: ++this.n }));
     rig.pump();
-    const answer = rig.mail.findLast(({ kind }) => kind === REMITTANCE_TAKEN)!;
-    return (answer.body as RemittanceTaken).fault;
+    const answer = rig.mail.findLast(({ kind }) => kind === REMITTANCE_RESULT)!;
+    return (answer.body as RemittanceResult).fault;
   }
 }
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import type { LedgerDocument, Payment, Tariff } from '../../../core/economy/ledger/documents.ts';
-import { LEDGER_TAKEN } from '../../../core/economy/ledger/ledger.ts';
-import { LEDGER_HELD, LEDGER_TOLD } from '../../../core/economy/ledger/gossip.ts';
+import { LEDGER_SUBMITTED } from '../../../core/economy/ledger/ledger.ts';
+import { LEDGER_SYNC, LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
 import { recordsOf, subscriptionOf as accountOf, tariffAt } from '../../../core/economy/ledger/accounts.ts';
-import { gather, nameOfDocument } from '../../../core/economy/ledger/records.ts';
-import { MAX_TOLD } from '../../../core/economy/ledger/state.ts';
+import { collectRecords, nameOfDocument } from '../../../core/economy/ledger/records.ts';
+import { MAX_PER_MESSAGE } from '../../../core/economy/ledger/state.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import { MAX_DISK_PAGE } from '../../../core/schema/disk-records.ts';
@@ -43,7 +43,7 @@ describe('the ledger of a cluster', () => {
     ];
     expect(treasury.bring(documents)).to.deep.equal(['', '', '', '', '']);
     rig.advance(SECOND_US);
-    expect(recordsOf(rig.node('n1'))).to.deep.equal(gather(rig.cast, documents));
+    expect(recordsOf(rig.node('n1'))).to.deep.equal(collectRecords(rig.cast, documents));
     for (const name of NODES) rig.crash(name);
     for (const name of NODES) rig.boot(name);
     rig.pump();
@@ -51,7 +51,7 @@ describe('the ledger of a cluster', () => {
     for (const name of NODES) {
       expect(treasury.heldBy(name), name).to.deep.equal(names);
       const node = rig.node(name);
-      expect(recordsOf(node)).to.deep.equal(gather(rig.cast, documents));
+      expect(recordsOf(node)).to.deep.equal(collectRecords(rig.cast, documents));
       expect(tariffAt(node, treasury.wallUs)?.fixedMicros).to.equal(5_000_000);
       expect(accountOf(node, ann, treasury.wallUs)?.subscriber).to.equal(ann);
       expect(accountOf(node, rig.peer('ben'), treasury.wallUs)).to.equal(null);
@@ -62,19 +62,20 @@ describe('the ledger of a cluster', () => {
     const treasury = open();
     const { rig } = treasury;
     const documents = payments(treasury, 3 * MAX_DISK_PAGE);
-    for (let i = 0; i < documents.length; i += MAX_TOLD) treasury.bring(documents.slice(i, i + MAX_TOLD));
+    for (let i = 0; i < documents.length; i += MAX_PER_MESSAGE)
+      treasury.bring(documents.slice(i, i + MAX_PER_MESSAGE));
     rig.crash('n1');
     rig.boot('n1');
     const counts = new Set<number>();
     while (rig.pumpOne()) counts.add(recordsOf(rig.node('n1')).payments.length);
     expect(counts.size).to.be.above(2);
-    expect(recordsOf(rig.node('n1'))).to.deep.equal(gather(rig.cast, documents));
+    expect(recordsOf(rig.node('n1'))).to.deep.equal(collectRecords(rig.cast, documents));
   });
 
   it('R2-10: who was away gets what it lacks, however much, and two that were apart have all', () => {
     const treasury = open();
     const { rig } = treasury;
-    rig.drops = ({ kind }) => kind === LEDGER_TOLD || kind === LEDGER_HELD;
+    rig.drops = ({ kind }) => kind === LEDGER_GOSSIP || kind === LEDGER_SYNC;
     const [first, second] = [payments(treasury, 90), payments(treasury, 50, { reference: 'second' })];
     for (let i = 0; i < 90; i += 30) treasury.bring(first.slice(i, i + 30));
     for (let i = 0; i < 50; i += 25) treasury.bring(second.slice(i, i + 25), 'n2');
@@ -86,7 +87,7 @@ describe('the ledger of a cluster', () => {
     for (const name of NODES) expect(treasury.heldBy(name), name).to.deep.equal(names);
     rig.sent.length = 0;
     rig.advance(10 * SECOND_US);
-    const said = rig.sent.filter(({ kind }) => kind === LEDGER_TOLD || kind === LEDGER_HELD);
+    const said = rig.sent.filter(({ kind }) => kind === LEDGER_GOSSIP || kind === LEDGER_SYNC);
     expect(said.length, 'where all have the same one sum a round is said').to.equal(NODES.length);
   });
 
@@ -101,7 +102,7 @@ describe('the ledger of a cluster', () => {
     expect(treasury.bring([payment]), 'it waits').to.equal(null);
     rig.failsToStore = () => null;
     rig.advance(10 * SECOND_US);
-    const answers = rig.mail.filter(({ kind }) => kind === LEDGER_TAKEN).map(({ body }) => body);
+    const answers = rig.mail.filter(({ kind }) => kind === LEDGER_SUBMITTED).map(({ body }) => body);
     expect(answers.at(-1)).to.deep.equal({ faults: [''] });
     expect(treasury.bring([payment])).to.deep.equal(['']);
   });

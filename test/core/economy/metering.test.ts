@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import type { Use } from '../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
-import { joinUses, tokensOf } from '../../../core/economy/ledger/records.ts';
-import { USES_ASKED, USES_PAGE, type UsesPage } from '../../../core/economy/usage/queries.ts';
-import { USES_BROUGHT } from '../../../core/economy/usage/replication.ts';
+import { mergeUses, tokensOf } from '../../../core/economy/ledger/records.ts';
+import { USES_QUERY, USES_PAGE, type UsesPage } from '../../../core/economy/usage/queries.ts';
+import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
 import type { Usage } from '../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
@@ -73,7 +73,7 @@ describe('the use of an answer', () => {
         (uses) => [...uses.values()],
       ),
     );
-    const [counted] = joinUses(rig.cast, receiptsOf(rig));
+    const [counted] = mergeUses(rig.cast, receiptsOf(rig));
     expect(held, 'one at each keeper').to.deep.equal([counted, counted]);
   });
 
@@ -108,7 +108,7 @@ describe('the use of an answer', () => {
     const rig = startMetered();
     const lost = new Set<string>();
     rig.drops = ({ kind, to }) => {
-      const isFirst = kind === USES_BROUGHT && !lost.has(rig.cast.nameOf(to));
+      const isFirst = kind === USES_PUSH && !lost.has(rig.cast.nameOf(to));
       if (isFirst) lost.add(rig.cast.nameOf(to));
       return isFirst;
     };
@@ -140,7 +140,7 @@ describe('the use of an answer', () => {
     expect(rig.outcomes('ann', 1).map(({ kind }) => kind)).to.deep.equal([kinds.REFUSED]);
     rig.failsToStore = () => null;
     rig.advance(30 * SECOND_US);
-    const billed = joinUses(rig.cast, readAll(rig)).reduce((sum, use) => sum + tokensOf(use), 0);
+    const billed = mergeUses(rig.cast, readAll(rig)).reduce((sum, use) => sum + tokensOf(use), 0);
     expect(billed).to.equal(0);
     expect(receiptsOf(rig)).to.deep.equal([]);
   });
@@ -165,7 +165,7 @@ function keepersOf(rig: Rig): string[] {
 
 function readPage(rig: Rig, reader: string, gateway: string): UsesPage {
   const [from, to] = [rig.peer(reader), rig.peer(gateway)];
-  rig.deliver(envelopeOf(USES_ASKED, from, to, { subscriber: null, after: null }, { n: 99 }));
+  rig.deliver(envelopeOf(USES_QUERY, from, to, { subscriber: null, after: null }, { n: 99 }));
   rig.pump();
   return rig.mail.findLast(({ kind }) => kind === USES_PAGE)!.body as UsesPage;
 }

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { smallestCoinOf } from '../../../core/economy/billing/currencies.ts';
+import { minorUnitOf } from '../../../core/economy/billing/currencies.ts';
 import { findKeepers } from '../../../core/economy/usage/account-status.ts';
-import { USES_HELD } from '../../../core/economy/usage/replication.ts';
+import { USES_ACK } from '../../../core/economy/usage/replication.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
@@ -123,7 +123,7 @@ describe('the priority of a request', () => {
     for (const gateway of GATEWAYS) {
       const rig = startMetered();
       let lost = 1;
-      rig.drops = ({ kind }) => kind === USES_HELD && lost-- > 0;
+      rig.drops = ({ kind }) => kind === USES_ACK && lost-- > 0;
       const found = [1, 2, 3, 4].map((n) => {
         const priority = priorityOf(rig, 'ann', gateway, n);
         rig.advance(1.5 * SECOND_US);
@@ -138,7 +138,7 @@ describe('the priority of a request', () => {
     const keepers = findKeepers(rig.node('front'), rig.peer('ann'));
     const gateway = GATEWAYS.find((name) => !keepers.includes(rig.peer(name)))!;
     // Only one of them says that it has the uses, so they stay here, too.
-    rig.drops = ({ kind, from }) => kind === USES_HELD && from === keepers[1];
+    rig.drops = ({ kind, from }) => kind === USES_ACK && from === keepers[1];
     const ask = (n: number): string => {
       const priority = priorityOf(rig, 'ann', gateway, n);
       rig.advance(1.5 * SECOND_US);
@@ -186,7 +186,7 @@ describe('the priority of a request', () => {
       rig.wallOffsetUs += 31 * DAY_US;
       expect([2, 3, 4, 5].map((n) => priorityOf(rig, 'ann', gateway, n)).at(-1)).to.equal(expected);
     }
-    expect(['JPY', 'KWD'].map(smallestCoinOf)).to.deep.equal([1_000_000, 1_000]);
+    expect(['JPY', 'KWD'].map(minorUnitOf)).to.deep.equal([1_000_000, 1_000]);
   });
 
   it('R2-5: is the least for people without an account, who share some requests a day', () => {

@@ -1,9 +1,14 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
-import { keepBooks, reversedTransactions } from '../../../core/economy/billing/bookkeeping.ts';
+import { deriveBooks, reversedTransactions } from '../../../core/economy/billing/bookkeeping.ts';
 import type { LedgerDocument, Reversal } from '../../../core/economy/ledger/documents.ts';
-import { gather, nameOfDocument, sortOf, subscriberOf } from '../../../core/economy/ledger/records.ts';
+import {
+  collectRecords,
+  nameOfDocument,
+  entryKindOf,
+  subscriberOf,
+} from '../../../core/economy/ledger/records.ts';
 import { HOUR_US, NEVER_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { Rig, SECOND_US } from '../../rig.ts';
@@ -32,7 +37,7 @@ function reversalOf(
 ): LedgerDocument {
   const about = {
     entry: nameOfDocument(treasury.rig.cast, entry),
-    sort: sortOf(entry),
+    sort: entryKindOf(entry),
     subscriber: subscriberOf(entry),
   };
   const reversal = { ...about, genesis: '', wallUs: treasury.wallUs, reason: '', signatures: [], ...changes };
@@ -66,7 +71,7 @@ describe('the reversal of a ledger entry', () => {
           const records = recordsOf(rig.node(node));
           expect([records.subscriptions.size, records.reversed!.size], node).to.deep.equal([0, 3]);
           const journal = reversedTransactions(rig.cast, records);
-          const { balances, transactions } = keepBooks(
+          const { balances, transactions } = deriveBooks(
             rig.cast,
             records,
             DEFAULT_PARAMETERS,
@@ -91,7 +96,7 @@ describe('the reversal of a ledger entry', () => {
       treasury.bring([reversalOf(treasury, spending, [1]), reversalOf(treasury, payment, [])]),
     ).to.deep.equal(Array(2).fill('too few operators have signed it'));
     const misstated = [
-      reversalOf(treasury, spending, [1], { sort: sortOf(payment) }),
+      reversalOf(treasury, spending, [1], { sort: entryKindOf(payment) }),
       reversalOf(treasury, payment, [1], { subscriber: null }),
     ];
     expect(treasury.bring(misstated)).to.deep.equal(['', '']);
@@ -133,8 +138,8 @@ describe('the reversal of a ledger entry', () => {
     const tariff = documentOf({ tariff: tariffOf() });
     const documents = [tariff, reversalOf(treasury, tariff, [1, 2])];
     const decided = { sinceWallUs: 0, fromWallUs: new Map([[nameOfDocument(cast, tariff), 0]]) };
-    expect([null, decided].map((one) => gather(cast, documents, [], one).tariffs.length)).to.deep.equal([
-      0, 1,
-    ]);
+    expect(
+      [null, decided].map((one) => collectRecords(cast, documents, [], one).tariffs.length),
+    ).to.deep.equal([0, 1]);
   });
 });

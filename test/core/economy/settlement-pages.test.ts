@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { tellPage, type SettlementPage } from '../../../core/economy/settlement/messages.ts';
+import { sendPage, type SettlementPage } from '../../../core/economy/settlement/messages.ts';
 
 const STATEMENTS = [{ number: 1 }, { number: 2 }];
 
@@ -8,7 +8,7 @@ function read(number: number, writing: number): unknown {
   const held = { statements: STATEMENTS, settled: new Map(), remittances: new Map(), offer: null, writing };
   const pages: SettlementPage[] = [];
   const step = { reply: (_to: unknown, _kind: number, page: SettlementPage) => pages.push(page) };
-  tellPage(step as never, held as never, { number, after: '' } as never, { from: 1 } as never);
+  sendPage(step as never, held as never, { number, after: '' } as never, { from: 1 } as never);
   return pages[0].statement;
 }
 

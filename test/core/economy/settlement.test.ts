@@ -9,9 +9,9 @@ import {
   type SettlementStep,
 } from '../../../core/economy/settlement/state.ts';
 import {
-  SETTLEMENT_ASKED,
+  SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,
-  SETTLEMENT_TOLD,
+  SETTLEMENT_STATUS,
   type SettlementPage,
 } from '../../../core/economy/settlement/messages.ts';
 import { ANSWER, CROSS } from '../../../core/schema/kinds.ts';
@@ -250,7 +250,7 @@ describe('settlement between clusters', () => {
       const { rig } = trade;
       const account = { ...trade.held('spain-1', 'france')!.account, currency: 'XYZ' };
       const asked = { account, number: 0, untilWallUs: 0, after: '' };
-      rig.deliver(envelopeOf(SETTLEMENT_ASKED, rig.peer('france-1'), rig.peer('spain-1'), asked));
+      rig.deliver(envelopeOf(SETTLEMENT_QUERY, rig.peer('france-1'), rig.peer('spain-1'), asked));
       const { accounts } = rig.node('spain-1').features['settlement'] as Settlement;
       expect(accounts.size).to.equal(1);
     });
@@ -285,7 +285,7 @@ describe('settlement between clusters', () => {
     it('R2-9: an offer that nobody signs lapses, also while operators look at it', () => {
       const [left, right] = signers();
       const { rig } = trade;
-      rig.drops = ({ kind, to }) => kind === SETTLEMENT_TOLD && to === rig.peer(right);
+      rig.drops = ({ kind, to }) => kind === SETTLEMENT_STATUS && to === rig.peer(right);
       for (let i = 0; trade.held(left, otherOf(left))!.offer === null && i < 100; i++) trade.months(0.02);
       const offered = trade.held(left, otherOf(left))!.offer!.statement;
       const asked = {
@@ -296,7 +296,7 @@ describe('settlement between clusters', () => {
       };
       const operator = rig.peer(`operator 1 of ${otherOf(right)}`);
       for (let i = 0; i < 15; i++) {
-        rig.deliver(envelopeOf(SETTLEMENT_ASKED, operator, rig.peer(left), asked));
+        rig.deliver(envelopeOf(SETTLEMENT_QUERY, operator, rig.peer(left), asked));
         rig.advance(5 * SECOND_US);
       }
       expect(trade.held(left, otherOf(left))!.offer?.statement.wallUs).not.to.equal(offered.wallUs);
@@ -442,7 +442,7 @@ describe('settlement between clusters', () => {
         after: '',
       };
       const operator = rig.peer('operator 1 of spain');
-      rig.deliver(envelopeOf(SETTLEMENT_ASKED, operator, rig.peer('spain-1'), asked));
+      rig.deliver(envelopeOf(SETTLEMENT_QUERY, operator, rig.peer('spain-1'), asked));
       rig.pump();
       const { body } = rig.mail.findLast(({ kind }) => kind === SETTLEMENT_PAGE)!;
       expect((body as SettlementPage).remittance!.micros).to.equal(3 * REQUEST_MICROS);

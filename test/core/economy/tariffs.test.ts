@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Tariff } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
-import { gather } from '../../../core/economy/ledger/records.ts';
+import { collectRecords } from '../../../core/economy/ledger/records.ts';
 import { findTariffFault, findTariff } from '../../../core/economy/billing/tariffs.ts';
 import { HOUR_US, MINUTE_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
@@ -17,7 +17,7 @@ const changed = (from: string, changes: Partial<Tariff> = {}): Tariff => ({
 const faultOf = (tariff: Tariff, ...before: Tariff[]): string | null =>
   findTariffFault(
     tariff,
-    gather(
+    collectRecords(
       cast,
       before.map((one) => documentOf({ tariff: one })),
     ).tariffs,
@@ -27,7 +27,7 @@ const faultOf = (tariff: Tariff, ...before: Tariff[]): string | null =>
 describe('tariffs', () => {
   it('R2-8: one holds from its date until another does', () => {
     const next = changed('2026-06-01');
-    const { tariffs } = gather(
+    const { tariffs } = collectRecords(
       cast,
       [next, first].map((tariff) => documentOf({ tariff })),
     );
@@ -71,7 +71,7 @@ describe('tariffs', () => {
   it('R2-8: a year is twelve months, however long these are', () => {
     const limits = { ...DEFAULT_PARAMETERS, billingMonthUs: MINUTE_US, tariffNoticeUs: 0 };
     const known = [first, tariffOf({ fromWallUs: first.fromWallUs + 1, fixedMicros: 5_750_000 })];
-    const { tariffs } = gather(
+    const { tariffs } = collectRecords(
       cast,
       known.map((tariff) => documentOf({ tariff })),
     );
@@ -91,7 +91,7 @@ describe('tariffs', () => {
       const decidedFrom = at('2026-03-01');
       const fromWallUs = new Map([early, late].map((one) => [nameOf(cast, 'tariff', one), decidedFrom]));
       const documents = [first, late, early].map((tariff) => documentOf({ tariff }));
-      const { tariffs } = gather(cast, documents, [], { sinceWallUs: at('2026-01-02'), fromWallUs });
+      const { tariffs } = collectRecords(cast, documents, [], { sinceWallUs: at('2026-01-02'), fromWallUs });
       expect(findTariff(tariffs, decidedFrom + MONTH_US), `${fixedMicros}`).to.equal(late);
     }
   });
@@ -99,7 +99,10 @@ describe('tariffs', () => {
   it('R2-8: one that was announced before operators began to decide together holds without a decision', () => {
     const [announced, later] = [changed('2026-06-01'), changed('2026-07-01', { fixedMicros: 1 })];
     const documents = [first, announced, later].map((tariff) => documentOf({ tariff }));
-    const { tariffs } = gather(cast, documents, [], { sinceWallUs: at('2026-05-20'), fromWallUs: new Map() });
+    const { tariffs } = collectRecords(cast, documents, [], {
+      sinceWallUs: at('2026-05-20'),
+      fromWallUs: new Map(),
+    });
     expect(tariffs.map(({ tariff }) => tariff)).to.deep.equal([first, announced]);
   });
 

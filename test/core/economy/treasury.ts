@@ -1,13 +1,13 @@
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import {
-  LEDGER_ASKED,
-  LEDGER_BROUGHT,
+  LEDGER_QUERY,
+  LEDGER_SUBMIT,
   LEDGER_PAGE,
-  LEDGER_TAKEN,
+  LEDGER_SUBMITTED,
   type Page,
-  type Taken,
+  type LedgerSubmitted,
 } from '../../../core/economy/ledger/ledger.ts';
-import { LEDGER_TOLD } from '../../../core/economy/ledger/gossip.ts';
+import { LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
@@ -48,18 +48,18 @@ export class Treasury {
 
   /** Says documents to a node, and returns its answer, if there is one by now: a fault for each, or ''. */
   bring(documents: readonly LedgerDocument[], node = this.node): readonly string[] | null {
-    const answer = this.say(LEDGER_BROUGHT, { documents }, node, LEDGER_TAKEN) as Taken | null;
+    const answer = this.say(LEDGER_SUBMIT, { documents }, node, LEDGER_SUBMITTED) as LedgerSubmitted | null;
     return answer?.faults ?? null;
   }
 
   page(after: string, reader = 'operator 1 of home', node = this.node): Page {
-    return this.say(LEDGER_ASKED, { after }, node, LEDGER_PAGE, reader) as Page;
+    return this.say(LEDGER_QUERY, { after }, node, LEDGER_PAGE, reader) as Page;
   }
 
   /** A member passes on what it would not have taken itself. */
   tell(from: string, to: string, documents: readonly LedgerDocument[]): void {
     const { rig } = this;
-    rig.deliver(envelopeOf(LEDGER_TOLD, rig.peer(from), rig.peer(to), { documents, isNews: true }));
+    rig.deliver(envelopeOf(LEDGER_GOSSIP, rig.peer(from), rig.peer(to), { documents, isNews: true }));
     rig.pump();
   }
 

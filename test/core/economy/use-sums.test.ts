@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Use } from '../../../core/economy/ledger/documents.ts';
 import { usage } from '../../../core/economy/usage/metering.ts';
 import { accountOf, usageOf } from '../../../core/economy/usage/state.ts';
-import { compareUses, type Compared } from '../../../core/economy/usage/replication.ts';
+import { onUsesSync, type UsesSync } from '../../../core/economy/usage/replication.ts';
 import { Step } from '../../../core/feature/feature.ts';
 import { Digest } from '../../../core/kernel/digest.ts';
 import { Outbox } from '../../../core/kernel/envelope.ts';
@@ -36,8 +36,8 @@ describe('the sum by which keepers compare a month', () => {
           if (use.wallUs <= wallUs) sum.add(high, low);
         }
         const months = [{ subscriber, month, sum: 'another' }];
-        compareUses(step, { untilWallUs: wallUs, months, step: 0 }, rig.peer('gate-2'));
-        expect((step.out.at(step.out.count - 1).body as Compared).months[0].sum).to.equal(sum.hex());
+        onUsesSync(step, { untilWallUs: wallUs, months, step: 0 }, rig.peer('gate-2'));
+        expect((step.out.at(step.out.count - 1).body as UsesSync).months[0].sum).to.equal(sum.hex());
       });
       return step.out.count > 1;
     },

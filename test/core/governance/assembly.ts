@@ -8,7 +8,11 @@ import {
   type GovernanceDocument,
   type Proposal,
 } from '../../../core/governance/documents/documents.ts';
-import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN, type Taken } from '../../../core/governance/governance.ts';
+import {
+  GOVERNANCE_SUBMIT,
+  GOVERNANCE_SUBMITTED,
+  type GovernanceSubmitted,
+} from '../../../core/governance/governance.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { CLUSTER_TRACKS, type Track } from '../../../core/governance/rules/tracks.ts';
@@ -93,10 +97,10 @@ export class Assembly {
   bring(one: Partial<GovernanceDocument>, node = 'n1'): string {
     const { rig } = this;
     const body = { documents: [{ ...NO_DOCUMENT, ...one }] };
-    rig.deliver(envelopeOf(GOVERNANCE_BROUGHT, rig.peer('ann'), rig.peer(node), body, { n: ++this.n }));
+    rig.deliver(envelopeOf(GOVERNANCE_SUBMIT, rig.peer('ann'), rig.peer(node), body, { n: ++this.n }));
     rig.pump();
-    const answer = rig.mail.findLast(({ kind, n }) => kind === GOVERNANCE_TAKEN && n === this.n);
-    return (answer!.body as Taken).faults[0]!;
+    const answer = rig.mail.findLast(({ kind, n }) => kind === GOVERNANCE_SUBMITTED && n === this.n);
+    return (answer!.body as GovernanceSubmitted).faults[0]!;
   }
 
   /** Returns the name of the proposal. */

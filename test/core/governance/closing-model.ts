@@ -2,16 +2,16 @@ import fc from 'fast-check';
 import {
   advanceHeight,
   beginHeight,
-  hearAnswer,
+  addRecoveryAnswer,
   OFFER,
   PRECOMMIT,
   resumeHeight,
-  type Closing,
+  type ConsensusState,
   type Progress,
-  type Sight,
+  type ConsensusInput,
 } from '../../../core/governance/consensus/consensus.ts';
 import type { Vote } from '../../../core/governance/documents/documents.ts';
-import { contradictionsIn, NONE, type OfferTerms } from '../../../core/governance/consensus/vote-groups.ts';
+import { findEquivocations, NONE, type OfferTerms } from '../../../core/governance/consensus/vote-groups.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 
 /** Tellers agree on two entries. */
@@ -24,7 +24,7 @@ interface Said {
 }
 
 interface Disk {
-  closing: Closing;
+  closing: ConsensusState;
   /** What was decided, by height. */
   readonly chain: string[];
   readonly known: Set<Said>;
@@ -205,7 +205,7 @@ export class Model {
         if (isQuorum(signers.get(key)!.size, this.operators.length)) proven.add(entry);
       }
       if (proven.size > 1) throw new Error(`provable at height ${height}: ${[...proven].join(' and ')}`);
-      const accused = contradictionsIn(votes).find(([{ operator }]) => !this.liars.includes(operator));
+      const accused = findEquivocations(votes).find(([{ operator }]) => !this.liars.includes(operator));
       if (accused !== undefined)
         throw new Error(`a true teller contradicts itself: ${JSON.stringify(accused)}`);
     }
@@ -243,7 +243,7 @@ export class Model {
     teller.last = null;
   }
 
-  private sightOf({ disk, operator }: Teller): Sight {
+  private sightOf({ disk, operator }: Teller): ConsensusInput {
     const { height } = disk.closing;
     const offers: OfferTerms[] = [];
     const votes: Vote[] = [];
@@ -329,7 +329,7 @@ export class Model {
     for (const said of known) disk.known.add(said);
     const own = disk.closing.height;
     if (boot === to.boot && height <= own) {
-      disk.closing = hearAnswer(disk.closing, from, height === own ? round : 0);
+      disk.closing = addRecoveryAnswer(disk.closing, from, height === own ? round : 0);
     }
     this.advance(to);
   }
@@ -337,7 +337,7 @@ export class Model {
   /** A liar says what its listener waits for. */
   private lie(
     operator: number,
-    { height, round, step }: Pick<Closing, 'height' | 'round' | 'step'>,
+    { height, round, step }: Pick<ConsensusState, 'height' | 'round' | 'step'>,
     n: number,
   ): void {
     const terms = { chain: CHAIN, height, round, operator };

@@ -3,16 +3,16 @@ import fc from 'fast-check';
 import {
   advanceHeight,
   beginHeight,
-  hearAnswer,
+  addRecoveryAnswer,
   resumeHeight,
-  type Closing,
-  type Sight,
+  type ConsensusState,
+  type ConsensusInput,
 } from '../../../core/governance/consensus/consensus.ts';
-import { contradictionsIn, NONE } from '../../../core/governance/consensus/vote-groups.ts';
+import { findEquivocations, NONE } from '../../../core/governance/consensus/vote-groups.ts';
 import { playsOf, runPlay } from './closing-model.ts';
 import { shareOf } from '../../long.ts';
 
-const QUIET: Sight = {
+const QUIET: ConsensusInput = {
   chain: 'chain',
   operators: [0, 1, 2],
   self: 0,
@@ -24,9 +24,9 @@ const QUIET: Sight = {
   growthUs: 500,
 };
 
-function hearAll(before: Closing, round: number): Closing {
+function hearAll(before: ConsensusState, round: number): ConsensusState {
   let closing = before;
-  for (const operator of [1, 2]) closing = hearAnswer(closing, operator, round);
+  for (const operator of [1, 2]) closing = addRecoveryAnswer(closing, operator, round);
   return advanceHeight(closing, QUIET, 0).closing;
 }
 
@@ -57,7 +57,7 @@ describe('a teller that has lost its memory (R8.2-5)', () => {
   it('votes for entries when the others have left the rounds in which it may have done so', () => {
     const asked = advanceHeight(beginHeight(1, null), QUIET, 0);
     expect(asked.ask).to.deep.equal([1, 2]);
-    const half = advanceHeight(hearAnswer(asked.closing, 1, 0), QUIET, 0);
+    const half = advanceHeight(addRecoveryAnswer(asked.closing, 1, 0), QUIET, 0);
     expect(half.ask, 'of three it needs both others').to.deep.equal([2]);
     expect(half.closing.entriesFrom).to.equal(null);
     const heard = hearAll(asked.closing, 0);
@@ -70,7 +70,7 @@ describe('a teller that has lost its memory (R8.2-5)', () => {
     const vote = { chain: 'chain', height: 1, round: 0, isPrecommit: false, entry: 'one', signature: '' };
     const votes = [1, 2].map((operator) => ({ ...vote, operator }));
     const heard = hearAll(beginHeight(1, null), 0);
-    const closing = [1, 2].reduce((before, operator) => hearAnswer(before, operator, 2), heard);
+    const closing = [1, 2].reduce((before, operator) => addRecoveryAnswer(before, operator, 2), heard);
     const recovered = advanceHeight(closing, { ...QUIET, votes }, 0).closing;
     expect(recovered.locked).to.deep.equal({ entry: 'one', round: 0 });
   });
@@ -100,13 +100,13 @@ describe('votes that contradict each other', () => {
 
   it('are proof where one operator votes for two entries in one step', () => {
     const other = { ...vote, entry: 'other' };
-    expect(contradictionsIn([vote, vote, other])).to.deep.equal([[vote, other]]);
+    expect(findEquivocations([vote, vote, other])).to.deep.equal([[vote, other]]);
   });
 
   it('are none for other rounds, steps and operators, and for no entry', () => {
     const others = [{ round: 1 }, { isPrecommit: true }, { operator: 1 }, { entry: NONE }];
     expect(
-      contradictionsIn([vote, ...others.map((change) => ({ ...vote, entry: 'other', ...change }))]),
+      findEquivocations([vote, ...others.map((change) => ({ ...vote, entry: 'other', ...change }))]),
     ).to.deep.equal([]);
   });
 });

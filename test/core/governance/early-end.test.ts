@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { PASSED } from '../../../core/governance/documents/documents.ts';
-import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
 import { Assembly, change } from './assembly.ts';
 
 describe('a ballot that may end early', () => {
@@ -10,7 +10,7 @@ describe('a ballot that may end early', () => {
     const proposal = assembly.propose(1, 'emergency', [change('parameter', { name: 'retries', value: 5 })]);
     assembly.advance(10);
     for (const node of ['n6', 'n7']) rig.crash(node);
-    rig.drops = ({ kind }) => kind === GOVERNANCE_TOLD || kind === GOVERNANCE_HELD;
+    rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
     // Five of seven say yes, as each sees it. Of the fifth ones none stands in the lists of more than a third.
     for (const [i, fifth] of [5, 5, 6, 6, 7].entries())
       for (const by of [1, 2, 3, 4, fifth]) assembly.vote(by, proposal, true, `n${i + 1}`);

@@ -7,7 +7,7 @@ import {
   type GovernanceDocument,
 } from '../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
 import { Assembly, change } from './assembly.ts';
 
 /** Three operators vote. The third signs `first` in time, and `more` once all tellers have said what they have, before they hear one another. */
@@ -21,7 +21,7 @@ function decide(
   assembly.bring(first);
   votes.forEach((isYes, i) => assembly.vote(i + 1, proposal, isYes));
   assembly.advance(50);
-  assembly.rig.drops = ({ kind }) => kind === GOVERNANCE_TOLD || kind === GOVERNANCE_HELD;
+  assembly.rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
   assembly.advance(12);
   for (const node of assembly.nodes) for (const one of more) assembly.bring(one, node);
   assembly.rig.drops = () => false;
@@ -69,7 +69,7 @@ describe('whoever goes on signing while tellers count', () => {
     const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
     for (const by of [1, 2]) assembly.vote(by, proposal, true);
     assembly.advance(55);
-    rig.drops = ({ kind }) => kind === GOVERNANCE_TOLD || kind === GOVERNANCE_HELD;
+    rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
     assembly.advance(7);
     const terms = {
       ...{ proposal, operator: assembly.operator(3), isEarly: false, wallUs: assembly.wallUs },
@@ -92,7 +92,7 @@ describe('whoever goes on signing while tellers count', () => {
     const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
     assembly.vote(1, proposal, false);
     assembly.advance(55);
-    rig.drops = ({ kind }) => kind === GOVERNANCE_TOLD || kind === GOVERNANCE_HELD;
+    rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
     assembly.advance(4);
     const terms = {
       ...{ proposal, operator: assembly.operator(2), isEarly: false, wallUs: assembly.wallUs + 2_000_000 },

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { EXTENDED, PASSED } from '../../../core/governance/documents/documents.ts';
-import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
 import { SECOND_US } from '../../rig.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
 
@@ -15,7 +15,7 @@ describe('a ballot that is extended after the extension would have ended', () =>
       assembly.rig.pump();
     },
     'tellers did not hear one another': (assembly) => {
-      assembly.rig.drops = ({ kind }) => kind === GOVERNANCE_TOLD || kind === GOVERNANCE_HELD;
+      assembly.rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
       assembly.advance(60);
       assembly.rig.drops = () => false;
     },

@@ -7,7 +7,11 @@ import {
   type Charter,
   type GovernanceDocument,
 } from '../../../core/governance/documents/documents.ts';
-import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN, type Taken } from '../../../core/governance/governance.ts';
+import {
+  GOVERNANCE_SUBMIT,
+  GOVERNANCE_SUBMITTED,
+  type GovernanceSubmitted,
+} from '../../../core/governance/governance.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Track } from '../../../core/governance/rules/tracks.ts';
@@ -160,10 +164,10 @@ export class Federation {
   bring(one: Partial<GovernanceDocument>, node: string): string {
     const { rig } = this;
     const body = { documents: [documentOf(one)] };
-    rig.deliver(envelopeOf(GOVERNANCE_BROUGHT, rig.peer('ann'), rig.peer(node), body, { n: ++this.n }));
+    rig.deliver(envelopeOf(GOVERNANCE_SUBMIT, rig.peer('ann'), rig.peer(node), body, { n: ++this.n }));
     rig.pump();
-    const answer = rig.mail.findLast(({ kind, n }) => kind === GOVERNANCE_TAKEN && n === this.n);
-    return (answer!.body as Taken).faults[0]!;
+    const answer = rig.mail.findLast(({ kind, n }) => kind === GOVERNANCE_SUBMITTED && n === this.n);
+    return (answer!.body as GovernanceSubmitted).faults[0]!;
   }
 
   advance(seconds: number): void {

@@ -1,4 +1,4 @@
-import type { Paper } from '../../../core/governance/voting/delegation.ts';
+import type { WeightedBallot } from '../../../core/governance/voting/delegation.ts';
 
 /** An election by single transferable vote whose papers and counts are public. */
 export interface PublishedElection {
@@ -76,7 +76,7 @@ export const PUBLISHED_ELECTIONS: readonly PublishedElection[] = [
   },
 ];
 
-export function readPapers(papers: string): Paper[] {
+export function readPapers(papers: string): WeightedBallot[] {
   return papers
     .trim()
     .split(/\s+/)

@@ -12,8 +12,8 @@ import {
   countBallots,
   countPolls,
   findNeeded,
-  heardBy,
-  isSettled,
+  listedIn,
+  isCertainToPass,
 } from '../../../core/governance/voting/tally.ts';
 import { CLUSTER_TRACKS, MAJORITY_PPM, type Track } from '../../../core/governance/rules/tracks.ts';
 import { abstain, ballot, delegate, no, operators, poll, sumsOf, trackOf, yes } from './said.ts';
@@ -93,7 +93,8 @@ describe('counting ballots', () => {
     });
 
     it('R8.2-1: a ballot may end as soon as nothing that others say can change it', () => {
-      const isOver = (track: Track, ...by: number[]): boolean => isSettled(track, operators(6), yes(...by));
+      const isOver = (track: Track, ...by: number[]): boolean =>
+        isCertainToPass(track, operators(6), yes(...by));
       expect(isOver(EMERGENCY, 1, 2, 3)).to.equal(false);
       expect(isOver(EMERGENCY, 1, 2, 3, 4)).to.equal(true);
       expect(isOver(POLICY, 1, 2, 3, 4)).to.equal(false);
@@ -132,7 +133,7 @@ describe('counting ballots', () => {
     const heard = (of: number, by: number, ...more: number[]): number => {
       const [said] = yes(1);
       const polls = [...operators(by), ...more].map((operator) => poll(operator, [said, said]));
-      return heardBy(polls, operators(of)).ballots.length;
+      return listedIn(polls, operators(of)).ballots.length;
     };
 
     it('R8.2-5: a ballot counts that stands in the polls of more than a third of the operators', () => {
@@ -160,7 +161,7 @@ describe('counting ballots', () => {
       ];
       const count = countPolls(trackOf(), operators(5), polls, false);
       expect(sumsOf(count)).to.deep.equal([3, 0, 0]);
-      expect(heardBy(polls, operators(5)).delegations).to.deep.equal([{ operator: 4, to: 1, version: 1 }]);
+      expect(listedIn(polls, operators(5)).delegations).to.deep.equal([{ operator: 4, to: 1, version: 1 }]);
     });
   });
 
@@ -202,7 +203,7 @@ describe('counting ballots', () => {
       const track = trackOf({ endsEarly: true });
       const delegations = [delegate(3, 1), delegate(4, 2)];
       expect(countBallots(track, operators(5), yes(1, 2), delegations).yes).to.equal(4);
-      expect(isSettled(track, operators(5), yes(1, 2))).to.equal(false);
+      expect(isCertainToPass(track, operators(5), yes(1, 2))).to.equal(false);
     });
   });
 

@@ -4,7 +4,7 @@ import {
   log10Ceiling,
   log10Milli,
   log2Ceiling,
-  MOST_LN,
+  MAX_LN_ARGUMENT,
 } from '../../../core/kernel/logarithm.ts';
 
 describe('logarithms as integers', () => {
@@ -33,6 +33,7 @@ describe('logarithms as integers', () => {
   });
 
   it('10^9 · ln n is what the engine’s own logarithm rounds to', () => {
-    for (let n = 1; n <= MOST_LN; n++) expect(lnBillionths(n)).to.equal(Math.round(1e9 * Math.log(n)));
+    for (let n = 1; n <= MAX_LN_ARGUMENT; n++)
+      expect(lnBillionths(n)).to.equal(Math.round(1e9 * Math.log(n)));
   });
 });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { Outbox } from '../../../core/kernel/envelope.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
-import { tellAskers } from '../../../core/models/relay.ts';
+import { notifyWaiters } from '../../../core/models/relay.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { EntryTerms } from '../../../core/schema/model-documents.ts';
 import {
@@ -154,7 +154,7 @@ describe('a model that comes over a border', () => {
     const offered = (asker: string): number => {
       front.models!.passing.set(first.id, { untilUs: NEVER_US, isForOwn: false, askers: [rig.peer(asker)] });
       const out = new Outbox();
-      tellAskers(
+      notifyWaiters(
         front,
         front.models!,
         { monoUs: rig.nowUs, wallUs: rig.nowUs + rig.wallOffsetUs },

@@ -3,7 +3,7 @@ import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { previousOf } from '../../../core/schema/model-documents.ts';
 import { ORDER_CHECK, ORDER_PULL, ORDER_REMOVE, ORDER_UPDATE } from '../../../core/schema/model-bodies.ts';
-import { isWhole } from '../../../core/models/local-copies.ts';
+import { hasCompleteCopy } from '../../../core/models/local-copies.ts';
 import { LOADED } from '../../../core/models/model-state.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../../core/schema/infer-failures.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
@@ -149,7 +149,7 @@ describe('rolling out a version', () => {
       });
     rig.advance(5 * SECOND_US);
     expect(versions(rig)).to.deep.equal([0, 0, 0]);
-    for (const name of NODES) expect(isWhole(rig.node(name).models!, second.id), name).to.equal(true);
+    for (const name of NODES) expect(hasCompleteCopy(rig.node(name).models!, second.id), name).to.equal(true);
     for (const name of ['c1', 'c2']) rig.crash(name);
     expect(codeOf(order(rig, 'c3', ORDER_REMOVE, 15))).to.equal('NO_ELIGIBLE_NODE');
   });

@@ -1,23 +1,23 @@
 import { expect } from 'chai';
-import type { Asker } from '../../../core/base/device-calls.ts';
-import { findAskers } from '../../../core/node/device-answers.ts';
+import type { DeviceCaller } from '../../../core/base/device-calls.ts';
+import { findDeviceCallers } from '../../../core/node/device-answers.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import type { Watcher } from '../../../sim/world/world.ts';
 import { itLong } from '../../long.ts';
 
 describe('who waits for what a device answers', () => {
-  const stories: [string, Asker[]][] = [
+  const stories: [string, DeviceCaller[]][] = [
     ['small-world', ['affiliation', 'agents', 'directory', 'known-hosts', 'membership', 'models', 'pods']],
     ['split-decision', ['features']],
   ];
   for (const [story, askers] of stories) {
     itLong(`can be told from the state of a node at each moment of ${story}`, () => {
-      const seen = new Set<Asker>();
+      const seen = new Set<DeviceCaller>();
       const onHandled: Watcher['onHandled'] = ({ machines }, { to }) => {
         const node = machines[to]?.node;
         if (node === undefined) return;
-        for (const [n, asker] of findAskers(node)) {
+        for (const [n, asker] of findDeviceCallers(node)) {
           seen.add(asker);
           if (node.askers?.get(n) !== asker) expect.fail(`question ${n} is of ${asker}`);
         }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isHeard, setOffers, type Sessions } from '../../../core/peering/sessions.ts';
+import { isSessionLive, setOffers, type Sessions } from '../../../core/peering/sessions.ts';
 import { chooseCrossing } from '../../../core/requests/bridge-choice.ts';
 import { Outbox } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
@@ -128,7 +128,7 @@ describe('sessions of bridges', () => {
     const station = rig.station('front');
     const session = sessionsOf(rig, 'front').sessions[0];
     const heardUs = session.lastHeardUs;
-    const at = (monoUs: number): boolean => isHeard(station.node, session, { monoUs, wallUs: 0 });
+    const at = (monoUs: number): boolean => isSessionLive(station.node, session, { monoUs, wallUs: 0 });
     expect([at(heardUs), at(heardUs + 2_999_999), at(heardUs + 3_000_000)]).to.deep.equal([
       true,
       true,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { joinCopies } from '../../../core/pods/replication/merge.ts';
+import { mergeReplicas } from '../../../core/pods/replication/merge.ts';
 import { MAX_RECENT, type PodCopy } from '../../../core/schema/pod-records.ts';
 
 const node = { pure: { rank: (peer: number) => peer } } as never;
@@ -21,7 +21,7 @@ describe('two copies of a pod', () => {
   for (const behind of [1, 5, 2 * MAX_RECENT])
     it(`name the last writes together, where one is ${behind} behind, whichever is brought`, () => {
       const [early, late] = [copyAfter(20), copyAfter(20 + behind)];
-      expect(joinCopies(node, late, early, false).recent).to.deep.equal(late.recent);
-      expect(joinCopies(node, early, late, false).recent).to.deep.equal(late.recent);
+      expect(mergeReplicas(node, late, early, false).recent).to.deep.equal(late.recent);
+      expect(mergeReplicas(node, early, late, false).recent).to.deep.equal(late.recent);
     });
 });

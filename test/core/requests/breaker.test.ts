@@ -5,7 +5,7 @@ import {
   ejectionUs,
   findEjected,
   isEjected,
-  noteAsked,
+  recordAttempt,
   noteFailure,
   noteRoundTrip,
   noteSuccess,
@@ -19,7 +19,7 @@ const ONE = 7;
 /** Asks a peer and is let down, so often. */
 function fail(targets: Targets, peer: number, times: number, monoUs: number): void {
   for (let i = 0; i < times; i++) {
-    noteAsked(targets, peer, monoUs, PARAMETERS);
+    recordAttempt(targets, peer, monoUs, PARAMETERS);
     noteFailure(targets, peer, monoUs, PARAMETERS);
   }
 }
@@ -45,13 +45,13 @@ describe('breakers', () => {
     const targets: Targets = new Map();
     fail(targets, ONE, breakerFailures, 0);
     const backUs = breakerLeastUs;
-    noteAsked(targets, ONE, backUs, PARAMETERS);
+    recordAttempt(targets, ONE, backUs, PARAMETERS);
     expect(isOut(targets, backUs), 'one trial at a time').to.equal(true);
     noteFailure(targets, ONE, backUs + 1, PARAMETERS);
     expect(isOut(targets, backUs + 2 * breakerLeastUs)).to.equal(true);
     const againUs = backUs + 1 + 2 * breakerLeastUs;
     expect(isOut(targets, againUs)).to.equal(false);
-    noteAsked(targets, ONE, againUs, PARAMETERS);
+    recordAttempt(targets, ONE, againUs, PARAMETERS);
     noteSuccess(targets, ONE);
     expect(isOut(targets, againUs)).to.equal(false);
     fail(targets, ONE, breakerFailures, againUs);
@@ -61,14 +61,14 @@ describe('breakers', () => {
   it('let a trial of which nothing is heard end by itself', () => {
     const targets: Targets = new Map();
     fail(targets, ONE, breakerFailures, 0);
-    noteAsked(targets, ONE, breakerLeastUs, PARAMETERS);
+    recordAttempt(targets, ONE, breakerLeastUs, PARAMETERS);
     expect(isOut(targets, breakerLeastUs + silenceUs - 1)).to.equal(true);
     expect(isOut(targets, breakerLeastUs + silenceUs)).to.equal(false);
   });
 
   it('count what fails together once: what was asked before says nothing new', () => {
     const targets: Targets = new Map();
-    for (let i = 0; i < 40; i++) noteAsked(targets, ONE, 0, PARAMETERS);
+    for (let i = 0; i < 40; i++) recordAttempt(targets, ONE, 0, PARAMETERS);
     for (let i = 0; i < 40; i++) noteFailure(targets, ONE, 1, PARAMETERS);
     expect(isOut(targets, 1 + breakerLeastUs)).to.equal(false);
   });
@@ -81,7 +81,7 @@ describe('breakers', () => {
 
   it('measure round trips, smoothed', () => {
     const targets: Targets = new Map();
-    noteAsked(targets, ONE, 0, PARAMETERS);
+    recordAttempt(targets, ONE, 0, PARAMETERS);
     noteRoundTrip(targets, ONE, 80_000);
     noteRoundTrip(targets, ONE, 160_000);
     expect(targets.get(ONE)!.rttUs).to.equal(90_000);
@@ -90,12 +90,12 @@ describe('breakers', () => {
   it('know no more peers than they may: who was not asked for long makes room, else nobody does', () => {
     const few = { ...PARAMETERS, maxTargets: 2 };
     const targets: Targets = new Map();
-    noteAsked(targets, 1, 0, few);
-    noteAsked(targets, 2, 5, few);
-    noteAsked(targets, 3, 6, few);
+    recordAttempt(targets, 1, 0, few);
+    recordAttempt(targets, 2, 5, few);
+    recordAttempt(targets, 3, 6, few);
     noteFailure(targets, 3, 6, few);
     expect([...targets.keys()]).to.deep.equal([1, 2]);
-    noteAsked(targets, 3, few.targetForgetUs, few);
+    recordAttempt(targets, 3, few.targetForgetUs, few);
     expect([...targets.keys()]).to.deep.equal([2, 3]);
   });
 

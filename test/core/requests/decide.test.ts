@@ -9,7 +9,7 @@ import {
   errorOfRejections,
   expectedWaitUs,
   findRejection,
-  type Asker,
+  type CallerState,
 } from '../../../core/requests/decide.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
 import { deepFreeze, Rig } from '../../rig.ts';
@@ -41,7 +41,7 @@ const target: Target = {
   lastAskedUs: 0,
 };
 
-function asker(changes: Partial<Asker> = {}): Asker {
+function asker(changes: Partial<CallerState> = {}): CallerState {
   const parameters = DEFAULT_PARAMETERS;
   return {
     cluster: 'france',

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DataFactory } from 'n3';
-import { FORM_NAMES, FORMS } from '../../../live/portability/rdf-formats.ts';
+import { RDF_FORMAT_NAMES, RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { rebase } from '../../../live/portability/rebase.ts';
 import { iriOfPath, POD_ROOT } from '../../../live/portability/resource-path.ts';
 import { itLong } from '../../long.ts';
@@ -12,19 +12,20 @@ describe('archives at their bounds', function () {
   /** Text with so much in it that has to be escaped that a regular expression, which recurs, would run out of stack. */
   const longText = '"a\\\n'.repeat(MIB / 2);
 
-  for (const form of FORM_NAMES)
+  for (const form of RDF_FORMAT_NAMES)
     itLong(`R6.2-3: a literal of many megabytes goes through ${form}`, async () => {
       const path = 'memory/long';
       const iri = iriOfPath(path);
       const literal = JSON.stringify(longText);
-      const canonical = await FORMS['n-quads'].read(`<${iri}> <${iri}#a> ${literal} .`, iri, path);
-      const text = await FORMS[form].write(canonical, iri);
-      expect((await FORMS[form].read(text, iri, path)) === canonical).to.equal(true);
+      const canonical = await RDF_FORMATS['n-quads'].read(`<${iri}> <${iri}#a> ${literal} .`, iri, path);
+      const text = await RDF_FORMATS[form].write(canonical, iri);
+      expect((await RDF_FORMATS[form].read(text, iri, path)) === canonical).to.equal(true);
     });
 
   it('a blank node without a name is not taken for one that N3.js has named before', async () => {
     const next = Number(DataFactory.blankNode().value.replace('n3-', '')) + 1;
-    const read = (name: string) => FORMS.turtle.read(`_:${name} <x:n> "Ann". [] <x:n> "Bob".`, 'x:a', 'a');
+    const read = (name: string) =>
+      RDF_FORMATS.turtle.read(`_:${name} <x:n> "Ann". [] <x:n> "Bob".`, 'x:a', 'a');
     expect(await read(`n3-${next}`)).to.equal(await read('ann'));
   });
 

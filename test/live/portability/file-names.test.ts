@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
-import { findLostNames } from '../../../live/portability/file-names.ts';
-import { FORMS } from '../../../live/portability/rdf-formats.ts';
+import { findUnportableNames } from '../../../live/portability/file-names.ts';
+import { RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { unpackFiles } from '../../../live/portability/packing.ts';
 import { createTree, type Resource, type ResourceTree } from '../../../live/portability/tree.ts';
 import { graphAt, Owners } from './some-pods.ts';
@@ -45,7 +45,7 @@ describe('names of files in an archive', () => {
   });
 
   it('are told where other systems would lose one', async () => {
-    const lost = (...names: string[]): string[] => findLostNames(names.map(note), FORMS.turtle);
+    const lost = (...names: string[]): string[] => findUnportableNames(names.map(note), RDF_FORMATS.turtle);
     expect(lost('a/Notes.txt', 'a/notes.txt', 'b/notes.txt')).to.deep.equal([
       'a/Notes.txt and a/notes.txt are the same name on Windows and macOS, where one would overwrite the other',
     ]);

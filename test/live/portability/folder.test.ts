@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { ArchiveFault } from '../../../live/portability/archive-error.ts';
+import { ArchiveError } from '../../../live/portability/archive-error.ts';
 import { readFolder } from '../../../live/portability/folder.ts';
 
 describe('a folder as the tree of a pod', () => {
@@ -62,7 +62,7 @@ describe('a folder as the tree of a pod', () => {
       try {
         await packed(`with ${file}`, { [file]: text });
       } catch (error) {
-        if (error instanceof ArchiveFault) return error.message.slice(folder.length + 1);
+        if (error instanceof ArchiveError) return error.message.slice(folder.length + 1);
         throw error;
       }
       return 'it was packed';

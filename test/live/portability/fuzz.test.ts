@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
-import { ArchiveFault } from '../../../live/portability/archive-error.ts';
-import { FORM_NAMES, FORMS } from '../../../live/portability/rdf-formats.ts';
+import { ArchiveError } from '../../../live/portability/archive-error.ts';
+import { RDF_FORMAT_NAMES, RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { treeOfContent } from '../../../live/portability/pod-content.ts';
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { Owners, podOfAnn } from './some-pods.ts';
@@ -15,7 +15,7 @@ async function isRead(reading: Promise<unknown>): Promise<boolean> {
     await reading;
     return true;
   } catch (error) {
-    if (!(error instanceof ArchiveFault)) throw error;
+    if (!(error instanceof ArchiveError)) throw error;
     expect(error.message).to.match(/\S: \S/);
     return false;
   }
@@ -92,7 +92,7 @@ describe('whatever comes, it is read or refused with a reason', function () {
     ),
   }));
 
-  for (const form of FORM_NAMES)
+  for (const form of RDF_FORMAT_NAMES)
     it(`R6.2-3: a file in ${form} in which something was changed`, async () => {
       const { resources } = await podOfAnn();
       const texts = await Promise.all(
@@ -101,7 +101,7 @@ describe('whatever comes, it is read or refused with a reason', function () {
             ? [
                 (async () => [
                   resource.path,
-                  await FORMS[form].write(resource.canonical, iriOfPath(resource.path)),
+                  await RDF_FORMATS[form].write(resource.canonical, iriOfPath(resource.path)),
                 ])(),
               ]
             : [],
@@ -115,7 +115,7 @@ describe('whatever comes, it is read or refused with a reason', function () {
             const place = at % (now.length + 1);
             return now.slice(0, place) + put + now.slice(place + cut);
           }, text);
-          if (await isRead(FORMS[form].read(changed, iriOfPath(path), path))) read++;
+          if (await isRead(RDF_FORMATS[form].read(changed, iriOfPath(path), path))) read++;
         }),
         { seed: 605, numRuns: RUNS },
       );
@@ -129,7 +129,7 @@ describe('whatever comes, it is read or refused with a reason', function () {
     );
     await fc.assert(
       fc.asyncProperty(texts, async (text) => {
-        await isRead(FORMS['json-ld'].read(text, iriOfPath('a'), 'a'));
+        await isRead(RDF_FORMATS['json-ld'].read(text, iriOfPath('a'), 'a'));
       }),
       { seed: 606, numRuns: 2 * RUNS },
     );

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { deflateRawSync } from 'node:zlib';
 import { zipSync, type Zippable } from 'fflate';
 import { MANIFEST, readArchive, SIGNATURE, writeArchive } from '../../../live/portability/archive.ts';
-import { ArchiveFault } from '../../../live/portability/archive-error.ts';
-import { FORMS, type FormName } from '../../../live/portability/rdf-formats.ts';
+import { ArchiveError } from '../../../live/portability/archive-error.ts';
+import { RDF_FORMATS, type RdfFormatName } from '../../../live/portability/rdf-formats.ts';
 import { MAX_ARCHIVE_BYTES, MAX_IRI, MAX_TRIPLES_OF_RESOURCE } from '../../../live/portability/limits.ts';
 import { packFiles, unpackFiles, type Files } from '../../../live/portability/packing.ts';
 import { bytesOfJson, contentOfTree, treeOfContent } from '../../../live/portability/pod-content.ts';
@@ -11,18 +11,18 @@ import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';
 import { hashBytes, signHash, type Identity } from '../../../live/base/identity.ts';
 import { consentedIn } from '../../../live/portability/owner-documents.ts';
-import type { Consented } from '../../../live/portability/solid-access.ts';
+import type { ConsentedReader } from '../../../live/portability/solid-access.ts';
 import type { ConsentLog } from '../../../core/schema/consent-documents.ts';
 import { patternHash } from '../../../core/consent/consent-hashes.ts';
 import { graphAt, Owners, POD_NUMBER, podOfAnn } from './some-pods.ts';
 import { itLong } from '../../long.ts';
 
 /** The fault that something is refused for. */
-async function faultOf(tried: Promise<unknown> | (() => unknown)): Promise<ArchiveFault> {
+async function faultOf(tried: Promise<unknown> | (() => unknown)): Promise<ArchiveError> {
   try {
     await (typeof tried === 'function' ? tried() : tried);
   } catch (error) {
-    if (error instanceof ArchiveFault) return error;
+    if (error instanceof ArchiveError) return error;
     throw error;
   }
   return expect.fail('it was not refused');
@@ -47,7 +47,7 @@ describe('archives that are not as they should be', function () {
   });
   after(() => owners.close());
 
-  const refusal = (changed: Files): Promise<ArchiveFault> =>
+  const refusal = (changed: Files): Promise<ArchiveError> =>
     faultOf(() => readArchive(packFiles(changed), owners.ids));
 
   /** What somebody could make who has a key: files and manifest changed, all checksums right, and signed anew. */
@@ -135,7 +135,7 @@ describe('archives that are not as they should be', function () {
 
   it('R6.2-3: has consent of its owner only, and what was taken back stays so', async () => {
     const documents = owners.documents(ann);
-    const who = (changes: Partial<ConsentLog>): Consented[] => {
+    const who = (changes: Partial<ConsentLog>): ConsentedReader[] => {
       const consent = { ...documents.consent, ...changes };
       return consentedIn({ ...documents, consent }, owners.ids, owners.ids.peerOf(ann.id), POD_NUMBER);
     };
@@ -316,17 +316,17 @@ describe('archives that are not as they should be', function () {
     const withPrefix = Uint8Array.of(...Buffer.from('#!/bin/sh\n'), ...bytes);
     for (const other of [withComment, withDate])
       expect((await faultOf(() => unpackFiles(other))).message).to.equal(owned);
-    expect(await faultOf(() => unpackFiles(withPrefix))).to.be.instanceOf(ArchiveFault);
+    expect(await faultOf(() => unpackFiles(withPrefix))).to.be.instanceOf(ArchiveError);
   });
 });
 
 describe('graphs that are not as they should be', function () {
   this.timeout(60_000);
   const path = 'profile/card';
-  const read = (form: FormName, text: string): Promise<string> =>
-    FORMS[form].read(text, iriOfPath(path), path);
+  const read = (form: RdfFormatName, text: string): Promise<string> =>
+    RDF_FORMATS[form].read(text, iriOfPath(path), path);
 
-  const wrong: [FormName, string, RegExp][] = [
+  const wrong: [RdfFormatName, string, RegExp][] = [
     ['turtle', '<a> <b> .', /^profile\/card: .*line 1/],
     ['turtle', '<a> <b> <c> .\n<d> <e> "x" ', /line 2/],
     ['turtle', '<a> <b> "x"@en--ltr .', /direction/],

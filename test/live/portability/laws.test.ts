@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { DataFactory } from 'n3';
 import { canonize } from 'rdf-canonize';
 import { readArchive, writeArchive, type PodArchive } from '../../../live/portability/archive.ts';
-import { ArchiveFault } from '../../../live/portability/archive-error.ts';
-import { FORM_NAMES } from '../../../live/portability/rdf-formats.ts';
+import { ArchiveError } from '../../../live/portability/archive-error.ts';
+import { RDF_FORMAT_NAMES } from '../../../live/portability/rdf-formats.ts';
 import { quadsOf } from '../../../live/portability/n-quads.ts';
 import { contentOfTree, treeOfContent } from '../../../live/portability/pod-content.ts';
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
@@ -44,7 +44,7 @@ describe('laws of archives', function () {
     return contents.tree;
   };
 
-  for (const form of FORM_NAMES)
+  for (const form of RDF_FORMAT_NAMES)
     it(`R6.2-3: what is exported in ${form} is imported as it was`, async () => {
       await fc.assert(
         fc.asyncProperty(trees, async (drawn) => {
@@ -64,7 +64,7 @@ describe('laws of archives', function () {
     });
 
   itLong('R6.2-3: a pod goes from form to form and comes back as it was', async () => {
-    const routes = fc.array(fc.constantFrom(...FORM_NAMES), { minLength: 2, maxLength: 5 });
+    const routes = fc.array(fc.constantFrom(...RDF_FORMAT_NAMES), { minLength: 2, maxLength: 5 });
     await fc.assert(
       fc.asyncProperty(trees, routes, async (drawn, route) => {
         const tree = await make(drawn);
@@ -83,7 +83,7 @@ describe('laws of archives', function () {
 
   it('R6.2-3: whichever byte of an archive changes, it is refused', async () => {
     const archives = await Promise.all(
-      FORM_NAMES.map(async (form) =>
+      RDF_FORMAT_NAMES.map(async (form) =>
         writeArchive(owners.archive(ann, await podOfAnn(), { form }), ann, owners.ids),
       ),
     );
@@ -93,7 +93,7 @@ describe('laws of archives', function () {
         const bytes = archives[which % archives.length]!;
         const place = at % bytes.length;
         const fault = await read(bytes.with(place, bytes[place]! ^ by)).catch((error: unknown) => error);
-        expect(fault, `byte ${place}`).to.be.instanceOf(ArchiveFault);
+        expect(fault, `byte ${place}`).to.be.instanceOf(ArchiveError);
       }),
       { seed: 603, numRuns: 600 },
     );
@@ -109,6 +109,6 @@ describe('laws of archives', function () {
       Uint8Array.of(...bytes, ...bytes),
     ];
     for (const other of others)
-      expect(await read(other).catch((error: unknown) => error)).to.be.instanceOf(ArchiveFault);
+      expect(await read(other).catch((error: unknown) => error)).to.be.instanceOf(ArchiveError);
   });
 });

@@ -4,7 +4,7 @@ import { readArchive, writeArchive } from '../../../live/portability/archive.ts'
 import { consentedIn, MAX_RECEIPTS } from '../../../live/portability/owner-documents.ts';
 import { accessOf } from '../../../live/portability/solid-access.ts';
 import { putOnSolidServer } from '../../../live/portability/solid-upload.ts';
-import { linkTo, SolidFault, type SolidPlace } from '../../../live/portability/solid-http.ts';
+import { linkTo, SolidError, type SolidLocation } from '../../../live/portability/solid-http.ts';
 import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';
 import { permit, signProposal } from '../../../sim/people/signed-consent.ts';
@@ -23,13 +23,13 @@ describe('a pod on a Solid server', () => {
     owners.close();
   });
 
-  async function serve(habits: Habits = {}): Promise<{ server: SmallSolidServer; place: SolidPlace }> {
+  async function serve(habits: Habits = {}): Promise<{ server: SmallSolidServer; place: SolidLocation }> {
     const server = await new SmallSolidServer(habits).start();
     servers.push(server);
     return { server, place: { url: `${server.url}/pod/`, headers: { authorization: `WebID ${ANN}` } } };
   }
 
-  async function carry(place: SolidPlace, more: readonly Resource[] = [], webId = ANN) {
+  async function carry(place: SolidLocation, more: readonly Resource[] = [], webId = ANN) {
     const { containers, resources } = await podOfAnn();
     const archive = owners.archive(ann, createTree([...resources, ...more], containers));
     const packed = await writeArchive(archive, ann, owners.ids);
@@ -42,8 +42,8 @@ describe('a pod on a Solid server', () => {
       () => null,
       (error: unknown) => error,
     );
-    expect(thrown).to.be.instanceOf(SolidFault);
-    return (thrown as SolidFault).message;
+    expect(thrown).to.be.instanceOf(SolidError);
+    return (thrown as SolidError).message;
   }
 
   for (const ofNode of [false, true]) {

@@ -19,7 +19,7 @@ import { deletionHash, podIdOf, policyHash } from '../../../core/schema/pod-docu
 import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
 import { LiveIds, openIdentity, signHash, type Identity } from '../../../live/base/identity.ts';
 import type { PodArchive } from '../../../live/portability/archive.ts';
-import { FORMS } from '../../../live/portability/rdf-formats.ts';
+import { RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { GraphReader } from '../../../live/portability/graph.ts';
 import type { OwnerDocuments } from '../../../live/portability/owner-documents.ts';
 import { iriOfPath, POD_ROOT } from '../../../live/portability/resource-path.ts';
@@ -112,7 +112,7 @@ export class Owners {
 }
 
 export async function graphAt(path: string, turtle: string): Promise<Resource> {
-  return { kind: 'graph', path, canonical: await FORMS.turtle.read(turtle, iriOfPath(path), path) };
+  return { kind: 'graph', path, canonical: await RDF_FORMATS.turtle.read(turtle, iriOfPath(path), path) };
 }
 
 /** A small pod of somebody called Ann. */

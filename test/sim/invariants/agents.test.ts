@@ -15,16 +15,16 @@ import {
   ANSWER,
   REFUSED,
 } from '../../../core/schema/kinds.ts';
-import { AgentPlansKept } from '../../../sim/invariants/agents/plan-execution.ts';
-import { AgentsToldTrue } from '../../../sim/invariants/agents/status-reports.ts';
-import { AgentStepsOnce } from '../../../sim/invariants/agents/step-results.ts';
-import { AgentsConsented } from '../../../sim/invariants/agents/consent.ts';
-import { AgentsStopped } from '../../../sim/invariants/agents/stop.ts';
+import { AgentPlanExecutionCheck } from '../../../sim/invariants/agents/plan-execution.ts';
+import { AgentStatusReportsCheck } from '../../../sim/invariants/agents/status-reports.ts';
+import { AgentStepResultsCheck } from '../../../sim/invariants/agents/step-results.ts';
+import { AgentConsentCheck } from '../../../sim/invariants/agents/consent.ts';
+import { AgentStopCheck } from '../../../sim/invariants/agents/stop.ts';
 import type { OwnedAgent } from '../../../sim/people/owned-agent.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, US_COMPUTE } from './stage.ts';
-import { unheardAgents } from '../../../sim/checks/unmet-agents.ts';
-import { AgentsAdmitted } from '../../../sim/invariants/agents/admission.ts';
-import { JobsRun } from '../../../sim/invariants/requests/job-execution.ts';
+import { outOfSyncAgents } from '../../../sim/checks/unmet-agents.ts';
+import { AgentAdmissionCheck } from '../../../sim/invariants/agents/admission.ts';
+import { JobExecutionCheck } from '../../../sim/invariants/requests/job-execution.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -72,7 +72,7 @@ function setAgents() {
 describe('the invariants of agents', () => {
   it('agents-consented sees a step to which nobody has consented', () => {
     const { world, lineage, asked, unasked, infer } = setAgents();
-    const invariant = new AgentsConsented(lineage);
+    const invariant = new AgentConsentCheck(lineage);
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     invariant.onSent(world, infer(unasked, FRANCE_COMPUTE));
@@ -82,7 +82,7 @@ describe('the invariants of agents', () => {
 
   it('agents-stopped sees a step after a stop: in the same life, or after it was said', () => {
     const { world, lineage, asked, said, infer } = setAgents();
-    const invariant = new AgentsStopped(lineage);
+    const invariant = new AgentStopCheck(lineage);
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect(invariant.violated).to.equal(0);
     const stop = { kind: AGENT_STOP, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} };
@@ -103,7 +103,7 @@ describe('the invariants of agents', () => {
 
   it('agents-stopped sees a step that waits for its turn when its agent ends, and one that begins then', () => {
     const { world, lineage, asked, said, infer } = setAgents();
-    const invariant = new AgentsStopped(lineage);
+    const invariant = new AgentStopCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];
     const store = (state: number): number => {
       const agent = { owner: asked.owner, ownerBoot: 0, n: asked.n, state } as never;
@@ -126,7 +126,7 @@ describe('the invariants of agents', () => {
 
   it('agent-steps-once sees two results for one step, a second host, and one that is not of the task', () => {
     const { world, lineage, asked, said, infer } = setAgents();
-    const invariant = new AgentStepsOnce(lineage);
+    const invariant = new AgentStepResultsCheck(lineage);
     const make = (hash: string): void => {
       lineage.onSent(world, infer(asked, FRANCE_COMPUTE));
       const body = { answer: { hash, sizeBytes: 1, keyId: 0 } };
@@ -160,7 +160,7 @@ describe('the invariants of agents', () => {
     const [step] = asked.plan.plan.steps;
     const { minTrust, allowedRegions } = asked.plan.plan;
     const spec = { ...step, minTrust, allowedRegions, timeLeftUs: SECOND_US };
-    const invariant = new AgentPlansKept(lineage);
+    const invariant = new AgentPlanExecutionCheck(lineage);
     const agent = host.node.agents!.agents.get(asked.owner, 0, asked.n)!;
     const run = (changes: object = {}, tries = agent.tries + 1): string => {
       const before = invariant.violated;
@@ -192,7 +192,7 @@ describe('the invariants of agents', () => {
     expect(invariant.breaches.map(({ what }) => what).join()).to.match(
       /records 3 tokens, but the agent has spent 0/,
     );
-    const fresh = new AgentPlansKept(lineage);
+    const fresh = new AgentPlanExecutionCheck(lineage);
     const record = recordOf({ agent: { ...begun, state: 5, code: 3 } as never });
     fresh.onSent(
       world,
@@ -204,7 +204,7 @@ describe('the invariants of agents', () => {
     put({}, other);
     expect(run()).to.match(/runs the agent while .* also runs it/);
     other.platter.records.delete(key);
-    const late = new AgentPlansKept(lineage);
+    const late = new AgentPlanExecutionCheck(lineage);
     late.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body: spec }));
     world.nowUs += 10 * SECOND_US;
     late.onSent(
@@ -226,7 +226,7 @@ describe('the invariants of agents', () => {
     const state = { ...asked.state!, host: host.index };
     for (const other of host.platter.records.keys())
       if (other.startsWith('agent/') && other !== key) host.platter.records.delete(other);
-    const invariant = new AgentsToldTrue(lineage);
+    const invariant = new AgentStatusReportsCheck(lineage);
     const tell = (kind: number, body: object): string => {
       const before = invariant.violated;
       invariant.onSent(world, said(asked, { kind, from: host.index, to: FRANCE_FRONT, body }));
@@ -283,16 +283,16 @@ describe('what a compute node takes on, and runs', () => {
 
   it('after a storm it is owed that an owner hears of the end of an agent', () => {
     const { world, asked } = stage;
-    expect(unheardAgents(world, world.machines)).to.deep.equal([]);
+    expect(outOfSyncAgents(world, world.machines)).to.deep.equal([]);
     asked.endedUs = 0;
-    expect(unheardAgents(world, world.machines).join()).to.match(/has ended, but its owner lacks/);
+    expect(outOfSyncAgents(world, world.machines).join()).to.match(/has ended, but its owner lacks/);
   });
 
   it('agents-admitted sees an agent taken on without consent, and one refused for no cause', () => {
     const { world, lineage, asked, unasked, said } = stage;
     const key = (agent: OwnedAgent): string => `agent/${world.identities.idOf(agent.owner)}/0/${agent.n}`;
     const answer = (agent: OwnedAgent, kind: number, body: object): string => {
-      const invariant = new AgentsAdmitted(lineage);
+      const invariant = new AgentAdmissionCheck(lineage);
       world.machines[FRANCE_COMPUTE].platter.records.delete(key(agent));
       agent.plan = {
         ...agent.plan,
@@ -313,7 +313,7 @@ describe('what a compute node takes on, and runs', () => {
   it('agents-admitted sees a host that has no time to look after an agent at work', () => {
     const { world, lineage, asked } = stage;
     const { agents } = world.machines[FRANCE_COMPUTE].node.agents!;
-    const invariant = new AgentsAdmitted(lineage);
+    const invariant = new AgentAdmissionCheck(lineage);
     invariant.onTick(world);
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     agents.get(asked.owner, 0, asked.n)!.isChanged = true;
@@ -329,8 +329,8 @@ describe('what a compute node takes on, and runs', () => {
     const jobs = [1, 2].map((number) => ({ number, want, priority: 0, isStarted: false, fetches: [] }));
     node.compute = { jobs } as never;
     const infer = { ...want, contexts: [] };
-    const begin = (numbers: number[], changes: object = {}): JobsRun => {
-      const invariant = new JobsRun(lineage);
+    const begin = (numbers: number[], changes: object = {}): JobExecutionCheck => {
+      const invariant = new JobExecutionCheck(lineage);
       for (const n of numbers)
         invariant.onSent(
           world,

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { CROSS, RUN } from '../../../core/schema/kinds.ts';
-import { ExportsHonoured } from '../../../sim/invariants/federation/exported-models.ts';
+import { ExportedModelsCheck } from '../../../sim/invariants/federation/exported-models.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { OneCrossing } from '../../../sim/invariants/federation/single-crossing.ts';
-import { RecordsAuthentic } from '../../../sim/invariants/federation/cluster-records.ts';
+import { SingleCrossingCheck } from '../../../sim/invariants/federation/single-crossing.ts';
+import { ClusterRecordsCheck } from '../../../sim/invariants/federation/cluster-records.ts';
 import type { ResolvedPeering } from '../../../sim/scenario/resolved.ts';
 import { Peerings } from '../../../sim/base/peerings.ts';
 import type { World } from '../../../sim/world/world.ts';
@@ -18,7 +18,7 @@ describe('exports-honoured', () => {
 
   /** The first request for `b` of France is brought to a compute node, at a time. */
   function run(stage: Stage, from: number, to: number, atUs = 30e6): Invariant {
-    const invariant = new ExportsHonoured(stage.lineage);
+    const invariant = new ExportedModelsCheck(stage.lineage);
     const { worldly, world } = stage;
     world.nowUs = atUs;
     const envelope = said(worldly, { kind: RUN, from, to, body: worldly.want });
@@ -54,7 +54,7 @@ describe('exports-honoured', () => {
 describe('one-crossing', () => {
   function cross(from: number, to: number, path: string[], mayCross = true): Invariant {
     const stage = setStage();
-    const invariant = new OneCrossing(stage.lineage);
+    const invariant = new SingleCrossingCheck(stage.lineage);
     const request = mayCross ? stage.worldly : stage.european;
     const body = { want: request.want, path };
     invariant.onHandled(stage.world, said(request, { kind: CROSS, from, to, body }));
@@ -80,7 +80,7 @@ describe('one-crossing', () => {
 
 describe('records-authentic', () => {
   const judge = (world: World): Invariant => {
-    const invariant = new RecordsAuthentic(setStage().lineage);
+    const invariant = new ClusterRecordsCheck(setStage().lineage);
     invariant.onTick!(world);
     return invariant;
   };
@@ -118,7 +118,7 @@ describe('records-authentic', () => {
 
   it('sees a bridge that has no session with one of a peered cluster', () => {
     const { world, lineage } = setStage();
-    const invariant = new RecordsAuthentic(lineage);
+    const invariant = new ClusterRecordsCheck(lineage);
     const { bridge } = world.machines[FRANCE_FRONT].node;
     const pass = (): string[] => {
       for (let i = 0; i < 5; i++) {

@@ -12,11 +12,11 @@ import {
   RUN,
   TESTIMONY,
 } from '../../../core/schema/kinds.ts';
-import { AnswersDerived } from '../../../sim/invariants/requests/answer-provenance.ts';
-import { ContentsDeclared } from '../../../sim/invariants/runtime/content-references.ts';
-import { RegionsHonoured } from '../../../sim/invariants/requests/prompt-residency.ts';
-import { TrustEarned } from '../../../sim/invariants/trust/required-trust.ts';
-import { TrustHonoured } from '../../../sim/invariants/trust/requested-trust.ts';
+import { AnswerProvenanceCheck } from '../../../sim/invariants/requests/answer-provenance.ts';
+import { ContentReferencesCheck } from '../../../sim/invariants/runtime/content-references.ts';
+import { PromptResidencyCheck } from '../../../sim/invariants/requests/prompt-residency.ts';
+import { RequiredTrustCheck } from '../../../sim/invariants/trust/required-trust.ts';
+import { RequestedTrustCheck } from '../../../sim/invariants/trust/requested-trust.ts';
 import type { UserRequest } from '../../../sim/people/users.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from './stage.ts';
 
@@ -80,7 +80,7 @@ describe('the account of contents', () => {
 describe('the invariant', () => {
   it('trust-earned sees who is given a pod, and who leads one, without being worth it', () => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new TrustEarned(lineage);
+    const invariant = new RequiredTrustCheck(lineage);
     const copyTo = (encryptionRequired: boolean): Envelope => {
       const body = { policy: { terms: { policy: { encryptionRequired } } } };
       return said(worldly, { kind: POD_COPY, from: US_FRONT, to: US_COMPUTE, body });
@@ -105,7 +105,7 @@ describe('the invariant', () => {
   it('trust-earned sees who works on, and who brings, what its level does not permit', () => {
     const stage = setStage();
     const { world, lineage, worldly } = stage;
-    const invariant = new TrustEarned(lineage);
+    const invariant = new RequiredTrustCheck(lineage);
     const run = said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want });
     const infer = said(worldly, { kind: INFER, from: US_COMPUTE, to: ACCELERATOR, body: worldly.want });
     for (const envelope of [run, infer]) invariant.onSent(world, envelope);
@@ -138,7 +138,7 @@ describe('the invariant', () => {
 
   it('trust-honoured sees a prompt brought to a node that claims more than was attested', () => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new TrustHonoured(lineage);
+    const invariant = new RequestedTrustCheck(lineage);
     const run = said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want });
     invariant.onHandled(world, run);
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
@@ -157,7 +157,7 @@ describe('the invariant', () => {
 
     it('sees a prompt cross, and be computed on, where it may not', () => {
       const { world, lineage, european, worldly } = setStage();
-      const invariant = new RegionsHonoured(lineage);
+      const invariant = new PromptResidencyCheck(lineage);
       const bring = (request: UserRequest, kind: number, to: number, body: unknown) =>
         invariant.onHandled(world, said(request, { kind, from: FRANCE_FRONT, to, body }));
       bring(worldly, CROSS, US_FRONT, cross(worldly));
@@ -172,7 +172,7 @@ describe('the invariant', () => {
     it('sees that what was made of a prompt is where the prompt may not be, whoever’s request it travels with', () => {
       const stage = setStage();
       const { world, lineage, european, worldly } = stage;
-      const invariant = new RegionsHonoured(lineage);
+      const invariant = new PromptResidencyCheck(lineage);
       compute(stage, FRANCE_COMPUTE, european, 'made');
       const body = answer('made', FRANCE_COMPUTE);
       invariant.onHandled(world, said(worldly, { kind: ANSWER, from: FRANCE_FRONT, to: US_FRONT, body }));
@@ -181,7 +181,7 @@ describe('the invariant', () => {
 
     it('lets a prompt be at home, and computed on only where it is allowed', () => {
       const { world, lineage, european } = setStage();
-      const invariant = new RegionsHonoured(lineage);
+      const invariant = new PromptResidencyCheck(lineage);
       Object.assign(european.want, { allowedRegions: ['americas'] });
       const bring = (kind: number, to: number, body: unknown) =>
         invariant.onHandled(world, said(european, { kind, from: FRANCE_FRONT, to, body }));
@@ -197,7 +197,7 @@ describe('the invariant', () => {
       const stage = setStage();
       const { world, lineage, european, worldly } = stage;
       compute(stage, US_COMPUTE, worldly, 'made');
-      const invariant = new AnswersDerived(lineage);
+      const invariant = new AnswerProvenanceCheck(lineage);
       const give = (request: UserRequest, hash: string, servedBy?: number) =>
         invariant.onHandled(
           world,
@@ -216,7 +216,7 @@ describe('the invariant', () => {
   describe('contents-declared', () => {
     it('sees a content that nobody has made, one in a field that is not declared, and one in a text', () => {
       const { world, lineage, worldly } = setStage();
-      const invariant = new ContentsDeclared(lineage);
+      const invariant = new ContentReferencesCheck(lineage);
       const want = { ...worldly.want, priority: null };
       const run = (body: unknown) =>
         invariant.onHandled(world, said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body }));
@@ -232,7 +232,7 @@ describe('the invariant', () => {
 
     it('sees one in the state of a node', () => {
       const { world, lineage, worldly } = setStage();
-      const invariant = new ContentsDeclared(lineage);
+      const invariant = new ContentReferencesCheck(lineage);
       const { node } = world.machines[FRANCE_FRONT];
       node.gateway = null;
       node.bridge = null;

@@ -22,13 +22,13 @@ import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import { createStandingLog } from '../../../core/trust/standing-log.ts';
-import { BordersTold } from '../../../sim/invariants/federation/bridge-sessions.ts';
-import { ChoicesBetter } from '../../../sim/invariants/requests/load-balancing.ts';
-import { DiscoveryTrue } from '../../../sim/invariants/discovery/lookup-results.ts';
+import { BridgeSessionsCheck } from '../../../sim/invariants/federation/bridge-sessions.ts';
+import { LoadBalancingCheck } from '../../../sim/invariants/requests/load-balancing.ts';
+import { LookupResultsCheck } from '../../../sim/invariants/discovery/lookup-results.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { LevelsEarned } from '../../../sim/invariants/trust/level-evidence.ts';
-import { RefusalsTrue } from '../../../sim/invariants/requests/error-codes.ts';
-import { RefusedForCause } from '../../../sim/invariants/requests/rejection-cause.ts';
+import { LevelEvidenceCheck } from '../../../sim/invariants/trust/level-evidence.ts';
+import { RejectionCodesCheck } from '../../../sim/invariants/requests/error-codes.ts';
+import { RejectionCauseCheck } from '../../../sim/invariants/requests/rejection-cause.ts';
 import { envelopeOf } from '../../rig.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT } from './stage.ts';
 
@@ -42,7 +42,7 @@ describe('discovery-true', () => {
   /** An index node hears a heartbeat, and a second later answers who offers `a`. */
   function answer(changes: Partial<Candidate> | null): string[] {
     const { world, lineage } = setStage();
-    const invariant = new DiscoveryTrue(lineage);
+    const invariant = new LookupResultsCheck(lineage);
     const { directory } = world.machines[FRANCE_FRONT].node.index!;
     const { version } = directory.get(FRANCE_COMPUTE)!;
     invariant.onHandled(world, envelopeOf(BEAT, FRANCE_COMPUTE, FRANCE_FRONT, { version, load: LOAD }));
@@ -73,7 +73,7 @@ describe('discovery-true', () => {
 describe('discovery-true of bridges', () => {
   it('sees one named that is not worth it', () => {
     const { world, lineage } = setStage();
-    const invariant = new DiscoveryTrue(lineage);
+    const invariant = new LookupResultsCheck(lineage);
     const name = (attestedTrust: number): string[] => {
       const machine = world.machines[FRANCE_FRONT];
       Object.assign(machine, { spec: { ...machine.spec, attestedTrust } });
@@ -91,7 +91,7 @@ describe('discovery-true of bridges', () => {
 describe('discovery-true of an index node that has just started', () => {
   it('sees it say who there is before it can have heard', () => {
     const { world, lineage } = setStage();
-    const invariant = new DiscoveryTrue(lineage);
+    const invariant = new LookupResultsCheck(lineage);
     const find = { model: 'a', withBridges: false, minTrust: 4, allowedRegions: ['eu'] };
     const answer = (): number => {
       invariant.onHandled(world, envelopeOf(FIND, FRANCE_FRONT, FRANCE_FRONT, find));
@@ -109,7 +109,7 @@ describe('discovery-true of an index node that has just started', () => {
 
   it('sees a bridge told too early what there is, or not all of it', () => {
     const { world, lineage } = setStage();
-    const invariant = new DiscoveryTrue(lineage);
+    const invariant = new LookupResultsCheck(lineage);
     const { version } = world.machines[FRANCE_FRONT].node.index!.directory.get(FRANCE_COMPUTE)!;
     const offer = (models: string[]): string[] => {
       invariant.onSent(world, envelopeOf(OFFERED, FRANCE_FRONT, FRANCE_FRONT, { models }));
@@ -130,7 +130,7 @@ describe('discovery-true of an index node that has just started', () => {
 describe('discovery-true of who is struck off', () => {
   it('sees that somebody is who was just heard, and not that somebody is who was silent', () => {
     const { world, lineage } = setStage();
-    const invariant = new DiscoveryTrue(lineage);
+    const invariant = new LookupResultsCheck(lineage);
     const { version } = world.machines[FRANCE_FRONT].node.index!.directory.get(FRANCE_COMPUTE)!;
     const strike = (silentUs: number): number => {
       invariant.onHandled(world, envelopeOf(BEAT, FRANCE_COMPUTE, FRANCE_FRONT, { version, load: LOAD }));
@@ -153,7 +153,7 @@ describe('choices-better', () => {
         parameters: { ...DEFAULT_PARAMETERS, leaveAfterUs: 1_000_000 },
       });
       const { searcher } = world.machines[FRANCE_FRONT].node.gateway!;
-      const invariant = new ChoicesBetter(lineage);
+      const invariant = new LoadBalancingCheck(lineage);
       const base = { region: 'americas', trust: 4, gpuMemoryBytes: 24e9, isOffered: true, ageUs: 0 };
       const candidates = [US_FRONT, US_COMPUTE].map((peer, i) => ({
         ...{ ...base, peer },
@@ -178,7 +178,7 @@ describe('choices-better', () => {
 describe('refusals-true', () => {
   const refuse = (body: object): string[] => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new RefusalsTrue(lineage);
+    const invariant = new RejectionCodesCheck(lineage);
     const refused = { code: 3, retryAfterUs: 1, struck: [], ...body };
     invariant.onSent(
       world,
@@ -201,7 +201,7 @@ describe('refusals-true', () => {
 
   it('sees a node refuse to compute for a reason that is not so', () => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new RefusalsTrue(lineage);
+    const invariant = new RejectionCodesCheck(lineage);
     const way = { from: US_FRONT, to: US_COMPUTE };
     invariant.onHandled(world, said(worldly, { kind: RUN, ...way, body: worldly.want }));
     const back = { kind: REFUSED, from: US_COMPUTE, to: US_FRONT };
@@ -219,7 +219,7 @@ describe('refusals-true', () => {
 describe('refused-for-cause', () => {
   it('sees a request that is taken abroad though a node at home could serve it', () => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new RefusedForCause(lineage);
+    const invariant = new RejectionCauseCheck(lineage);
     const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
     invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
     const candidate = { peer: US_COMPUTE, region: 'americas/us-east', trust: 4, gpuMemoryBytes: 24e9 };
@@ -242,7 +242,7 @@ describe('refused-for-cause', () => {
   it('sees a request given up on the word of one bridge that speaks for itself only', () => {
     const giveUp = (code: number): string[] => {
       const { world, lineage, worldly } = setStage();
-      const invariant = new RefusedForCause(lineage);
+      const invariant = new RejectionCauseCheck(lineage);
       const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
       invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
       const found = { candidates: [], bridges: [US_COMPUTE, US_FRONT] };
@@ -271,7 +271,7 @@ describe('refused-for-cause', () => {
     });
     const refuseAt = (nowUs: number): string[] => {
       world.nowUs = nowUs;
-      const invariant = new RefusedForCause(lineage);
+      const invariant = new RejectionCauseCheck(lineage);
       const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
       invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
       const candidate = {
@@ -297,7 +297,7 @@ describe('refused-for-cause', () => {
 describe('borders-told', () => {
   it('sees news that have grown younger or nearer on their way, and that have come too far', () => {
     const { world, lineage } = setStage();
-    const invariant = new BordersTold(lineage);
+    const invariant = new BridgeSessionsCheck(lineage);
     const record = { genesis: { cluster: 'far', operators: [9] }, version: { epoch: 1, version: 1 } };
     const news = (hops: number, ageUs: number) => ({ records: [{ record, hops, ageUs }], asks: false });
     invariant.onHandled(world, envelopeOf(CLUSTER_NEWS, US_FRONT, FRANCE_FRONT, news(1, 1_000_000)));
@@ -320,7 +320,7 @@ describe('borders-told', () => {
 describe('borders-told, of requests', () => {
   it('sees one sent to a bridge of another cluster that has gone silent', () => {
     const { world, lineage } = setStage();
-    const invariant = new BordersTold(lineage);
+    const invariant = new BridgeSessionsCheck(lineage);
     const cross = (path: string[]): number => {
       invariant.onSent(world, envelopeOf(CROSS, FRANCE_FRONT, US_FRONT, { path }));
       return invariant.violated;
@@ -336,7 +336,7 @@ describe('borders-told, of requests', () => {
 describe('borders-told, of peerings', () => {
   it('sees more requests let in than the last one allows', () => {
     const { world, lineage } = setStage();
-    const invariant = new BordersTold(lineage);
+    const invariant = new BridgeSessionsCheck(lineage);
     const { inward } = world.machines[FRANCE_FRONT].node.bridge!;
     Object.assign(world.peerings.signed[0], { maxInFlight: 1 });
     const take = (count: number, isNew: boolean): number => {
@@ -356,7 +356,7 @@ describe('borders-told, of peerings', () => {
 
   it('sees one refused as too many where there is room', () => {
     const { world, lineage } = setStage();
-    const invariant = new BordersTold(lineage);
+    const invariant = new BridgeSessionsCheck(lineage);
     Object.assign(world.peerings.signed[0], { maxInFlight: 1 });
     const refuse = (count: number, code: number, saysFirst = false): number => {
       const entries = () => Array.from({ length: count }, () => ({ asker: US_FRONT }));
@@ -387,7 +387,7 @@ describe('levels-earned', () => {
     Object.assign(world.machines[FRANCE_COMPUTE].spec, { attestedTrust: 1 });
     const parameters = { ...world.scenario.parameters, risePeerUs: 1 };
     Object.assign(world, { scenario: { ...world.scenario, parameters } });
-    const invariant = new LevelsEarned(lineage);
+    const invariant = new LevelEvidenceCheck(lineage);
     const say = (version: number, level: number): void => {
       const untilWallUs = WALL_EPOCH_US * 2;
       const vouch: Vouch = {
@@ -414,7 +414,7 @@ describe('levels-earned', () => {
 
   it('sees a node that does not say that it has taken a vouch back', () => {
     const { world, lineage } = setStage();
-    const invariant = new LevelsEarned(lineage);
+    const invariant = new LevelEvidenceCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const fromWallUs = WALL_EPOCH_US + world.nowUs + 5_000_000;
     const vouch = { voucher: FRANCE_FRONT, subject: FRANCE_COMPUTE, untilWallUs: WALL_EPOCH_US * 2 };
@@ -435,7 +435,7 @@ describe('levels-earned', () => {
 
   it('sees an index node count time in another way than it passes, and who is away as there', () => {
     const { world, lineage } = setStage();
-    const invariant = new LevelsEarned(lineage);
+    const invariant = new LevelEvidenceCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
     const book = (index.book = createStandingLog(0));
     const vouches = [{ subject: US_COMPUTE }] as unknown as Vouch[];
@@ -458,7 +458,7 @@ describe('levels-earned', () => {
 
   it('sees an index node keep to itself that a node is worth something else', () => {
     const { world, lineage } = setStage();
-    const invariant = new LevelsEarned(lineage);
+    const invariant = new LevelEvidenceCheck(lineage);
     const note = (code: number): void =>
       invariant.onNoted(
         world,

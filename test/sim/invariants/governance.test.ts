@@ -3,22 +3,22 @@ import { documentOf } from '../../../core/governance/documents/archive.ts';
 import { beginHeight } from '../../../core/governance/consensus/consensus.ts';
 import type { Decision, GovernanceDocument, Vote } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
-import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
 import { STORE } from '../../../core/schema/kinds.ts';
 import type { Seat } from '../../../core/governance/rules/rules.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
-import { DecisionsTold } from '../../../sim/invariants/governance/decision-gossip.ts';
-import { RulesFollowed } from '../../../sim/invariants/governance/charter-rules.ts';
-import { DocumentsKept } from '../../../sim/invariants/governance/document-persistence.ts';
-import { SeatsFilled } from '../../../sim/invariants/governance/council-seats.ts';
-import { TellersPrompt } from '../../../sim/invariants/governance/validator-liveness.ts';
-import { TellersTrue } from '../../../sim/invariants/governance/validator-safety.ts';
-import { BallotsCounted } from '../../../sim/invariants/governance/ballot-count.ts';
-import { DecisionsAct } from '../../../sim/invariants/governance/effective-settings.ts';
+import { DecisionGossipCheck } from '../../../sim/invariants/governance/decision-gossip.ts';
+import { CharterRulesCheck } from '../../../sim/invariants/governance/charter-rules.ts';
+import { DocumentPersistenceCheck } from '../../../sim/invariants/governance/document-persistence.ts';
+import { CouncilSeatsCheck } from '../../../sim/invariants/governance/council-seats.ts';
+import { ValidatorLivenessCheck } from '../../../sim/invariants/governance/validator-liveness.ts';
+import { ValidatorSafetyCheck } from '../../../sim/invariants/governance/validator-safety.ts';
+import { BallotCountCheck } from '../../../sim/invariants/governance/ballot-count.ts';
+import { EffectiveSettingsCheck } from '../../../sim/invariants/governance/effective-settings.ts';
 import { decisionsOf } from '../../../sim/invariants/governance/decision-logs.ts';
-import { ProtocolAgreed } from '../../../sim/invariants/governance/protocol-upgrade.ts';
-import { OneDecision } from '../../../sim/invariants/governance/agreement.ts';
+import { ProtocolUpgradeCheck } from '../../../sim/invariants/governance/protocol-upgrade.ts';
+import { DecisionAgreementCheck } from '../../../sim/invariants/governance/agreement.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
@@ -41,7 +41,7 @@ describe('promises of decisions', () => {
       const { chain } = archive;
       const look = (changes: Partial<typeof chain>): string => {
         archive.chain = { ...chain, ...changes };
-        const invariant = new RulesFollowed(new Lineage());
+        const invariant = new CharterRulesCheck(new Lineage());
         invariant.onTick(decided.world);
         archive.chain = chain;
         return invariant.breaches.map(({ what }) => what).join();
@@ -57,17 +57,17 @@ describe('promises of decisions', () => {
     it('decisions-told sees a node that does not give another what it lacks, or never compares', () => {
       const { world, held } = decided;
       const { chain, decisions } = held[0]!.archive;
-      const invariant = new DecisionsTold(new Lineage());
+      const invariant = new DecisionGossipCheck(new Lineage());
       const look = (): string | undefined => {
         invariant.onTick(world);
         return invariant.breaches.splice(0)[0]?.what;
       };
       const body = { chain: chain.id, step: 1, sum: '', entries: 1, names: [] };
       const ask = (): void =>
-        invariant.onHandled(world, { kind: GOVERNANCE_HELD, from: 1, to: 0, body } as never);
+        invariant.onHandled(world, { kind: GOVERNANCE_SYNC, from: 1, to: 0, body } as never);
       ask();
       const documents = decisions.map((decision) => documentOf({ decision }));
-      invariant.onSent(world, { kind: GOVERNANCE_TOLD, from: 0, to: 1, body: { documents } } as never);
+      invariant.onSent(world, { kind: GOVERNANCE_GOSSIP, from: 0, to: 1, body: { documents } } as never);
       expect(look()).to.equal(undefined);
       ask();
       expect(look()).to.equal('france/node-1 does not send france/node-2 all missing governance documents');
@@ -79,7 +79,7 @@ describe('promises of decisions', () => {
   it('one-decision sees two nodes with different ones in one place, unless that many have forgotten', () => {
     for (const losses of [0, 2]) {
       const { world, held } = setDecided();
-      const invariant = new OneDecision(new Lineage());
+      const invariant = new DecisionAgreementCheck(new Lineage());
       invariant.onTick(world);
       expect(invariant.violated).to.equal(0);
       expect(invariant.checked).to.be.greaterThan(0);
@@ -97,7 +97,7 @@ describe('promises of decisions', () => {
     const [{ entry, votes }] = decisions;
     const look = (changes: Partial<typeof entry>, isCast: boolean): string[] => {
       decisions[0] = { entry: { ...entry, ...changes }, votes };
-      const invariant = new BallotsCounted(new Lineage());
+      const invariant = new BallotCountCheck(new Lineage());
       const documents = entry.ballots.map((ballot) => ({ ballot }));
       if (isCast) invariant.onSent(world, { body: { documents } } as never);
       invariant.onTick(world);
@@ -117,7 +117,7 @@ describe('promises of decisions', () => {
     const [{ entry, votes }] = decisions;
     const look = (changes: Partial<typeof entry>, signed = votes): string[] => {
       decisions[0] = { entry: { ...entry, ...changes }, votes: signed };
-      const invariant = new BallotsCounted(new Lineage());
+      const invariant = new BallotCountCheck(new Lineage());
       invariant.onSent(world, { body: { documents: entry.ballots.map((ballot) => ({ ballot })) } } as never);
       invariant.onTick(world);
       return invariant.breaches.map(({ what }) => what.split(': ')[1]!);
@@ -157,7 +157,7 @@ describe('promises of decisions', () => {
     const [{ archive, signing }] = held as [Governance];
     const { chain } = archive;
     const [machine] = world.machines;
-    const invariant = new TellersTrue(new Lineage());
+    const invariant = new ValidatorSafetyCheck(new Lineage());
     const { operator } = chain.electorate.find(({ teller }) => teller === machine!.peer)!;
     const terms = { chain: chain.id, height: chain.height + 1, operator, signature: '' };
     const voteOf = (round: number, isPrecommit: boolean, entry: string): Vote => ({
@@ -220,7 +220,7 @@ describe('promises of decisions', () => {
     const look = (documents: readonly Partial<GovernanceDocument>[]): string[] => {
       archive.open.clear();
       documents.forEach((one, i) => archive.open.set(String(i), documentOf(one)));
-      const invariant = new TellersPrompt(new Lineage());
+      const invariant = new ValidatorLivenessCheck(new Lineage());
       for (let second = 0; second < 8; second++) {
         world.nowUs += SECOND_US;
         invariant.onTick(world);
@@ -246,7 +246,7 @@ describe('promises of decisions', () => {
     const { proposal, ballots } = archive.decisions[0]!.entry;
     const [ballot] = ballots;
     archive.open.set(ballot!.proposal, documentOf({ proposal }));
-    const invariant = new DocumentsKept(new Lineage());
+    const invariant = new DocumentPersistenceCheck(new Lineage());
     const tell = (): void => {
       const body = { documents: [documentOf({ ballot })] };
       invariant.onHandled(world, { from: 1, to: 0, body } as never);
@@ -273,7 +273,7 @@ describe('promises of decisions', () => {
     const { operator } = chain.electorate[0]!;
     const delegationOf = (version: number, signature: string) =>
       documentOf({ delegation: { chain: chain.id, operator, version, signature } as never });
-    const invariant = new DocumentsKept(new Lineage());
+    const invariant = new DocumentPersistenceCheck(new Lineage());
     invariant.onTick(world);
     const isMissedBeside = (...versions: number[]): boolean => {
       versions.forEach((version, i) => open.set(`delegation ${i}`, delegationOf(version, `kept ${i}`)));
@@ -311,7 +311,7 @@ describe('promises of decisions', () => {
         change: { ...changes[place]!, what: 13, name: `eu.${i + 1}@1` },
       }));
       for (const { archive: one } of held) one.chain = { ...archive.chain, effects };
-      const invariant = new SeatsFilled(new Lineage());
+      const invariant = new CouncilSeatsCheck(new Lineage());
       invariant.onTick(world);
       return invariant.breaches.map(({ what }) => what.replace('region eu ', ''));
     };
@@ -326,7 +326,7 @@ describe('promises of decisions', () => {
 
   it('decisions-act sees a node that goes by another number than was decided', () => {
     const { world } = setDecided();
-    const invariant = new DecisionsAct(new Lineage());
+    const invariant = new EffectiveSettingsCheck(new Lineage());
     const look = (): number => {
       invariant.onTick(world);
       world.nowUs += 3_000_000;
@@ -344,7 +344,7 @@ describe('promises of decisions', () => {
 
   it('decisions-act sees a node that does not go by what its operator has told it', () => {
     const { world } = setDecided();
-    const invariant = new DecisionsAct(new Lineage());
+    const invariant = new EffectiveSettingsCheck(new Lineage());
     const { node } = world.machines[1]!;
     const look = (value: number): string[] => {
       node.features = { ...node.features, settings: { changed: [{ name: 'gossipNodes', value }] } };
@@ -360,7 +360,7 @@ describe('promises of decisions', () => {
 
   it('protocol-agreed sees nodes that do something new too early, or not at all', () => {
     const { world } = simulate(load(PROTOCOL));
-    const invariant = new ProtocolAgreed(new Lineage());
+    const invariant = new ProtocolUpgradeCheck(new Lineage());
     const look = (): string[] => {
       invariant.onTick(world);
       world.nowUs += 5_000_000;

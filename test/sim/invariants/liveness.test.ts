@@ -3,25 +3,25 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
-import { unheardTestimony } from '../../../sim/checks/unmet-trust.ts';
+import { missingTestimony } from '../../../sim/checks/unmet-trust.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import { AdmissionsTold } from '../../../sim/invariants/membership/admission-protocol.ts';
-import { BordersTold } from '../../../sim/invariants/federation/bridge-sessions.ts';
+import { AdmissionProtocolCheck } from '../../../sim/invariants/membership/admission-protocol.ts';
+import { BridgeSessionsCheck } from '../../../sim/invariants/federation/bridge-sessions.ts';
 import { LEFT, updatesOf } from '../../../sim/invariants/support/node-conditions.ts';
-import { CountsTrue } from '../../../sim/invariants/runtime/counters/counters.ts';
-import { CrossingsTried } from '../../../sim/invariants/federation/bridge-retries.ts';
-import { DirectoriesCompared } from '../../../sim/invariants/discovery/directory-anti-entropy.ts';
+import { CountersCheck } from '../../../sim/invariants/runtime/counters/counters.ts';
+import { BridgeRetriesCheck } from '../../../sim/invariants/federation/bridge-retries.ts';
+import { DirectoryAntiEntropyCheck } from '../../../sim/invariants/discovery/directory-anti-entropy.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { LeavingDone } from '../../../sim/invariants/membership/graceful-leave.ts';
-import { LevelsDue } from '../../../sim/invariants/trust/level-assignment.ts';
-import { LostSought } from '../../../sim/invariants/membership/reconnection.ts';
-import { NewsTaken } from '../../../sim/invariants/membership/gossip.ts';
-import { OrdersFollowed } from '../../../sim/invariants/membership/join-and-leave.ts';
-import { PeeringsKept } from '../../../sim/invariants/federation/peering-updates.ts';
-import { RecalledTrue } from '../../../sim/invariants/discovery/lookup-cache.ts';
-import { RequestsRelayed } from '../../../sim/invariants/requests/forwarding.ts';
-import { SilencesTimed } from '../../../sim/invariants/requests/timeouts.ts';
-import { SuspicionsTimed } from '../../../sim/invariants/membership/suspicion-timeout.ts';
+import { GracefulLeaveCheck } from '../../../sim/invariants/membership/graceful-leave.ts';
+import { LevelAssignmentCheck } from '../../../sim/invariants/trust/level-assignment.ts';
+import { ReconnectionCheck } from '../../../sim/invariants/membership/reconnection.ts';
+import { MemberGossipCheck } from '../../../sim/invariants/membership/gossip.ts';
+import { JoinAndLeaveCheck } from '../../../sim/invariants/membership/join-and-leave.ts';
+import { PeeringUpdatesCheck } from '../../../sim/invariants/federation/peering-updates.ts';
+import { LookupCacheCheck } from '../../../sim/invariants/discovery/lookup-cache.ts';
+import { ForwardingCheck } from '../../../sim/invariants/requests/forwarding.ts';
+import { TimeoutsCheck } from '../../../sim/invariants/requests/timeouts.ts';
+import { SuspicionTimeoutCheck } from '../../../sim/invariants/membership/suspicion-timeout.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { Watcher } from '../../../sim/world/watcher.ts';
 import type { World } from '../../../sim/world/world.ts';
@@ -156,55 +156,59 @@ function goodbyes(most: number): Lie {
 }
 
 const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegExp])[] = [
-  [NewsTaken, { handled: saying(kinds.GOSSIP, later) }, /keeps an older state/],
-  [NewsTaken, unsaid(kinds.MEMBERS), /has a different member table but does not send it/],
-  [NewsTaken, unsaid(kinds.STORE), /does not store its member list/],
+  [MemberGossipCheck, { handled: saying(kinds.GOSSIP, later) }, /keeps an older state/],
+  [MemberGossipCheck, unsaid(kinds.MEMBERS), /has a different member table but does not send it/],
+  [MemberGossipCheck, unsaid(kinds.STORE), /does not store its member list/],
   [
-    CountsTrue,
+    CountersCheck,
     holding(DOOR, ({ membership }) => membership, { indexNodes: [] }),
     /omits a live member from its list of index nodes/,
   ],
   [
-    SuspicionsTimed,
+    SuspicionTimeoutCheck,
     holding(DOOR, (node) => node.membership?.suspicions[0], { dueUs: 999 * S }),
     /suspects .* µs instead of/,
   ],
-  [LostSought, { sent: (one) => (one.from === US_COMPUTE ? null : one) }, /is isolated but does not contact/],
   [
-    OrdersFollowed,
+    ReconnectionCheck,
+    { sent: (one) => (one.from === US_COMPUTE ? null : one) },
+    /is isolated but does not contact/,
+  ],
+  [
+    JoinAndLeaveCheck,
     holding(DOOR, (node) => node, { membership: null }),
     /has a valid admission but is not a member/,
   ],
   [
-    OrdersFollowed,
+    JoinAndLeaveCheck,
     holding(NEWCOMER, (node) => node.affiliation, { leaving: null }),
     /is told to leave but stays/,
   ],
-  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /left after only 0 of 4 goodbye messages/],
-  [LeavingDone, goodbyes(3), /left after only 3 of 4 goodbye messages/],
-  [AdmissionsTold, unsaid(kinds.JOINED), /has all signatures but does not admit france\/new/],
+  [GracefulLeaveCheck, unsaid(kinds.GOSSIP, kinds.ACK), /left after only 0 of 4 goodbye messages/],
+  [GracefulLeaveCheck, goodbyes(3), /left after only 3 of 4 goodbye messages/],
+  [AdmissionProtocolCheck, unsaid(kinds.JOINED), /has all signatures but does not admit france\/new/],
   [
-    DirectoriesCompared,
+    DirectoryAntiEntropyCheck,
     { handled: saying(kinds.DIRECTORY, () => ({ sums: [], wanted: [DOOR] })) },
     /does not send its entry for/,
   ],
-  [DirectoriesCompared, unsaid(kinds.DIRECTORY), /has a different directory but does not reply/],
+  [DirectoryAntiEntropyCheck, unsaid(kinds.DIRECTORY), /has a different directory but does not reply/],
   [
-    DirectoriesCompared,
+    DirectoryAntiEntropyCheck,
     {
       sent: (one) => ({ ...one, kind: kinds.TESTIMONY_SUM, body: { sum: 'the same', asks: 0 } }),
     },
     /has the same checksum for different testimonies/,
   ],
   [
-    LevelsDue,
+    LevelAssignmentCheck,
     holding(SECOND, (node) => node.index?.book?.earned.get(NEWCOMER), { level: 1 }),
     /it has earned 2/,
   ],
-  [LevelsDue, unsaid(kinds.LEVEL), /does not renew the trust level/],
-  [LevelsDue, unsaid(kinds.FOUND), /does not answer the lookup/],
+  [LevelAssignmentCheck, unsaid(kinds.LEVEL), /does not renew the trust level/],
+  [LevelAssignmentCheck, unsaid(kinds.FOUND), /does not answer the lookup/],
   [
-    BordersTold,
+    BridgeSessionsCheck,
     {
       sent: saying<kinds.ClusterNews>(kinds.CLUSTER_NEWS, ({ records }) => ({
         records: records.map((one) => ({ ...one, ageUs: one.ageUs || 5 })),
@@ -212,10 +216,10 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     },
     /its own cluster, as if it were second-hand/,
   ],
-  [PeeringsKept, unsaid(kinds.PEERING), /does not forward a peering update/],
-  [CrossingsTried, { sent: refusing }, /rejects a request that its peering allows/],
+  [PeeringUpdatesCheck, unsaid(kinds.PEERING), /does not forward a peering update/],
+  [BridgeRetriesCheck, { sent: refusing }, /rejects a request that its peering allows/],
   [
-    CrossingsTried,
+    BridgeRetriesCheck,
     {
       handled: saying<kinds.Cross>(kinds.CROSS, ({ want }) => ({
         want: { ...want, allowedRegions: ['americas'] },
@@ -224,16 +228,16 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     /without trying us-east\/front/,
   ],
   [
-    RequestsRelayed,
+    ForwardingCheck,
     { sent: saying<kinds.Cross>(kinds.CROSS, () => ({ priority: 1 })) },
     /with another priority/,
   ],
   [
-    RecalledTrue,
+    LookupCacheCheck,
     holding(DOOR, (node) => node.gateway?.searcher.searches.entries().at(-1), { bridges: [] }),
     /but omits france\/\w+/,
   ],
-  [SilencesTimed, { handled: () => null }, /keeps waiting for|times out .* after only/],
+  [TimeoutsCheck, { handled: () => null }, /keeps waiting for|times out .* after only/],
 ];
 
 describe('what nodes owe one another', () => {
@@ -259,9 +263,9 @@ describe('what nodes owe one another', () => {
   );
 
   it('an index node is to have heard each voucher, and all that its twin has', () => {
-    expect(unheardTestimony(world, world.machines)).to.deep.equal([]);
+    expect(missingTestimony(world, world.machines)).to.deep.equal([]);
     world.machines[FRONT].node.index!.book = null;
-    expect(unheardTestimony(world, world.machines)).to.deep.equal([
+    expect(missingTestimony(world, world.machines)).to.deep.equal([
       'france/front lacks the latest vouches or audits from france/compute',
       'france/front lacks the vouches of france/compute, which france/second has',
     ]);

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { SESSION } from '../../../core/schema/kinds.ts';
 import { createInvariants, INVARIANTS } from '../../../sim/invariants/all.ts';
-import { ClocksSteady } from '../../../sim/invariants/runtime/monotonic-clocks.ts';
-import { CutsRespected } from '../../../sim/invariants/runtime/partitions.ts';
-import { MessagesConserved } from '../../../sim/invariants/runtime/message-conservation.ts';
-import { TablesBounded } from '../../../sim/invariants/runtime/table-bounds.ts';
+import { MonotonicClocksCheck } from '../../../sim/invariants/runtime/monotonic-clocks.ts';
+import { PartitionsCheck } from '../../../sim/invariants/runtime/partitions.ts';
+import { MessageConservationCheck } from '../../../sim/invariants/runtime/message-conservation.ts';
+import { TableBoundsCheck } from '../../../sim/invariants/runtime/table-bounds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { Simulation } from '../../../sim/explore/simulate.ts';
 import { tinyScenario } from '../tiny-scenario.ts';
@@ -19,7 +19,7 @@ describe('the invariants', () => {
 
   it('tables-bounded sees a table beyond its bound', () => {
     const { world, lineage } = setStage();
-    const invariant = new TablesBounded(lineage);
+    const invariant = new TableBoundsCheck(lineage);
     invariant.onTick(world);
     expect(invariant.checked).to.be.greaterThan(8);
     expect(invariant.violated).to.equal(0);
@@ -43,7 +43,7 @@ describe('the invariants', () => {
 
   it('messages-conserved sees an envelope that vanished', () => {
     const { world, lineage } = setStage();
-    const invariant = new MessagesConserved(lineage);
+    const invariant = new MessageConservationCheck(lineage);
     invariant.onTick(world);
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     world.tally.handled[SESSION]--;
@@ -54,7 +54,7 @@ describe('the invariants', () => {
 
   it('clocks-steady sees a clock that goes back, one that runs away, and none that is set anew by a boot', () => {
     const { world, lineage } = setStage();
-    const invariant = new ClocksSteady(lineage);
+    const invariant = new MonotonicClocksCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
     const step = (passedUs: number, monoUs: number) => {
       world.nowUs += passedUs;
@@ -72,7 +72,7 @@ describe('the invariants', () => {
 
   it('cuts-respected sees what arrives later and was sent through a cut', () => {
     const { world, lineage } = setStage(tinyScenario());
-    const invariant = new CutsRespected(lineage);
+    const invariant = new PartitionsCheck(lineage);
     const [cut] = world.faults.counts;
     const session = said(world.users.requests[0], { kind: SESSION, from: FRANCE_FRONT, to: US_FRONT });
     const arrive = (event: number, cause: number) => {

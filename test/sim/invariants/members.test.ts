@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import { ALIVE, SUSPECT, type Member } from '../../../core/membership/member.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ACK, ANSWER, FIND, GOSSIP, NOTED, NOTE_DEAD, PING, RUN } from '../../../core/schema/kinds.ts';
-import { AdmissionHonoured } from '../../../sim/invariants/membership/admission.ts';
-import { IncarnationOwn } from '../../../sim/invariants/membership/incarnations.ts';
-import { NoFalseDeath } from '../../../sim/invariants/membership/false-death.ts';
+import { MemberAdmissionCheck } from '../../../sim/invariants/membership/admission.ts';
+import { IncarnationsCheck } from '../../../sim/invariants/membership/incarnations.ts';
+import { FalseDeathCheck } from '../../../sim/invariants/membership/false-death.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../../sim/checks/unmet.ts';
 import { Simulation } from '../../../sim/explore/simulate.ts';
@@ -34,7 +34,7 @@ describe('the invariants of membership', () => {
     const stranger = tinyNode('france/newcomer', 'france', 'eu/fr', ['compute']);
     const nodes = [...tinyScenario().nodes, { ...stranger, isAdmitted: false as const }];
     const { world } = new Simulation(tinyScenario({ faults: [], nodes }));
-    const invariant = new AdmissionHonoured(new Lineage());
+    const invariant = new MemberAdmissionCheck(new Lineage());
     for (const kind of [PING, FIND, RUN]) invariant.onHandled(world, envelopeOf(kind, 0, 1, {}));
     expect([invariant.checked, invariant.violated]).to.deep.equal([3, 0]);
     for (const kind of [PING, RUN]) invariant.onHandled(world, envelopeOf(kind, 0, 4, {}));
@@ -48,7 +48,7 @@ describe('the invariants of membership', () => {
 
   it('incarnation-own sees an incarnation that its subject never told', () => {
     const { world, lineage } = setStage();
-    const invariant = new IncarnationOwn(lineage);
+    const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 7));
     invariant.onSent(world, gossip(FRANCE_FRONT, FRANCE_COMPUTE, 7));
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
@@ -60,7 +60,7 @@ describe('the invariants of membership', () => {
 
   it('incarnation-own sees a member begin below what it has told, and one that is doubted and does not say otherwise', () => {
     const { world, lineage } = setStage();
-    const invariant = new IncarnationOwn(lineage);
+    const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 70_000));
     world.machines[FRANCE_COMPUTE].lives++;
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 70_001));
@@ -80,7 +80,7 @@ describe('the invariants of membership', () => {
 
   it('no-false-death sees a death out of nothing, and judges none that harm explains', () => {
     const { world, lineage } = setStage();
-    const invariant = new NoFalseDeath(lineage);
+    const invariant = new FalseDeathCheck(lineage);
     invariant.onTick(world);
     expect(invariant.checked).to.equal(4);
     world.machines[FRANCE_COMPUTE].pauses = 1;
@@ -88,7 +88,7 @@ describe('the invariants of membership', () => {
     world.machines[FRANCE_COMPUTE].pauses = 0;
     invariant.onNoted(world, death(FRANCE_FRONT, FRANCE_COMPUTE));
     expect(invariant.violated).to.equal(0);
-    const fresh = new NoFalseDeath(lineage);
+    const fresh = new FalseDeathCheck(lineage);
     fresh.onNoted(world, death(FRANCE_FRONT, FRANCE_COMPUTE));
     expect(fresh.breaches[0].what).to.equal(
       'france/front declares france/compute dead although it had no fault',

@@ -16,12 +16,12 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { DEADLINE_EXCEEDED } from '../../../core/schema/outcomes.ts';
-import { AlarmsKept } from '../../../sim/invariants/runtime/timers.ts';
-import { CountsTrue } from '../../../sim/invariants/runtime/counters/counters.ts';
+import { TimersCheck } from '../../../sim/invariants/runtime/timers.ts';
+import { CountersCheck } from '../../../sim/invariants/runtime/counters/counters.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { LostSought } from '../../../sim/invariants/membership/reconnection.ts';
-import { ProbesKept } from '../../../sim/invariants/membership/probing.ts';
-import { SuspicionsTimed } from '../../../sim/invariants/membership/suspicion-timeout.ts';
+import { ReconnectionCheck } from '../../../sim/invariants/membership/reconnection.ts';
+import { ProbingCheck } from '../../../sim/invariants/membership/probing.ts';
+import { SuspicionTimeoutCheck } from '../../../sim/invariants/membership/suspicion-timeout.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { envelopeOf } from '../../rig.ts';
 import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
@@ -39,7 +39,7 @@ describe('lost-sought', () => {
   it('sees a member that asks others who is there, and none of those whom it has lost', () => {
     const { world, lineage } = setStage();
     const { node } = world.machines[FRANCE_FRONT];
-    const invariant = new LostSought(lineage);
+    const invariant = new ReconnectionCheck(lineage);
     const violatedBy = (...asked: readonly number[]): number => {
       const before = invariant.violated;
       for (const to of asked) invariant.onSent(world, envelopeOf(FIND_MEMBERS, FRANCE_FRONT, to, {}));
@@ -62,14 +62,14 @@ describe('lost-sought', () => {
 
 describe('probes-kept', () => {
   /** A node begins to probe another. */
-  function probe(invariant: ProbesKept, world: World, n: number): void {
+  function probe(invariant: ProbingCheck, world: World, n: number): void {
     world.machines[FRANCE_FRONT].node.membership!.probe.n = n;
     invariant.onSent(world, { ...envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }), n });
   }
 
   it('sees a probe that is not answered at once, and a member that is not suspected though it was silent', () => {
     const { world, lineage } = setStage();
-    const invariant = new ProbesKept(lineage);
+    const invariant = new ProbingCheck(lineage);
     invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }));
     world.events++;
     probe(invariant, world, 1_001);
@@ -88,7 +88,7 @@ describe('probes-kept', () => {
   it('expects no answer of a node whose admission ran out just then, though it has been let in again since', () => {
     const { world, lineage } = setStage();
     const { node } = world.machines[FRANCE_COMPUTE];
-    const invariant = new ProbesKept(lineage);
+    const invariant = new ProbingCheck(lineage);
     invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }));
     node.membership = { ...node.membership! };
     world.events++;
@@ -101,7 +101,7 @@ describe('probes-kept', () => {
       const { world, lineage } = setStage();
       const { membership } = world.machines[FRANCE_FRONT].node;
       const { table } = membership!;
-      const invariant = new ProbesKept(lineage);
+      const invariant = new ProbingCheck(lineage);
       probe(invariant, world, 1_001);
       if (aloneUs !== null) {
         world.nowUs += aloneUs;
@@ -121,7 +121,7 @@ describe('probes-kept', () => {
     const { world, lineage } = setStage();
     const { table } = world.machines[FRANCE_FRONT].node.membership!;
     const probed = (): string[] => {
-      const invariant = new ProbesKept(lineage);
+      const invariant = new ProbingCheck(lineage);
       const body = { target: FRANCE_COMPUTE };
       const asked = envelopeOf(PING_REQ, FRANCE_COMPUTE, FRANCE_FRONT, body, { origin: FRANCE_COMPUTE });
       invariant.onHandled(world, asked);
@@ -142,7 +142,7 @@ describe('probes-kept', () => {
     ]) {
       const { world, lineage } = setStage();
       const { table } = world.machines[FRANCE_FRONT].node.membership!;
-      const invariant = new ProbesKept(lineage);
+      const invariant = new ProbingCheck(lineage);
       probe(invariant, world, 1_001);
       world.nowUs += afterUs;
       table.setState(1, world.identities.rank(FRANCE_COMPUTE), table.incarnationAt(1), SUSPECT);
@@ -157,7 +157,7 @@ describe('suspicions-timed', () => {
   it('sees a death too soon after the suspicion, and one of which nobody was told', () => {
     const dieAfter = (passedUs: number, tellsUs: number): string[] => {
       const { world, lineage } = setStage();
-      const invariant = new SuspicionsTimed(lineage);
+      const invariant = new SuspicionTimeoutCheck(lineage);
       invariant.onNoted(world, noted(NOTE_SUSPECTED, FRANCE_FRONT, FRANCE_COMPUTE, [FRANCE_FRONT]));
       const begunUs = world.nowUs;
       world.nowUs = begunUs + tellsUs;
@@ -178,7 +178,7 @@ describe('suspicions-timed', () => {
     );
     const { world, lineage } = setStage({ nodes: [...tinyScenario().nodes, ...members] });
     const dieBy = (accusers: number[]): string[] => {
-      const invariant = new SuspicionsTimed(lineage);
+      const invariant = new SuspicionTimeoutCheck(lineage);
       invariant.onNoted(world, noted(NOTE_SUSPECTED, 5, FRANCE_COMPUTE, [5]));
       invariant.onNoted(world, noted(NOTE_SUSPECTED, FRANCE_FRONT, FRANCE_COMPUTE, [FRANCE_FRONT]));
       invariant.onSent(
@@ -198,7 +198,7 @@ describe('suspicions-timed', () => {
 describe('counts-true', () => {
   it('sees a report that is not so, and a count that is not that of the entries', () => {
     const { world, lineage } = setStage();
-    const invariant = new CountsTrue(lineage);
+    const invariant = new CountersCheck(lineage);
     const { compute } = world.machines[FRANCE_COMPUTE].node;
     const load = {
       running: 0,
@@ -254,7 +254,7 @@ describe('counts-true', () => {
 
   it('sees names that are left out of what members compare', () => {
     const { world, lineage } = setStage();
-    const invariant = new CountsTrue(lineage);
+    const invariant = new CountersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const names = withName(nameSetOf([]), 'ab'.repeat(32));
     const compare = (sums: readonly number[]): number => {
@@ -269,7 +269,7 @@ describe('counts-true', () => {
 
   it('sees a request that is to be given up before it is due', () => {
     const { world, lineage } = setStage();
-    const invariant = new CountsTrue(lineage);
+    const invariant = new CountersCheck(lineage);
     const { searches } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
     const [silentAtUs, deadlineUs] = [world.nowUs + 1_000_000, world.nowUs + 9_000_000];
     const search = {
@@ -292,7 +292,7 @@ describe('counts-true', () => {
 describe('alarms-kept', () => {
   it('sees what is overdue at a node to which nothing happens', () => {
     const { world, lineage } = setStage();
-    const invariant = new AlarmsKept(lineage);
+    const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const pass = (): number => {
       world.nowUs += 3_000_000;
@@ -314,7 +314,7 @@ describe('alarms-kept', () => {
 
   it('sees a node that would sleep over what is due, and over the silence of whom it asks', () => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new AlarmsKept(lineage);
+    const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     invariant.onTick(world);
     expect(invariant.violated).to.equal(0);
@@ -336,7 +336,7 @@ describe('alarms-kept', () => {
 
   it('sees a duty for which a node has set itself no time', () => {
     const { world, lineage } = setStage();
-    const invariant = new AlarmsKept(lineage);
+    const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     node.membership!.nextProbeUs = Number.MAX_SAFE_INTEGER;
     world.nowUs += 3_000_000;

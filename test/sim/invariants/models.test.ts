@@ -19,14 +19,14 @@ import { refOfChunk } from '../../../core/models/local-copies.ts';
 import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { newsOf } from '../../publisher.ts';
 import { wipeDisk } from '../../../sim/devices/disk.ts';
-import { ContentsDeclared } from '../../../sim/invariants/runtime/content-references.ts';
+import { ContentReferencesCheck } from '../../../sim/invariants/runtime/content-references.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { CopiesAllowed } from '../../../sim/invariants/models/model-residency.ts';
-import { LastCopyKept } from '../../../sim/invariants/models/last-copy.ts';
-import { MemoryReserved } from '../../../sim/invariants/models/memory-limit.ts';
-import { ModelsRemembered } from '../../../sim/invariants/models/catalog-persistence.ts';
-import { ModelsWhole } from '../../../sim/invariants/models/integrity.ts';
-import { RevokedNotServed } from '../../../sim/invariants/models/revocation.ts';
+import { ModelResidencyCheck } from '../../../sim/invariants/models/model-residency.ts';
+import { LastCopyCheck } from '../../../sim/invariants/models/last-copy.ts';
+import { MemoryLimitCheck } from '../../../sim/invariants/models/memory-limit.ts';
+import { CatalogPersistenceCheck } from '../../../sim/invariants/models/catalog-persistence.ts';
+import { ModelIntegrityCheck } from '../../../sim/invariants/models/integrity.ts';
+import { ModelRevocationCheck } from '../../../sim/invariants/models/revocation.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
@@ -54,7 +54,7 @@ function inferOf(world: World, version: number, from = FIRST): Envelope {
 describe('models-whole', () => {
   it('is content with a version that is loaded from all its chunks, and runs', () => {
     const world = setWorld();
-    const invariant = new ModelsWhole(new Lineage());
+    const invariant = new ModelIntegrityCheck(new Lineage());
     invariant.onSent(world, loadOf(world, 1));
     invariant.onSent(world, inferOf(world, 1));
     expect(invariant).to.include({ checked: 2, violated: 0 });
@@ -62,7 +62,7 @@ describe('models-whole', () => {
 
   it('sees half a model loaded, false chunks, what nobody has published, and what was not loaded', () => {
     const world = setWorld();
-    const invariant = new ModelsWhole(new Lineage());
+    const invariant = new ModelIntegrityCheck(new Lineage());
     invariant.onSent(world, loadOf(world, 2));
     const lie = loadOf(world, 1);
     const body = lie.body as { chunks: { hash: string }[] };
@@ -84,7 +84,7 @@ describe('models-whole', () => {
 describe('models-remembered', () => {
   it('sees a node that goes by what its disk does not know', () => {
     const world = setWorld();
-    const invariant = new ModelsRemembered(new Lineage());
+    const invariant = new CatalogPersistenceCheck(new Lineage());
     const look = (seconds: number): void => {
       for (let i = 0; i < seconds; i++) {
         world.run(world.nowUs + 1e6);
@@ -105,7 +105,7 @@ describe('models-remembered', () => {
     expect(told(invariant)[1]).to.equal('france/second tries a version of m but has erased the previous one');
     Object.assign(currents.get('m')!, { isTrial: false, previous: '' });
     held.clear();
-    const other = new ModelsRemembered(new Lineage());
+    const other = new CatalogPersistenceCheck(new Lineage());
     for (let i = 0; i < 4; i++) other.onTick(world);
     expect(told(other).join()).to.match(/second differs from its disk about a version that it has erased/);
   });
@@ -114,7 +114,7 @@ describe('models-remembered', () => {
 describe('models-remembered, of what is told', () => {
   it('sees a node go by an older pointer, and miss a version, a withdrawal and a bad verdict', () => {
     const world = setWorld();
-    const invariant = new ModelsRemembered(new Lineage());
+    const invariant = new CatalogPersistenceCheck(new Lineage());
     const { registry } = world.machines[FIRST].node.models!;
     const published = world.library!.versionOf('m', 2);
     const tell = (news: Partial<ModelNews>): string => {
@@ -141,7 +141,7 @@ describe('models-remembered, of what is told', () => {
 describe('contents-declared, of models', () => {
   it('is content with chunks that are published, and with what an adversary says; sees others that somebody names', () => {
     const world = setWorld();
-    const invariant = new ContentsDeclared(new Lineage());
+    const invariant = new ContentReferencesCheck(new Lineage());
     const { id, entry, pages } = world.library!.versionOf('m', 2);
     const name = (hash: string): number => {
       const chunk = refOfChunk(entry, 0, 0, hash);
@@ -159,7 +159,7 @@ describe('contents-declared, of models', () => {
 describe('models-whole, of what is brought', () => {
   it('sees a chunk kept that its publisher has not signed', () => {
     const world = setWorld();
-    const invariant = new ModelsWhole(new Lineage());
+    const invariant = new ModelIntegrityCheck(new Lineage());
     const { id, pages } = world.library!.versionOf('m', 1);
     const { have } = world.machines[FIRST].node.models!.held.get(id)!.pages[0]!;
     const bring = (hash: string, wasThere = false): number => {
@@ -177,7 +177,7 @@ describe('models-whole, of what is brought', () => {
 describe('models-whole, of what is handed out', () => {
   it('sees another chunk, half a model offered, and a liar asked again', () => {
     const world = setWorld();
-    const invariant = new ModelsWhole(new Lineage());
+    const invariant = new ModelIntegrityCheck(new Lineage());
     const say = (kind: number, body: object): string => {
       const before = invariant.violated;
       invariant.onSent(world, said({ kind, from: FIRST, to: SECOND, body }));
@@ -210,7 +210,7 @@ describe('memory-reserved', () => {
   it('sees a model unloaded that is at work', () => {
     const world = setWorld();
     const { id } = world.library!.versionOf('m', 1);
-    const invariant = new MemoryReserved(new Lineage());
+    const invariant = new MemoryLimitCheck(new Lineage());
     const unload = (): number => {
       invariant.onSent(world, said({ kind: UNLOAD_MODEL, from: FIRST, body: { id } }));
       return invariant.violated;
@@ -223,7 +223,7 @@ describe('memory-reserved', () => {
 
   it('sees a version stay loaded that nothing runs', () => {
     const world = setWorld();
-    const invariant = new MemoryReserved(new Lineage());
+    const invariant = new MemoryLimitCheck(new Lineage());
     const { currents, loads } = world.machines[FIRST].node.models!;
     const look = (): number => {
       for (let i = 0; i < 5; i++) {
@@ -242,7 +242,7 @@ describe('memory-reserved', () => {
     const world = setWorld();
     const { id } = world.library!.versionOf('m', 1);
     for (const leaves of [false, true]) {
-      const invariant = new MemoryReserved(new Lineage());
+      const invariant = new MemoryLimitCheck(new Lineage());
       invariant.onSent(world, loadOf(world, 1));
       if (leaves)
         invariant.onHandled(
@@ -264,7 +264,7 @@ describe('copies-allowed', () => {
   };
   const judge = (from: number, to: number): Invariant => {
     const world = setWorld();
-    const invariant = new CopiesAllowed(new Lineage());
+    const invariant = new ModelResidencyCheck(new Lineage());
     invariant.onHandled(world, chunkOf(world, from, to));
     return invariant;
   };
@@ -290,7 +290,7 @@ describe('last-copy-kept', () => {
   it('sees the last copy of a promised region go, and nothing in one that goes before, or in a wiped disk', () => {
     const world = setWorld();
     const { id } = world.library!.versionOf('m', 1);
-    const invariant = new LastCopyKept(new Lineage());
+    const invariant = new LastCopyCheck(new Lineage());
     const remove = (node: number): void => {
       world.machines[node].platter.records.delete(`model/held/${id}/0`);
       invariant.onTick(world);
@@ -302,7 +302,7 @@ describe('last-copy-kept', () => {
     expect(told(invariant)[0]).to.match(/the last one is gone from france\/second/);
 
     const wiped = setWorld();
-    const other = new LastCopyKept(new Lineage());
+    const other = new LastCopyCheck(new Lineage());
     other.onTick(wiped);
     for (const machine of wiped.machines.slice(FIRST)) {
       wipeDisk(machine);
@@ -319,7 +319,7 @@ describe('revoked-not-served', () => {
     const published = world.library!.versionOf('m', 1);
     const withdrawal = world.library!.withdraw(published, 2 ** 40 + 10e6);
     world.rollouts.withdrawn.set(published.id, 10e6);
-    const invariant = new RevokedNotServed(new Lineage());
+    const invariant = new ModelRevocationCheck(new Lineage());
     invariant.onHandled(
       world,
       said({ kind: MODEL_NEWS, to: FIRST, body: newsOf({ withdrawals: [withdrawal] }) }),

@@ -1,29 +1,29 @@
 import { expect } from 'chai';
 import type { LedgerDocument, Spending, Tariff, Use } from '../../../core/economy/ledger/documents.ts';
 import {
-  LEDGER_ASKED,
-  LEDGER_BROUGHT,
+  LEDGER_QUERY,
+  LEDGER_SUBMIT,
   LEDGER_PAGE,
-  LEDGER_TAKEN,
+  LEDGER_SUBMITTED,
 } from '../../../core/economy/ledger/ledger.ts';
-import { LEDGER_HELD } from '../../../core/economy/ledger/gossip.ts';
+import { LEDGER_SYNC } from '../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import type { Usage } from '../../../core/economy/usage/state.ts';
-import { USES_HELD } from '../../../core/economy/usage/replication.ts';
+import { USES_ACK } from '../../../core/economy/usage/replication.ts';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
 import { ASK, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
-import { unspreadMoney } from '../../../sim/checks/unmet-money.ts';
+import { missingLedgerEntries } from '../../../sim/checks/unmet-money.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { LedgerShown } from '../../../sim/invariants/economy/ledger/visibility.ts';
-import { LedgersCompared } from '../../../sim/invariants/economy/ledger/anti-entropy.ts';
-import { MoneyCopied } from '../../../sim/invariants/economy/ledger/replication.ts';
-import { MoneyEntered } from '../../../sim/invariants/economy/ledger/document-validation.ts';
-import { MoneyStored } from '../../../sim/invariants/economy/ledger/persistence.ts';
-import { PrioritiesTrue } from '../../../sim/invariants/economy/usage/priority-assignment.ts';
+import { LedgerVisibilityCheck } from '../../../sim/invariants/economy/ledger/visibility.ts';
+import { LedgerAntiEntropyCheck } from '../../../sim/invariants/economy/ledger/anti-entropy.ts';
+import { LedgerReplicationCheck } from '../../../sim/invariants/economy/ledger/replication.ts';
+import { LedgerDocumentValidationCheck } from '../../../sim/invariants/economy/ledger/document-validation.ts';
+import { LedgerPersistenceCheck } from '../../../sim/invariants/economy/ledger/persistence.ts';
+import { PriorityAssignmentCheck } from '../../../sim/invariants/economy/usage/priority-assignment.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { load, TOWN } from '../scenario-text.ts';
@@ -43,7 +43,7 @@ const heard: Envelope[] = [];
 
 function run(): World {
   const onSent = (_: World, envelope: Envelope): void => {
-    if ([RECEIPT, LEDGER_BROUGHT, LEDGER_TAKEN].includes(envelope.kind))
+    if ([RECEIPT, LEDGER_SUBMIT, LEDGER_SUBMITTED].includes(envelope.kind))
       heard.push(copyEnvelope(envelope, new Envelope()));
   };
   const simulation = simulate(load(STORY), { watchers: [{ onSent }] });
@@ -70,12 +70,12 @@ describe('what is promised about money', () => {
     const nothing = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
     let n = 0;
     const bring = (document: Partial<LedgerDocument>, fault: string): Invariant => {
-      const invariant = new MoneyEntered(new Lineage());
+      const invariant = new LedgerDocumentValidationCheck(new Lineage());
       const fields = { origin: 99, n: ++n, from: 99, to: first.peer };
       const say = (kind: number, body: object, way: object): Envelope =>
         Object.assign(new Envelope(), fields, { kind, body }, way);
-      invariant.onHandled(world, say(LEDGER_BROUGHT, { documents: [{ ...nothing, ...document }] }, {}));
-      invariant.onSent(world, say(LEDGER_TAKEN, { faults: [fault] }, { from: first.peer, to: 99 }));
+      invariant.onHandled(world, say(LEDGER_SUBMIT, { documents: [{ ...nothing, ...document }] }, {}));
+      invariant.onSent(world, say(LEDGER_SUBMITTED, { faults: [fault] }, { from: first.peer, to: 99 }));
       return invariant;
     };
     expect(bring({ tariff }, '').violated).to.equal(0);
@@ -116,8 +116,8 @@ describe('what is promised about money', () => {
     const all = [...ledgerOf(first).documents.values()];
     const own = all.filter((one) => one.tariff !== null || one.subscription?.subscriber === user);
     const show = (reader: number, documents: LedgerDocument[]): Invariant => {
-      const invariant = new LedgerShown(new Lineage());
-      invariant.onHandled(world, said(request, { kind: LEDGER_ASKED, to: first.peer, body: { after: '' } }));
+      const invariant = new LedgerVisibilityCheck(new Lineage());
+      invariant.onHandled(world, said(request, { kind: LEDGER_QUERY, to: first.peer, body: { after: '' } }));
       invariant.onSent(
         world,
         said(request, { kind: LEDGER_PAGE, from: first.peer, to: reader, body: { documents, next: null } }),
@@ -133,9 +133,9 @@ describe('what is promised about money', () => {
 
   it('ledgers-compared sees a member that is silent though another has more, or names what it lacks', () => {
     const compare = (held: object, isAnswered: boolean): Invariant => {
-      const invariant = new LedgersCompared(new Lineage());
+      const invariant = new LedgerAntiEntropyCheck(new Lineage());
       const say = (from: Machine, to: Machine, body: object): Envelope =>
-        Object.assign(new Envelope(), { kind: LEDGER_HELD, from: from.peer, to: to.peer, body });
+        Object.assign(new Envelope(), { kind: LEDGER_SYNC, from: from.peer, to: to.peer, body });
       const told = say(first, second, held);
       invariant.onSent(world, told);
       invariant.onHandled(world, told);
@@ -157,7 +157,7 @@ describe('what is promised about money', () => {
   });
 
   it('money-stored sees what a node knows and has on no disk, and a disk that has something else', () => {
-    const judge = (invariant: Invariant = new MoneyStored(new Lineage())): Invariant => {
+    const judge = (invariant: Invariant = new LedgerPersistenceCheck(new Lineage())): Invariant => {
       for (let i = 0; i < 60; i++) invariant.onTick!({ ...world, nowUs: i * 1e6 } as World);
       return invariant;
     };
@@ -184,7 +184,7 @@ describe('what is promised about money', () => {
     const other = by === first ? second : first;
     const { id } = receipt.body as Use;
     const judge = (): Invariant => {
-      const invariant = new MoneyCopied(new Lineage());
+      const invariant = new LedgerReplicationCheck(new Lineage());
       invariant.onSent(world, receipt);
       invariant.onTick(world);
       return invariant;
@@ -196,8 +196,8 @@ describe('what is promised about money', () => {
     usageOf(by).fresh.set(id, { use: receipt.body as Use, heldBy: [] });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
-    const told = new MoneyCopied(new Lineage());
-    told.onSent(world, { kind: USES_HELD, from: other.peer, body: { uses: [{ id }] } } as never);
+    const told = new LedgerReplicationCheck(new Lineage());
+    told.onSent(world, { kind: USES_ACK, from: other.peer, body: { uses: [{ id }] } } as never);
     expectToSee(told, /acknowledges a usage record that is not on its disk$/);
     other.platter.records.set(`usage/${id}`, record);
     const { features } = by.node;
@@ -223,7 +223,7 @@ describe('what is promised about money', () => {
     const machine = world.machines[from]!;
     const account = usageOf(machine).accounts.get(to)!;
     const judge = (priority: number): Invariant => {
-      const invariant = new PrioritiesTrue(new Lineage());
+      const invariant = new PriorityAssignmentCheck(new Lineage());
       const fields = { from: machine.peer, to: machine.peer };
       const stepper = { clockOf: () => ({ wallUs: (asked.body as Use).wallUs }) };
       invariant.onHandled(
@@ -249,11 +249,11 @@ describe('what is promised about money', () => {
   });
 
   it('is owed that each member has all that operators have signed', () => {
-    expect(unspreadMoney(world, world.machines)).to.deep.equal([]);
+    expect(missingLedgerEntries(world, world.machines)).to.deep.equal([]);
     const { documents } = ledgerOf(second);
     const [[name, document]] = [...documents] as [[string, LedgerDocument]];
     documents.delete(name);
-    expect(unspreadMoney(world, world.machines)).to.deep.equal([
+    expect(missingLedgerEntries(world, world.machines)).to.deep.equal([
       `${second.spec.name} lacks ledger document ${name.slice(0, 12)}`,
     ]);
     documents.set(name, document);

@@ -19,12 +19,12 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
-import { AdmissionHonoured } from '../../../sim/invariants/membership/admission.ts';
-import { AdmissionsTold } from '../../../sim/invariants/membership/admission-protocol.ts';
+import { MemberAdmissionCheck } from '../../../sim/invariants/membership/admission.ts';
+import { AdmissionProtocolCheck } from '../../../sim/invariants/membership/admission-protocol.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { LeavingDone } from '../../../sim/invariants/membership/graceful-leave.ts';
-import { PeeringsKept } from '../../../sim/invariants/federation/peering-updates.ts';
-import { RatesKept } from '../../../sim/invariants/runtime/rate-limits.ts';
+import { GracefulLeaveCheck } from '../../../sim/invariants/membership/graceful-leave.ts';
+import { PeeringUpdatesCheck } from '../../../sim/invariants/federation/peering-updates.ts';
+import { RateLimitsCheck } from '../../../sim/invariants/runtime/rate-limits.ts';
 import { missingExports } from '../../../sim/checks/unmet-exports.ts';
 import { envelopeOf } from '../../rig.ts';
 import { tinyScenario } from '../tiny-scenario.ts';
@@ -38,7 +38,7 @@ describe('the invariants of what operators have settled', () => {
       node.name === 'france/compute' ? { ...node, attestedTrust: 2 } : node,
     );
     const { world, lineage, worldly } = setStage({ nodes });
-    const invariant = new RatesKept(lineage);
+    const invariant = new RateLimitsCheck(lineage);
     const ask = (n: number, kind: number): void => {
       world.events++;
       const spec = { ...worldly.want, minTrust: 2 };
@@ -67,7 +67,7 @@ describe('the invariants of what operators have settled', () => {
       operators: { count: 1, threshold: 1, termUs: 600_000_000 },
     }));
     const { world, lineage } = setStage({ clusters });
-    const invariant = new AdmissionsTold(lineage);
+    const invariant = new AdmissionProtocolCheck(lineage);
     const operator = world.operators.operatorOf(world.machines[FRANCE_FRONT]);
     const untilWallUs = world.stepper.clockOf(world.machines[FRANCE_FRONT]).wallUs + 600_000_000;
     const body = { ticket: 't', sponsor: FRANCE_FRONT, terms: { subject: FRANCE_COMPUTE, untilWallUs } };
@@ -105,7 +105,7 @@ describe('the invariants of what operators have settled', () => {
     const { world, lineage, worldly } = setStage();
     const machine = world.machines[US_FRONT];
     const { agreements, sessions } = machine.node.bridge!;
-    const invariant = new PeeringsKept(lineage);
+    const invariant = new PeeringUpdatesCheck(lineage);
     const cross = (): number => {
       const body = { want: worldly.want, path: ['france'], waitUs: null };
       invariant.onHandled(world, said(worldly, { kind: CROSS, from: FRANCE_FRONT, to: US_FRONT, body }));
@@ -148,7 +148,7 @@ describe('the invariants of what operators have settled', () => {
     const { world, lineage } = setStage();
     const machine = world.machines[US_FRONT];
     const [held] = machine.node.bridge!.agreements.held.values();
-    const invariant = new PeeringsKept(lineage);
+    const invariant = new PeeringUpdatesCheck(lineage);
     const hold = (before: number, after: number): number => {
       const of = (version: number) => ({ ...held.peering, version });
       held.peering = of(before);
@@ -164,7 +164,7 @@ describe('the invariants of what operators have settled', () => {
 
   it('admission-honoured sees admissions that begin too late or lack signatures, and members taken for strangers', () => {
     const { world, lineage } = setStage();
-    const invariant = new AdmissionHonoured(lineage);
+    const invariant = new MemberAdmissionCheck(lineage);
     const send = (kind: number, body: object): number => {
       invariant.onSent(world, envelopeOf(kind, FRANCE_FRONT, FRANCE_COMPUTE, body));
       return invariant.violated;
@@ -199,7 +199,7 @@ describe('the invariants of what operators have settled', () => {
 
   it('leaving-done sees a node that goes before its time, with requests that it holds', () => {
     const { world, lineage } = setStage();
-    const invariant = new LeavingDone(lineage);
+    const invariant = new GracefulLeaveCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];
     const leaveWith = (jobs: number, afterUs: number): string[] => {
       node.affiliation = null;

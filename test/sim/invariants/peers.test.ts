@@ -17,9 +17,9 @@ import {
   type Noted,
 } from '../../../core/schema/kinds.ts';
 import type { Target } from '../../../core/requests/breaker.ts';
-import { BreakersTrue } from '../../../sim/invariants/requests/breaker-state.ts';
-import { DirectoriesJoined } from '../../../sim/invariants/discovery/directory-merge.ts';
-import { ServicesTimed } from '../../../sim/invariants/requests/service-time-estimate.ts';
+import { BreakerTransitionsCheck } from '../../../sim/invariants/requests/breaker-state.ts';
+import { DirectoryMergeCheck } from '../../../sim/invariants/discovery/directory-merge.ts';
+import { ServiceTimeEstimateCheck } from '../../../sim/invariants/requests/service-time-estimate.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
 import { envelopeOf } from '../../rig.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from './stage.ts';
@@ -33,7 +33,7 @@ describe('the invariants of peers', () => {
   it('breakers-true sees failures that eject nobody, one that is ejected for too short, and silence forgiven', () => {
     const { world, lineage } = stage;
     const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
-    const invariant = new BreakersTrue(lineage);
+    const invariant = new BreakerTransitionsCheck(lineage);
     const target: Target = {
       ...{ rttUs: 0, failures: 2, ejections: 0, ejectedUntilUs: 0, isOnTrial: false, lastAskedUs: 0 },
     };
@@ -96,7 +96,7 @@ describe('the invariants of peers', () => {
     targets.set(US_COMPUTE, {
       ...{ rttUs: 0, failures: 3, ejections: 1, ejectedUntilUs, isOnTrial: false, lastAskedUs: 0 },
     });
-    const invariant = new BreakersTrue(lineage);
+    const invariant = new BreakerTransitionsCheck(lineage);
     const run = said(worldly, { kind: RUN, from: FRANCE_FRONT, to: US_COMPUTE });
     invariant.onSent(world, run);
     expect(told(invariant)).to.deep.equal([
@@ -113,7 +113,7 @@ describe('the invariants of peers', () => {
     const { world, lineage } = stage;
     const machine = world.machines[FRANCE_FRONT];
     const { manifest, version } = machine.node.index!.directory.get(FRANCE_COMPUTE)!;
-    const invariant = new DirectoriesJoined(lineage);
+    const invariant = new DirectoryMergeCheck(lineage);
     const bring = (later: number): string[] => {
       const announced = { manifest, version: { ...version, version: version.version + later } };
       const rows = [{ announced, load: null, ageUs: 0, hopsLeft: 0 }];
@@ -130,7 +130,7 @@ describe('the invariants of peers', () => {
     const machine = world.machines[FRANCE_FRONT];
     const { directory } = machine.node.index!;
     const { manifest, version } = directory.get(FRANCE_COMPUTE)!;
-    const invariant = new DirectoriesJoined(lineage);
+    const invariant = new DirectoryMergeCheck(lineage);
     const beat = (later: number, isAsked: boolean): string[] => {
       const body = { version: { ...version, version: version.version + later } };
       invariant.onHandled(world, envelopeOf(BEAT, FRANCE_COMPUTE, FRANCE_FRONT, body));
@@ -153,7 +153,7 @@ describe('the invariants of peers', () => {
     const machine = world.machines[FRANCE_FRONT];
     const { directory, pending } = machine.node.index!;
     machine.node.membership!.indexNodes.push(FRANCE_COMPUTE);
-    const invariant = new DirectoriesJoined(lineage);
+    const invariant = new DirectoryMergeCheck(lineage);
     const announce = (isPassedOn: boolean): string[] => {
       const before = directory.at(directory.slotOf(FRANCE_COMPUTE));
       const version = { ...before.version, version: before.version.version + 1 };
@@ -173,7 +173,7 @@ describe('the invariants of peers', () => {
 
   it('services-timed sees a job that is said to take longer than any has taken', () => {
     const { world, lineage } = setStage();
-    const invariant = new ServicesTimed(lineage);
+    const invariant = new ServiceTimeEstimateCheck(lineage);
     const { compute } = world.machines[FRANCE_COMPUTE].node;
     const job = { from: FRANCE_COMPUTE, to: FRANCE_COMPUTE, n: 900 };
     invariant.onSent(world, Object.assign(new Envelope(), { ...job, kind: INFER, body: {} }));

@@ -16,17 +16,17 @@ import {
 } from '../../../core/schema/kinds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import { OwnersAdvised } from '../../../sim/invariants/pods/replication/owner-errors.ts';
-import { PrimariesFound } from '../../../sim/invariants/pods/replication/primary-routing.ts';
+import { OwnerErrorsCheck } from '../../../sim/invariants/pods/replication/owner-errors.ts';
+import { PrimaryRoutingCheck } from '../../../sim/invariants/pods/replication/primary-routing.ts';
 import { podScenario } from '../pod-scenario.ts';
 import { DISK } from '../../../core/kernel/peers.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
-import { misplacedCopies } from '../../../sim/checks/unmet-pods.ts';
-import { DeletionsConfirmed } from '../../../sim/invariants/pods/policy/deletion-protocol.ts';
+import { misplacedReplicas } from '../../../sim/checks/unmet-pods.ts';
+import { DeletionProtocolCheck } from '../../../sim/invariants/pods/policy/deletion-protocol.ts';
 import { copyOn } from '../../../sim/invariants/pods/replication/record-order.ts';
-import { PodsGuarded } from '../../../sim/invariants/pods/policy/policy-enforcement.ts';
-import { PodsTold } from '../../../sim/invariants/pods/access/read-results.ts';
-import { UsesPrivate } from '../../../sim/invariants/pods/access/usage-privacy.ts';
+import { PolicyEnforcementCheck } from '../../../sim/invariants/pods/policy/policy-enforcement.ts';
+import { ReadResultsCheck } from '../../../sim/invariants/pods/access/read-results.ts';
+import { UsagePrivacyCheck } from '../../../sim/invariants/pods/access/usage-privacy.ts';
 
 const FRONT = 0;
 const HOSTS = [1, 2, 3];
@@ -47,7 +47,7 @@ function setPod() {
   };
   /** A gateway begins to look for a host. */
   const ask = () => {
-    const invariant = new OwnersAdvised(new Lineage());
+    const invariant = new OwnerErrorsCheck(new Lineage());
     let attempt = 0;
     const question = (host: number): void =>
       invariant.onSent(world, say(POD_WRITE, FRONT, host, { timeLeftUs: 9_000_000 }, ++attempt));
@@ -69,7 +69,7 @@ describe('promises to owners while hosts are down or full', () => {
   it('primaries-found sees hosts that refer to one another, or to one that is down', () => {
     const { world, say } = setPod();
     const refuse = (...hosts: number[]): string => {
-      const invariant = new PrimariesFound(new Lineage());
+      const invariant = new PrimaryRoutingCheck(new Lineage());
       for (const host of hosts)
         invariant.onSent(world, say(REFUSED, host, FRONT, { code: NO_CAPABLE_NODE, retryAfterUs: 0 }));
       expect(invariant.checked).to.equal(hosts.length);
@@ -178,7 +178,7 @@ describe('promises to owners where nothing is amiss', () => {
     const [last] = copy.versions;
     const { body } = world.podOwners.requestOf({ origin: pod.owner, originBoot: 0, n: last.n })!;
     const write = (n: number, notAfterWallUs: number): string => {
-      const invariant = new PodsGuarded(new Lineage());
+      const invariant = new PolicyEnforcementCheck(new Lineage());
       invariant.onHandled(
         world,
         Object.assign(say(POD_WRITE, FRONT, 1, { ...(body as object), notAfterWallUs }), { n }),
@@ -192,7 +192,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(write(901, 0)).to.match(/host-1 accepts an expired write/);
     expect(write(last.n, 2 ** 52)).to.match(/host-1 accepts a write a second time/);
     const offer = (host: number): string => {
-      const invariant = new PodsGuarded(new Lineage());
+      const invariant = new PolicyEnforcementCheck(new Lineage());
       invariant.onHandled(world, say(POD_OFFER, 1, host, { pod: pod.id }));
       invariant.onSent(world, say(POD_KEPT, host, 1, { pod: pod.id, keeping: 0 }));
       return told(invariant);
@@ -204,7 +204,7 @@ describe('promises to owners where nothing is amiss', () => {
   it('pods-guarded sees a copy brought to a host that is not trusted enough for it', () => {
     const { world, pod, say } = stage;
     const bring = (attestedTrust: number): string => {
-      const invariant = new PodsGuarded(new Lineage());
+      const invariant = new PolicyEnforcementCheck(new Lineage());
       Object.assign(world.machines[2].spec, { attestedTrust });
       const copy = copyOn(world.machines[1], pod.id);
       invariant.onSent(world, say(POD_COPY, 1, 2, { policy: pod.policies[0].document, copy }));
@@ -219,7 +219,7 @@ describe('promises to owners where nothing is amiss', () => {
   it('deletions-confirmed sees a certificate without the word of a host, or with that of its last life', () => {
     const { world, pod, say } = stage;
     const { node } = world.machines[1];
-    const invariant = new DeletionsConfirmed(new Lineage());
+    const invariant = new DeletionProtocolCheck(new Lineage());
     const certify = (): number => {
       const body = { pod: pod.id, by: 1, isCertified: true, missing: [], atWallUs: 2 ** 52 };
       invariant.onSent(world, say(POD_DELETED, 1, FRONT, body));
@@ -245,7 +245,7 @@ describe('promises to owners where nothing is amiss', () => {
   it('deletions-confirmed sees a pod host forgotten, and one that a gateway does not name', () => {
     const { world, pod, say } = stage;
     const judge = (hosts: number[]): string => {
-      const invariant = new DeletionsConfirmed(new Lineage());
+      const invariant = new DeletionProtocolCheck(new Lineage());
       invariant.onSent(
         world,
         say(STORE, 1, DISK, { writes: [{ key: 'pods', record: { circle: { hosts } } }] }),
@@ -264,7 +264,7 @@ describe('promises to owners where nothing is amiss', () => {
     const { world, pod, say } = stage;
     const [last] = copyOn(world.machines[1], pod.id)!.versions;
     const show = (hash: string): string => {
-      const invariant = new PodsTold(new Lineage());
+      const invariant = new ReadResultsCheck(new Lineage());
       const copy = { versions: [{ ...last, content: { ...last.content, hash } }] };
       invariant.onSent(world, say(POD_FOUND, FRONT, pod.owner, { copy, keys: [] }));
       return told(invariant);
@@ -277,7 +277,7 @@ describe('promises to owners where nothing is amiss', () => {
     const { world, pod, say } = stage;
     const read = pod.requests.find(({ act }) => act === 'read')!;
     const refuse = (code: number, isConsented: boolean): string => {
-      const invariant = new UsesPrivate(new Lineage());
+      const invariant = new UsagePrivacyCheck(new Lineage());
       Object.assign(read, { isConsented });
       invariant.onSent(world, Object.assign(say(REFUSED, 1, FRONT, { code }), { n: read.n }));
       return told(invariant);
@@ -290,9 +290,9 @@ describe('promises to owners where nothing is amiss', () => {
     const { world, pod } = stage;
     const key = `pod/${pod.id}`;
     const { records } = world.machines[ABROAD].platter;
-    expect(misplacedCopies(world, world.machines)).to.deep.equal([]);
+    expect(misplacedReplicas(world, world.machines)).to.deep.equal([]);
     records.set(key, world.machines[1].platter.records.get(key)!);
-    expect(misplacedCopies(world, world.machines).join()).to.match(
+    expect(misplacedReplicas(world, world.machines).join()).to.match(
       /is still stored on france\/abroad, which its policy forbids/,
     );
     records.delete(key);

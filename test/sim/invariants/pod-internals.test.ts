@@ -23,13 +23,13 @@ import {
   STORE,
 } from '../../../core/schema/kinds.ts';
 import type { PodCopy, PodMetadata } from '../../../core/schema/pod-records.ts';
-import { LeasesHeld } from '../../../sim/invariants/pods/policy/policy-lease.ts';
-import { PodsConfirmed } from '../../../sim/invariants/pods/replication/acknowledgements.ts';
-import { PodsKept } from '../../../sim/invariants/pods/replication/record-merge.ts';
-import { PodsKnown } from '../../../sim/invariants/pods/replication/host-state.ts';
-import { PodsTold } from '../../../sim/invariants/pods/access/read-results.ts';
-import { RefusalsDefinite } from '../../../sim/invariants/pods/replication/rejected-writes.ts';
-import { UsesAwaited } from '../../../sim/invariants/pods/access/revocation-delay.ts';
+import { PolicyLeaseCheck } from '../../../sim/invariants/pods/policy/policy-lease.ts';
+import { PodAcknowledgementsCheck } from '../../../sim/invariants/pods/replication/acknowledgements.ts';
+import { RecordMergeCheck } from '../../../sim/invariants/pods/replication/record-merge.ts';
+import { PodHostStateCheck } from '../../../sim/invariants/pods/replication/host-state.ts';
+import { ReadResultsCheck } from '../../../sim/invariants/pods/access/read-results.ts';
+import { RejectedWritesCheck } from '../../../sim/invariants/pods/replication/rejected-writes.ts';
+import { RevocationDelayCheck } from '../../../sim/invariants/pods/access/revocation-delay.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { podScenario } from '../pod-scenario.ts';
@@ -61,7 +61,7 @@ describe('local promises of pod hosts', () => {
   it('pods-kept sees a write, a policy and the only copy go', () => {
     const { world, pod, key, copy, policies, recordsOf, store } = setPod();
     const judge = (writes: object[]): string => {
-      const invariant = new PodsKept(new Lineage());
+      const invariant = new RecordMergeCheck(new Lineage());
       invariant.onSent(world, store(1, writes));
       expect(invariant.checked).to.be.above(0);
       return told(invariant);
@@ -100,7 +100,7 @@ describe('local promises of pod hosts', () => {
     const part = (...counts: [string, number][]): string => {
       const spent = counts.map(([under, uses]) => ({ under, host: 1, epoch, uses }));
       const past = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions: [], spent } as never } });
-      const invariant = new PodsKept(new Lineage());
+      const invariant = new RecordMergeCheck(new Lineage());
       invariant.onSent(
         world,
         store(1, [
@@ -122,7 +122,7 @@ describe('local promises of pod hosts', () => {
   it('pods-kept sees a write that nobody has said, one that was said otherwise, two under one number, and a gap', () => {
     const { world, pod, key, copy, last, put, store } = setPod();
     const judge = (changed: object, before: object[] = []): string => {
-      const invariant = new PodsKept(new Lineage());
+      const invariant = new RecordMergeCheck(new Lineage());
       put(1, { versions: before as never });
       // It lets go of what it had, and takes it again.
       if (before.length > 0) invariant.onSent(world, store(1, [{ key, record: null }]));
@@ -146,7 +146,7 @@ describe('local promises of pod hosts', () => {
 
   it('pods-kept sees a write made after it was refused, unless it was asked for again', () => {
     const { world, pod, key, copy, last, put, say, store } = setPod();
-    const invariant = new PodsKept(new Lineage());
+    const invariant = new RecordMergeCheck(new Lineage());
     const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
     const write = (): number => {
       put(1, { versions: [] });
@@ -176,7 +176,7 @@ describe('local promises of pod hosts', () => {
       const metadata = { ...policies, policy: { ...policy!, terms } } as PodMetadata;
       recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: metadata }));
       world.machines[1].node.pods!.entries.get(pod.id)!.law = metadata;
-      const invariant = new PodsKept(new Lineage());
+      const invariant = new RecordMergeCheck(new Lineage());
       const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions: [next] } as never } });
       invariant.onSent(world, store(1, [{ key, record }]));
       return told(invariant);
@@ -187,7 +187,7 @@ describe('local promises of pod hosts', () => {
 
   it('pods-confirmed sees who says to keep, or to know, what is not on its disk', () => {
     const { world, pod, copy, policies, put, recordsOf, say } = setPod();
-    const invariant = new PodsConfirmed(new Lineage());
+    const invariant = new PodAcknowledgementsCheck(new Lineage());
     const keep = (kind: number): void => {
       const { revision } = world.machines[1].node.pods!.entries.get(pod.id)!;
       // Who says to have the versions is sent the rest alone.
@@ -224,7 +224,7 @@ describe('local promises of pod hosts', () => {
   it('pods-confirmed sees a write said to be safe that lies on one disk, and a policy that few hosts know', () => {
     const { world, pod, key, last, recordsOf, say, store } = setPod();
     const primary = last.dot.host;
-    const invariant = new PodsConfirmed(new Lineage());
+    const invariant = new PodAcknowledgementsCheck(new Lineage());
     const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
     const acknowledge = (isFragile = false): void =>
       invariant.onSent(world, say(POD_WRITTEN, primary, FRONT, { vector: [], isFragile, primary }, id));
@@ -272,7 +272,7 @@ describe('local promises of pod hosts', () => {
 
   it('pods-confirmed sees something said to be in force while a host that has not heard of it may have a lease', () => {
     const { world, pod, policies, recordsOf, say } = setPod();
-    const invariant = new PodsConfirmed(new Lineage());
+    const invariant = new PodAcknowledgementsCheck(new Lineage());
     const ask = (): void => invariant.onHandled(world, say(POD_RULE, FRONT, 1, policies));
     const answer = (): number => {
       const missing = [3];
@@ -295,7 +295,7 @@ describe('local promises of pod hosts', () => {
   it('pods-told sees a host give out less than it has, or more, and keep uses and withdrawals from an owner', () => {
     const { world, pod, copy, policies, last, put, recordsOf, say } = setPod();
     const read = (changed: object, origin = pod.owner): string => {
-      const invariant = new PodsTold(new Lineage());
+      const invariant = new ReadResultsCheck(new Lineage());
       const body = { policy: policies.policy, copy: { ...copy, ...changed }, keys: [], leftUs: 0 };
       invariant.onSent(world, say(POD_FOUND, 1, FRONT, body, { origin }));
       expect(invariant.checked).to.equal(1);
@@ -316,7 +316,7 @@ describe('local promises of pod hosts', () => {
     const book = { ...policies.book, withdrawals };
     recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: { ...policies, book } as never }));
     const log = (changed: object): string => {
-      const invariant = new PodsTold(new Lineage());
+      const invariant = new ReadResultsCheck(new Lineage());
       const body = { pod: pod.id, book, receipts: [receipt], taken: copy.taken, ...changed };
       invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, body, { origin: pod.owner }));
       return told(invariant);
@@ -333,7 +333,7 @@ describe('local promises of pod hosts', () => {
 
   it('leases-held sees exports without a lease, after it, and under a policy that is replaced', () => {
     const { world, pod, policies, say } = setPod();
-    const invariant = new LeasesHeld(new Lineage());
+    const invariant = new PolicyLeaseCheck(new Lineage());
     const { policy } = policies;
     const give = (byWallUs = 0): number => {
       invariant.onSent(world, say(POD_COPY, 1, 2, { policy, byWallUs }));
@@ -370,7 +370,7 @@ describe('local promises of pod hosts', () => {
 
   it('leases-held sees a host that has lost its disk act before others have told it the policies', () => {
     const { world, say } = setPod();
-    const invariant = new LeasesHeld(new Lineage());
+    const invariant = new PolicyLeaseCheck(new Lineage());
     const grant = (): string => {
       invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
       return told(invariant);
@@ -393,7 +393,7 @@ describe('local promises of pod hosts', () => {
     for (const host of circle)
       for (const other of circle) {
         if (host === other) continue;
-        const invariant = new LeasesHeld(new Lineage());
+        const invariant = new PolicyLeaseCheck(new Lineage());
         invariant.onSent(world, say(LEASE, host, other, { wantsLaws: true }));
         invariant.onHandled(world, say(LEASED, other, host, { isComplete: true }, { origin: host }));
         invariant.onSent(world, say(POD_COPY, host, other, { policy: policies.policy, byWallUs: 0 }));
@@ -403,7 +403,7 @@ describe('local promises of pod hosts', () => {
 
   it('leases-held sees a lease that counts from its answer, and policies that were not told', () => {
     const { world, pod, say } = setPod();
-    const invariant = new LeasesHeld(new Lineage());
+    const invariant = new PolicyLeaseCheck(new Lineage());
     const { pods, bootCount } = world.machines[1].node;
     const ask = (): void => invariant.onSent(world, say(LEASE, 1, 2, { wantsLaws: true }));
     ask();
@@ -436,7 +436,7 @@ describe('local promises of pod hosts', () => {
 
   it('pods-known sees a host go by what is not on its disk, and count on another that has nothing', () => {
     const { world, pod, key, recordsOf } = setPod();
-    const invariant = new PodsKnown(new Lineage());
+    const invariant = new PodHostStateCheck(new Lineage());
     invariant.onTick(world);
     expect([invariant.checked > 0, invariant.violated]).to.deep.equal([true, 0]);
     recordsOf(1).delete(key);
@@ -456,7 +456,7 @@ describe('local promises of pod hosts', () => {
 
   it('pods-known sees a host that does not list whom it hears, or store what it has learnt', () => {
     const { world, pod, recordsOf } = setPod();
-    const invariant = new PodsKnown(new Lineage());
+    const invariant = new PodHostStateCheck(new Lineage());
     const pass = (seconds: number): string => {
       for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
       return told(invariant);
@@ -478,7 +478,7 @@ describe('local promises of pod hosts', () => {
 
   it('uses-awaited sees a host confirm that a pod is used no more while a model may still begin with it', () => {
     const { world, pod, policies, say } = setPod();
-    const invariant = new UsesAwaited(new Lineage());
+    const invariant = new RevocationDelayCheck(new Lineage());
     const give = (use: number, n: number): void => {
       invariant.onSent(world, say(POD_READ, FRONT, 1, { use }, { n }));
       const body = { policy: policies.policy, leftUs: 5_000_000 };
@@ -508,7 +508,7 @@ describe('local promises of pod hosts', () => {
 
   it('uses-awaited sees a model begin with what has waited for too long', () => {
     const { world, policies, say } = setPod();
-    const invariant = new UsesAwaited(new Lineage());
+    const invariant = new RevocationDelayCheck(new Lineage());
     const front = world.machines[FRONT];
     Object.assign(front.spec, { compute: {} });
     front.node.compute = { jobs: [{ number: 3, fetches: [{ n: 7 }, { n: 8 }] }] } as never;
@@ -533,7 +533,7 @@ describe('local promises of pod hosts', () => {
 
   it('refusals-definite sees a write that was refused for certain, and lies there', () => {
     const { world, last } = setPod();
-    const invariant = new RefusalsDefinite(new Lineage());
+    const invariant = new RejectedWritesCheck(new Lineage());
     const request = world.podOwners.requestOf({
       origin: last.writer,
       originBoot: last.writerBoot,
@@ -541,7 +541,7 @@ describe('local promises of pod hosts', () => {
     })!;
     const end = (code: number): number => {
       request.code = code;
-      const each = new RefusalsDefinite(new Lineage());
+      const each = new RejectedWritesCheck(new Lineage());
       each.onTick(world);
       return each.violated;
     };
@@ -554,7 +554,7 @@ describe('local promises of pod hosts', () => {
     const { world, last, say } = setPod();
     const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
     const refuse = (isAnswered: boolean, code: number): string => {
-      const invariant = new RefusalsDefinite(new Lineage());
+      const invariant = new RejectedWritesCheck(new Lineage());
       invariant.onSent(world, say(POD_WRITE, FRONT, 1, {}, id));
       if (isAnswered) invariant.onHandled(world, say(REFUSED, 1, FRONT, { code: 3 }, id));
       invariant.onSent(world, say(REFUSED, FRONT, last.writer, { code }, id));

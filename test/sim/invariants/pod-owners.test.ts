@@ -11,18 +11,18 @@ import {
   STORE,
   POD_KEPT,
 } from '../../../core/schema/kinds.ts';
-import { createOther } from '../../../core/pods/state.ts';
+import { createReplicaPeer } from '../../../core/pods/state.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
 import { copyOn, podHostsOf, policiesOn } from '../../../sim/invariants/pods/replication/record-order.ts';
-import { PodsAtHome } from '../../../sim/invariants/pods/policy/data-residency.ts';
-import { PodsFit } from '../../../sim/invariants/pods/replication/storage-quota.ts';
-import { CopiesSought } from '../../../sim/invariants/pods/replication/replica-repair.ts';
-import { RetentionKept } from '../../../sim/invariants/pods/policy/retention.ts';
-import { UsesLimited } from '../../../sim/invariants/pods/access/grant-limits.ts';
-import { UsesPrivate } from '../../../sim/invariants/pods/access/usage-privacy.ts';
-import { WritesSeen } from '../../../sim/invariants/pods/replication/write-context.ts';
+import { DataResidencyCheck } from '../../../sim/invariants/pods/policy/data-residency.ts';
+import { StorageQuotaCheck } from '../../../sim/invariants/pods/replication/storage-quota.ts';
+import { ReplicaRepairCheck } from '../../../sim/invariants/pods/replication/replica-repair.ts';
+import { PodRetentionCheck } from '../../../sim/invariants/pods/policy/retention.ts';
+import { GrantLimitsCheck } from '../../../sim/invariants/pods/access/grant-limits.ts';
+import { UsagePrivacyCheck } from '../../../sim/invariants/pods/access/usage-privacy.ts';
+import { WriteContextCheck } from '../../../sim/invariants/pods/replication/write-context.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
@@ -47,7 +47,7 @@ describe('promises to owners of pods', () => {
     const { rounds } = world.consentFlows.begin(pod, other.owner, AGREEABLE, wanted);
     const matters = [{ proposal: rounds[0].proposal, understood: null, decided: null }];
     const tell = (who: number, told: object): number => {
-      const invariant = new UsesPrivate(new Lineage());
+      const invariant = new UsagePrivacyCheck(new Lineage());
       const body = { pod: pod.id, receipts: [], taken: [], book: EMPTY_CONSENT_LOG, ...told };
       invariant.onSent(world, say(POD_CONSENTED, who, body));
       return invariant.violated;
@@ -57,7 +57,7 @@ describe('promises to owners of pods', () => {
     expect([tell(pod.owner, { receipts, book }), tell(other.owner, { book })]).to.deep.equal([0, 0]);
     expect([tell(other.owner, { receipts }), tell(third.owner, { book })]).to.deep.equal([1, 1]);
     const show = (who: number, used: object): number => {
-      const invariant = new UsesPrivate(new Lineage());
+      const invariant = new UsagePrivacyCheck(new Lineage());
       const copy = { versions: [], receipts: [], taken: [], spent: [], ...used };
       invariant.onSent(world, say(POD_FOUND, who, { policy: pod.policies[0].document, copy }));
       return invariant.violated;
@@ -72,7 +72,7 @@ describe('promises to owners of pods', () => {
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
     const { rounds } = world.consentFlows.begin(pod, other.owner, consent, wanted);
     const permission = { proposal: rounds[0].proposal };
-    const invariant = new UsesLimited(new Lineage());
+    const invariant = new GrantLimitsCheck(new Lineage());
     const give = (n: number): number => {
       invariant.onSent(world, say(POD_READ, other.owner, { permission }, n));
       invariant.onSent(world, say(POD_FOUND, other.owner, {}, n));
@@ -91,7 +91,7 @@ describe('promises to owners of pods', () => {
     const { spec } = world.machines[HOST];
     const offer = (availableBytes: number, maxPodBytes: number): string => {
       Object.assign(spec, { podStorage: { availableBytes, maxPodBytes, encryption: true } });
-      const invariant = new PodsFit(new Lineage());
+      const invariant = new StorageQuotaCheck(new Lineage());
       invariant.onTick(world);
       expect(invariant.checked).to.be.above(0);
       return invariant.breaches.map(({ what }) => what).join('\n');
@@ -114,7 +114,7 @@ describe('promises to owners of pods', () => {
     for (const { index, platter } of world.machines)
       for (const { id } of world.podOwners.pods)
         if (index !== HOST || id !== pod.id) platter.records.delete(`pod/${id}`);
-    let invariant = new CopiesSought(new Lineage());
+    let invariant = new ReplicaRepairCheck(new Lineage());
     const passTo = (seconds: number, others: readonly number[], keeping = 0): string => {
       for (let i = 0; i < seconds; i++) {
         world.nowUs += 1_000_000;
@@ -139,7 +139,7 @@ describe('promises to owners of pods', () => {
     // Two copies would do, but the one that is told takes nothing.
     const { node } = world.machines[HOST];
     node.config = { ...node.config, parameters: { ...node.config.parameters, podCopies: 2 } };
-    invariant = new CopiesSought(new Lineage());
+    invariant = new ReplicaRepairCheck(new Lineage());
     expect(passTo(90, [HOST + 1])).to.equal('');
     expect(passTo(90, [HOST + 1], 1)).to.match(/has offered its replica to 0 of the 1 available hosts/);
   });
@@ -150,9 +150,9 @@ describe('promises to owners of pods', () => {
     const entry = machine.node.pods!.entries.get(pod.id)!;
     const { monoUs } = world.stepper.clockOf(machine);
     const bring = (keys: number[], keyToldUs: number): string => {
-      const invariant = new CopiesSought(new Lineage());
+      const invariant = new ReplicaRepairCheck(new Lineage());
       entry.keys = [1, 2];
-      entry.others.set(HOST + 1, { ...createOther(), keys, keyToldUs });
+      entry.others.set(HOST + 1, { ...createReplicaPeer(), keys, keyToldUs });
       const body = { policy: pod.policies[0].document, copy: entry.copy, byWallUs: 1 };
       invariant.onSent(world, Object.assign(say(POD_COPY, HOST, body), { to: HOST + 1 }));
       return invariant.breaches.map(({ what }) => what).join();
@@ -164,7 +164,7 @@ describe('promises to owners of pods', () => {
   it('uses-limited sees more hosts give a pod out than uses are authorised, also under a later policy', () => {
     const { world, pod, other, say } = setPods();
     pod.policies.push(pod.policies[0]);
-    const invariant = new UsesLimited(new Lineage());
+    const invariant = new GrantLimitsCheck(new Lineage());
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
     const give = (from: number, n: number): number => {
       const { rounds } = world.consentFlows.begin(pod, other.owner, { ...AGREEABLE, uses: 1 }, wanted);
@@ -184,7 +184,7 @@ describe('promises to owners of pods', () => {
     pod.policies.push({ document: moved, askedUs: 0, inForceUs: Infinity });
     const entry = node.pods!.entries.get(pod.id)!;
     entry.law = { ...entry.law, policy: moved };
-    const [silent, told] = [new PodsAtHome(lineage), new PodsAtHome(lineage)];
+    const [silent, told] = [new DataResidencyCheck(lineage), new DataResidencyCheck(lineage)];
     told.onNoted(world, say(NOTED, HOST, { model: pod.id }));
     const passTo = (untilUs: number): void => {
       for (; world.nowUs < untilUs; world.nowUs += 1_000_000)
@@ -211,7 +211,7 @@ describe('promises to owners of pods', () => {
       const nodes = [world.machines[HOST], ...others].slice(0, wiped).map(({ spec }) => spec.name);
       const wipe = { kind: 'wipe', fault: { nodes }, fired: 1, endedUs: world.nowUs };
       Object.assign(world.faults, { counts: [wipe] });
-      const invariant = new PodsAtHome(lineage);
+      const invariant = new DataResidencyCheck(lineage);
       invariant.onSent(world, say(POD_COPY, HOST, { copy: copyOn(world.machines[HOST], pod.id) }));
       return invariant.violated;
     };
@@ -231,7 +231,7 @@ describe('promises to owners of pods', () => {
     const [last] = copy.versions;
     const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
     Object.assign(record.pod!, { copy: { ...copy, versions: [last, next] } });
-    const invariant = new RetentionKept(new Lineage());
+    const invariant = new PodRetentionCheck(new Lineage());
     for (let i = 0; i < 60; i++, world.nowUs += 1_000_000) invariant.onTick(world);
     expect(invariant.violated).to.equal(0);
     invariant.onTick(world);
@@ -252,7 +252,7 @@ describe('promises to owners of pods', () => {
         const metadata = platter.records.get(`pod-law/${pod.id}`)?.podLaw;
         if ((metadata ?? null) !== null) Object.assign(metadata!, { policy: document });
       }
-      const invariant = new RetentionKept(new Lineage());
+      const invariant = new PodRetentionCheck(new Lineage());
       invariant.onSent(world, say(POD_FOUND, pod.owner, { policy: document }));
       for (const host of podHostsOf(world, 0))
         for (const other of host.node.pods!.peerHosts.values()) other.grantedUs = hasLease ? Infinity : -1;
@@ -274,7 +274,7 @@ describe('promises to owners of pods', () => {
     const dot = (n: number, epoch = 1): Dot => ({ host: HOST, epoch, n });
     const answer = (context: Dot[], vector: Dot[]): number => {
       Object.assign(request, { body: { context } });
-      const invariant = new WritesSeen(new Lineage());
+      const invariant = new WriteContextCheck(new Lineage());
       invariant.onSent(world, say(POD_WRITTEN, request.person, { vector }, request.n));
       expect(invariant.checked).to.equal(1);
       return invariant.violated;
@@ -299,7 +299,7 @@ describe('promises to owners of pods', () => {
       records.set(key, record);
       const request = world.podOwners.requestOf({ origin: last.writer, originBoot: 0, n: last.n })!;
       Object.assign(request, { body: { context: [] } });
-      const invariant = new WritesSeen(new Lineage());
+      const invariant = new WriteContextCheck(new Lineage());
       invariant.onSent(world, say(STORE, HOST, { writes: [{ key, record }] }));
       invariant.onSent(world, say(POD_WRITTEN, last.writer, { vector: [], primary: HOST }, last.n));
       return invariant.violated;

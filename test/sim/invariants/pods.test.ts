@@ -17,13 +17,13 @@ import {
 } from '../../../core/schema/kinds.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { MAX_OPEN_RECEIPTS } from '../../../core/schema/pod-records.ts';
-import { AccessConsented } from '../../../sim/invariants/pods/access/consent.ts';
-import { DeletionTrue } from '../../../sim/invariants/pods/policy/deletion-certificates.ts';
-import { PodsAtHome } from '../../../sim/invariants/pods/policy/data-residency.ts';
-import { PodsInReach } from '../../../sim/invariants/pods/policy/allowed-readers.ts';
-import { ReceiptsTrue } from '../../../sim/invariants/pods/access/receipts.ts';
-import { SealedPods } from '../../../sim/invariants/pods/access/encryption.ts';
-import { WritesSurvive } from '../../../sim/invariants/pods/replication/write-durability.ts';
+import { PodConsentRequiredCheck } from '../../../sim/invariants/pods/access/consent.ts';
+import { DeletionCertificatesCheck } from '../../../sim/invariants/pods/policy/deletion-certificates.ts';
+import { DataResidencyCheck } from '../../../sim/invariants/pods/policy/data-residency.ts';
+import { AllowedReadersCheck } from '../../../sim/invariants/pods/policy/allowed-readers.ts';
+import { PodReceiptsCheck } from '../../../sim/invariants/pods/access/receipts.ts';
+import { PodEncryptionCheck } from '../../../sim/invariants/pods/access/encryption.ts';
+import { WriteDurabilityCheck } from '../../../sim/invariants/pods/replication/write-durability.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../../sim/checks/unmet.ts';
 import type { PodRequest } from '../../../sim/people/owned-pod.ts';
@@ -59,7 +59,7 @@ function setPods(pods: Partial<ResolvedPods> = {}) {
 describe('the invariants of pods', () => {
   it('pods-at-home sees a copy sent abroad, and one that lies there', () => {
     const { world, lineage, say, last, copied } = setPods();
-    const invariant = new PodsAtHome(lineage);
+    const invariant = new DataResidencyCheck(lineage);
     const bring = (to: number) =>
       invariant.onSent(world, say(last, { kind: POD_COPY, from: HOST_1, to, body: copied }));
     bring(HOST_2);
@@ -76,7 +76,7 @@ describe('the invariants of pods', () => {
 
   it('pods-at-home sees a copy sent under a policy that is no longer in force, and one that stays for long', () => {
     const { world, lineage, say, last, copied, pod } = setPods();
-    const invariant = new PodsAtHome(lineage);
+    const invariant = new DataResidencyCheck(lineage);
     const there = { ...HOME, allowedRegions: ['americas', 'eu'], crossBorderAllowed: true };
     const { document } = pod.policies[0];
     const widely = { ...document, terms: { ...document.terms, policy: there } };
@@ -101,7 +101,7 @@ describe('the invariants of pods', () => {
 
   it('pods-in-reach sees somebody turned away who lies where the pod may be', () => {
     const { world, lineage, say, last, pod } = setPods();
-    const invariant = new PodsInReach(lineage);
+    const invariant = new AllowedReadersCheck(lineage);
     const refuse = (to: number, code: number): number => {
       const read = { owner: pod.owner, number: pod.number };
       invariant.onSent(world, say(last, { kind: POD_READ, from: to, to: HOST_1, body: read }));
@@ -114,7 +114,7 @@ describe('the invariants of pods', () => {
 
   it('writes-survive sees that what was acknowledged is on no disk', () => {
     const { world, lineage, last } = setPods();
-    const invariant = new WritesSurvive(lineage);
+    const invariant = new WriteDurabilityCheck(lineage);
     invariant.onTick(world);
     expect(invariant.checked).to.be.above(0);
     expect(invariant.violated).to.equal(0);
@@ -124,9 +124,9 @@ describe('the invariants of pods', () => {
   });
 
   it('writes-survive forgives a pod only where all that had it were lost before another had it again', () => {
-    const judge = (lost: number): WritesSurvive => {
+    const judge = (lost: number): WriteDurabilityCheck => {
       const { world, lineage, last } = setPods();
-      const invariant = new WritesSurvive(lineage);
+      const invariant = new WriteDurabilityCheck(lineage);
       invariant.onTick(world);
       const { hash } = last.content!;
       const holders = world.machines.filter(({ platter }) => platter.contents.delete(hash));
@@ -145,7 +145,7 @@ describe('the invariants of pods', () => {
 
   it('writes-survive sees that what a lost disk had is not made good, when there was time for it', () => {
     const { world, lineage, last } = setPods();
-    const invariant = new WritesSurvive(lineage);
+    const invariant = new WriteDurabilityCheck(lineage);
     const host = world.machines.find(({ platter }) => platter.contents.delete(last.content!.hash))!;
     host.loseDisk(world.nowUs, true);
     const passTo = (seconds: number): number => {
@@ -164,7 +164,7 @@ describe('the invariants of pods', () => {
   it('writes-survive sees that what a legal hold keeps is gone though something was written after it', () => {
     const held = { ...HOME, retention: { maxDays: null, legalHold: true } };
     const { world, lineage, last, pod } = setPods({ policies: [held] });
-    const invariant = new WritesSurvive(lineage);
+    const invariant = new WriteDurabilityCheck(lineage);
     invariant.onTick(world);
     expect([invariant.checked > 1, invariant.violated]).to.deep.equal([true, 0]);
     const first = pod.requests.find(({ act, code }) => act === 'write' && code === 0)!;
@@ -190,18 +190,18 @@ describe('the invariants of pods', () => {
 
   it('deletion-true sees a certificate that comes too early, one that nobody asked for, and what comes back', () => {
     const { world, lineage, say, last, pod, copied } = setPods();
-    const certify = (invariant: DeletionTrue) =>
+    const certify = (invariant: DeletionCertificatesCheck) =>
       invariant.onSent(
         world,
         say(last, { kind: POD_DELETED, from: HOST_1, to: FRONT, body: { isCertified: true, pod: pod.id } }),
       );
-    const early = new DeletionTrue(lineage);
+    const early = new DeletionCertificatesCheck(lineage);
     pod.deletedUs = 1;
     certify(early);
     expect(early.violated).to.be.above(0);
     for (const { content } of pod.requests)
       for (const { platter } of world.machines) platter.contents.delete(content?.hash ?? '');
-    const invariant = new DeletionTrue(lineage);
+    const invariant = new DeletionCertificatesCheck(lineage);
     certify(invariant);
     invariant.onTick(world);
     expect(invariant.violated).to.equal(0);
@@ -217,7 +217,7 @@ describe('the invariants of pods', () => {
 
   it('access-consented sees a pod given to somebody to whom nobody has consented', () => {
     const { world, lineage, say, requests, copied } = setPods();
-    const invariant = new AccessConsented(lineage);
+    const invariant = new PodConsentRequiredCheck(lineage);
     const read = requests.find(({ act }) => act === 'read')!;
     const give = () =>
       invariant.onSent(world, say(read, { kind: POD_FOUND, from: HOST_1, to: FRONT, body: copied }));
@@ -250,7 +250,7 @@ describe('the invariants of pods', () => {
       isConsented: true,
     };
     Object.assign(world.podOwners.requestOf({ origin: proposer, originBoot: 0, n: read.n })!, read);
-    const give = (proposal = round.proposal, invariant = new AccessConsented(lineage)) => {
+    const give = (proposal = round.proposal, invariant = new PodConsentRequiredCheck(lineage)) => {
       const permission = { proposal, pattern: null, understood: null, decided: null };
       const body = { owner: pod.owner, number: pod.number, permission };
       invariant.onSent(world, say(read, { kind: POD_READ, from: proposer, to: FRONT, body }));
@@ -267,7 +267,7 @@ describe('the invariants of pods', () => {
     copied.copy = { ...copied.copy, versions };
     expect(give({ ...round.proposal, signature: 'forged' })).to.match(/without its owner’s consent/);
     flow.withdrawAskedUs = world.nowUs - 30e6;
-    const known = new AccessConsented(lineage);
+    const known = new PodConsentRequiredCheck(lineage);
     known.onTick(world);
     const metadata = { book: { withdrawals: [{ target: 'another' }] } };
     for (const { platter, spec } of world.machines)
@@ -289,7 +289,7 @@ describe('the invariants of pods', () => {
       want: { model: 'a', minTrust: 1, allowedRegions: [] },
     });
     Object.assign(world.owners.agents, [{ consentFlows: [], plan: { plan: {} } }]);
-    const invariant = new AccessConsented(lineage);
+    const invariant = new PodConsentRequiredCheck(lineage);
     const body = { prompt: { hash: 'task' }, contexts: [last.content] };
     invariant.onSent(world, Object.assign(new Envelope(), { kind: INFER, from: HOST_1, body }));
     expect(invariant.breaches[0].what).to.match(/passed to a model without its owner’s consent/);
@@ -310,7 +310,7 @@ describe('the invariants of pods', () => {
         world.machines[host].platter.records.set(`pod/${pod.id}`, { pod: { pod: pod.id, copy } } as never);
     };
     const keep = (...receipts: object[]) => keepOn([HOST_1, HOST_2], ...receipts);
-    const give = (invariant = new ReceiptsTrue(lineage)): ReceiptsTrue => {
+    const give = (invariant = new PodReceiptsCheck(lineage)): PodReceiptsCheck => {
       invariant.onSent(world, say(read, { kind: POD_READ, from: reader, to: FRONT, body }));
       const found = { copy: { versions: [] } };
       invariant.onSent(world, say(read, { kind: POD_FOUND, from: HOST_1, to: FRONT, body: found }));
@@ -329,8 +329,8 @@ describe('the invariants of pods', () => {
     expect(give().breaches[0].what, 'a third host is there').to.match(/with the receipt on only one disk/);
     world.machines[HOST_3].isUp = false;
     expect(give().breaches, 'it was the only one that there was').to.deep.equal([]);
-    const told = (): ReceiptsTrue => {
-      const invariant = new ReceiptsTrue(lineage);
+    const told = (): PodReceiptsCheck => {
+      const invariant = new PodReceiptsCheck(lineage);
       const offer = { kind: POD_OFFER, from: HOST_1, to: HOST_2, body: { pod: pod.id } };
       invariant.onSent(world, say(read, offer));
       return give(invariant);
@@ -353,15 +353,15 @@ describe('the invariants of pods', () => {
     keep();
     invariant.onTick(world);
     expect(invariant.breaches[1].what).to.match(/has disappeared from all disks/);
-    const idle = new ReceiptsTrue(lineage);
+    const idle = new PodReceiptsCheck(lineage);
     keep(whole);
     idle.onSent(world, say(read, { kind: POD_READ, from: FRONT, to: HOST_1, body }));
     idle.onTick(world);
     world.nowUs += 20e6;
     idle.onTick(world);
     expect(idle.breaches[0].what).to.match(/a read that it never served/);
-    const refuse = (): ReceiptsTrue => {
-      const invariant = new ReceiptsTrue(lineage);
+    const refuse = (): PodReceiptsCheck => {
+      const invariant = new PodReceiptsCheck(lineage);
       invariant.onSent(world, say(read, { kind: POD_READ, from: FRONT, to: HOST_1, body }));
       const refused = { code: OVERLOADED };
       invariant.onSent(world, say(read, { kind: REFUSED, from: HOST_1, to: FRONT, body: refused }));
@@ -391,7 +391,7 @@ describe('the invariants of pods', () => {
       policies: [{ ...HOME, encryptionRequired: true }],
       readsPpm: 0,
     });
-    const invariant = new SealedPods(lineage);
+    const invariant = new PodEncryptionCheck(lineage);
     const { sealedContents, machines } = world;
     const bring = (to: number, kind: number, body: unknown, from = HOST_1) =>
       invariant.onSent(world, say(last, { kind, from, to, body }));
@@ -444,13 +444,13 @@ describe('the invariants of pods', () => {
 
   it('of what is sealed, writes-survive sees that the last key is gone, deletion-true that one is left', () => {
     const { world, lineage, say, last, pod } = setPods({ policies: [{ ...HOME, encryptionRequired: true }] });
-    const survive = new WritesSurvive(lineage);
+    const survive = new WriteDurabilityCheck(lineage);
     survive.onTick(world);
     expect(survive.checked).to.be.above(0);
     expect(survive.violated).to.equal(0);
-    const early = new DeletionTrue(lineage);
+    const early = new DeletionCertificatesCheck(lineage);
     pod.deletedUs = 1;
-    const certify = (invariant: DeletionTrue) =>
+    const certify = (invariant: DeletionCertificatesCheck) =>
       invariant.onSent(
         world,
         say(last, { kind: POD_DELETED, from: HOST_1, to: FRONT, body: { isCertified: true, pod: pod.id } }),

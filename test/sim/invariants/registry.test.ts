@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { EVIDENCE, FOUND, MANIFEST, ROWS, type Announcement } from '../../../core/schema/kinds.ts';
-import { ManifestsAuthentic } from '../../../sim/invariants/discovery/manifest-authenticity.ts';
-import { QuarantineHolds } from '../../../sim/invariants/discovery/equivocation.ts';
+import { ManifestAuthenticityCheck } from '../../../sim/invariants/discovery/manifest-authenticity.ts';
+import { EquivocationCheck } from '../../../sim/invariants/discovery/equivocation.ts';
 import { FIND_UNMET } from '../../../sim/checks/unmet.ts';
 import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, type Stage } from './stage.ts';
@@ -21,7 +21,7 @@ describe('invariants of the registry', () => {
   it('manifests-authentic sees what is listed and was never announced by its subject', () => {
     const stage = setStage();
     const { world, lineage } = stage;
-    const invariant = new ManifestsAuthentic(lineage);
+    const invariant = new ManifestAuthenticityCheck(lineage);
     for (const { node } of world.machines) {
       const body = {
         manifest: node.config.manifest,
@@ -50,7 +50,7 @@ describe('invariants of the registry', () => {
     it(`quarantine-holds sees who is offered after it was proved guilty ${what}`, () => {
       const stage = setStage();
       const { world, lineage } = stage;
-      const invariant = new QuarantineHolds(lineage);
+      const invariant = new EquivocationCheck(lineage);
       const faces = facesOf(stage);
       const [kind, body] = tell(faces);
       const offer = (): number => {
@@ -73,7 +73,7 @@ describe('invariants of the registry', () => {
 
   it('quarantine-holds sees a node listed like any other against which there is proof', () => {
     const { world, lineage } = setStage();
-    const invariant = new QuarantineHolds(lineage);
+    const invariant = new EquivocationCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
     index.evidence.set(FRANCE_COMPUTE, {} as never);
     invariant.onTick(world);
@@ -93,7 +93,7 @@ describe('invariants of the registry', () => {
   it('manifests-authentic sees a node begin anew below what it has said before', () => {
     const stage = setStage();
     const { world, lineage } = stage;
-    const invariant = new ManifestsAuthentic(lineage);
+    const invariant = new ManifestAuthenticityCheck(lineage);
     const [{ manifest }] = facesOf(stage);
     const say = (epoch: number, version: number): number => {
       world.machines[FRANCE_COMPUTE].lives++;
@@ -110,7 +110,7 @@ describe('invariants of the registry', () => {
 
   it('manifests-authentic sees a node say something else of itself under the number of the last', () => {
     const stage = setStage();
-    const invariant = new ManifestsAuthentic(stage.lineage);
+    const invariant = new ManifestAuthenticityCheck(stage.lineage);
     const [first, second] = facesOf(stage);
     const say = (face: Announcement, later = 0): number => {
       const version = { ...face.version, version: face.version.version + later };

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { ASK, REFUSED, RUN } from '../../../core/schema/kinds.ts';
-import { RequestsRelayed } from '../../../sim/invariants/requests/forwarding.ts';
+import { ForwardingCheck } from '../../../sim/invariants/requests/forwarding.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT } from './stage.ts';
 
 describe('requests-relayed', () => {
   /** A gateway is asked, and a moment later asks others. */
   function pass(changes: object, ...asked: number[]): string {
     const { world, lineage, worldly } = setStage();
-    const invariant = new RequestsRelayed(lineage);
+    const invariant = new ForwardingCheck(lineage);
     const { want, user } = worldly;
     invariant.onHandled(world, said(worldly, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
     world.nowUs += 1_000_000;
@@ -33,7 +33,7 @@ describe('requests-relayed', () => {
 
   it('sees one that nobody has brought, and one that is held beyond its deadline', () => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new RequestsRelayed(lineage);
+    const invariant = new ForwardingCheck(lineage);
     const { want, user } = worldly;
     const run = said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: want });
     invariant.onSent(world, run);

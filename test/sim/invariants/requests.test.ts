@@ -23,12 +23,12 @@ import {
   UNKNOWN_MODEL,
 } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
-import { BreakersBounded } from '../../../sim/invariants/requests/breaker-ejection-limit.ts';
-import { DeadlinesKept } from '../../../sim/invariants/requests/deadlines.ts';
+import { BreakerEjectionLimitCheck } from '../../../sim/invariants/requests/breaker-ejection-limit.ts';
+import { DeadlinesCheck } from '../../../sim/invariants/requests/deadlines.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { OneOutcome } from '../../../sim/invariants/requests/single-outcome.ts';
-import { RefusedForCause } from '../../../sim/invariants/requests/rejection-cause.ts';
-import { WorkOnce } from '../../../sim/invariants/requests/duplicate-execution.ts';
+import { SingleOutcomeCheck } from '../../../sim/invariants/requests/single-outcome.ts';
+import { RejectionCauseCheck } from '../../../sim/invariants/requests/rejection-cause.ts';
+import { DuplicateExecutionCheck } from '../../../sim/invariants/requests/duplicate-execution.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from './stage.ts';
 
 const outcome = (code: number) => ({ note: NOTE_OUTCOME, code });
@@ -46,7 +46,7 @@ describe('the invariant', () => {
     it('sees an answer released by two gateways, and by two lives of one', () => {
       for (const second of [US_FRONT, FRANCE_FRONT]) {
         const { world, lineage, worldly } = setStage();
-        const invariant = new OneOutcome(lineage);
+        const invariant = new SingleOutcomeCheck(lineage);
         invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
         world.machines[FRANCE_FRONT].lives++;
         invariant.onNoted(world, said(worldly, { kind: NOTED, from: second, body: outcome(OK) }));
@@ -59,7 +59,7 @@ describe('the invariant', () => {
 
     it('sees a gateway that answers what it has refused, and not one that repeats itself', () => {
       const { world, lineage, worldly } = stage;
-      const invariant = new OneOutcome(lineage);
+      const invariant = new SingleOutcomeCheck(lineage);
       const tell = (kind: number, body: unknown) =>
         invariant.onSent(world, said(worldly, { kind, from: FRANCE_FRONT, to: worldly.user, body }));
       tell(ANSWER, answer('x'));
@@ -71,7 +71,7 @@ describe('the invariant', () => {
 
     it('sees a gateway that begins anew with what it has refused, while it remembers that', () => {
       const { world, lineage, worldly } = setStage();
-      const invariant = new OneOutcome(lineage);
+      const invariant = new SingleOutcomeCheck(lineage);
       const open = (): number => {
         invariant.onNoted(
           world,
@@ -107,7 +107,7 @@ describe('the invariant', () => {
     /** A gateway asks an index node, hears the list, asks somebody or not, and refuses. */
     function play(candidates: Candidate[], { asks = false, heardAttempt = 1, code = NO_CAPABLE_NODE } = {}) {
       const { world, lineage, worldly } = stage;
-      const invariant = new RefusedForCause(lineage);
+      const invariant = new RejectionCauseCheck(lineage);
       const by = { from: US_FRONT, to: FRANCE_FRONT };
       invariant.onSent(world, said(worldly, { kind: FIND, ...by, attempt: 1, body: {} }));
       const found = { candidates, bridges: [], isModelKnown: true };
@@ -142,7 +142,7 @@ describe('the invariant', () => {
 
     it('accepts one of a gateway that has asked itself, refused to itself, and looked for others in vain', () => {
       const { world, lineage, worldly } = stage;
-      const invariant = new RefusedForCause(lineage);
+      const invariant = new RejectionCauseCheck(lineage);
       const say = (kind: number, to: number, body: object) =>
         invariant.onSent(world, said(worldly, { kind, from: US_FRONT, to, attempt: 1, body }));
       say(RUN, US_FRONT, worldly.want);
@@ -174,7 +174,7 @@ describe('the invariant', () => {
     /** A gateway hears of so many nodes, passes over the first as failing, and asks the last. */
     function play(candidates: Candidate[], ejected: number, priority?: number) {
       const { world, lineage, worldly } = stage;
-      const invariant = new BreakersBounded(lineage);
+      const invariant = new BreakerEjectionLimitCheck(lineage);
       const by = { from: FRANCE_FRONT, to: FRANCE_FRONT };
       const chosen = candidates.length - 1;
       invariant.onSent(world, said(worldly, { kind: FIND, ...by, attempt: 1, body: {} }));
@@ -214,7 +214,7 @@ describe('the invariant', () => {
 
     it('does not judge a choice by a list that came after it', () => {
       const { world, lineage, worldly } = stage;
-      const invariant = new BreakersBounded(lineage);
+      const invariant = new BreakerEjectionLimitCheck(lineage);
       const by = { from: FRANCE_FRONT, to: FRANCE_FRONT };
       const body = { note: NOTE_ASKED, stage: 1, struck: [], chosen: 1, code: 0, model: 'b' };
       const ejected = [0, 1].map((peer) => ({ peer, cluster: 'france', reason: REJECTED_EJECTED }));
@@ -239,7 +239,7 @@ describe('the invariant', () => {
     /** A node is asked under these attempts, and runs so often; some of the runs fail. */
     function play(attempts: number[], runs: number, failed = 0) {
       const { world, lineage, worldly } = stage;
-      const invariant = new WorkOnce(lineage);
+      const invariant = new DuplicateExecutionCheck(lineage);
       const to = US_COMPUTE;
       for (const attempt of attempts) {
         const run = { kind: RUN, from: US_FRONT, to, attempt, body: worldly.want };
@@ -258,7 +258,7 @@ describe('the invariant', () => {
 
     it('sees what is begun when its time is up', () => {
       const { world, lineage, worldly } = setStage();
-      const invariant = new WorkOnce(lineage);
+      const invariant = new DuplicateExecutionCheck(lineage);
       const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want };
       invariant.onHandled(world, said(worldly, run));
       const beginAfter = (us: number): number => {
@@ -286,7 +286,7 @@ describe('the invariant', () => {
   describe('deadlines-kept', () => {
     it('sees an answer released more than 30 s after the deadline, and none before', () => {
       const { world, lineage, worldly } = setStage();
-      const invariant = new DeadlinesKept(lineage);
+      const invariant = new DeadlinesCheck(lineage);
       const release = () =>
         invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
       world.nowUs = worldly.askedUs + worldly.want.timeLeftUs + 30_000_000;
@@ -305,7 +305,7 @@ describe('the invariant', () => {
         [60_000_000, false, 0],
       ] as const) {
         const { world, lineage, worldly } = setStage();
-        const invariant = new DeadlinesKept(lineage);
+        const invariant = new DeadlinesCheck(lineage);
         const { user, askedUs } = worldly;
         const want = { ...worldly.want, notAfterWallUs: WALL_EPOCH_US * 2 };
         world.nowUs = askedUs;
@@ -327,7 +327,7 @@ describe('the invariant', () => {
         [10_000, 1],
       ]) {
         const { world, lineage, worldly } = setStage();
-        const invariant = new DeadlinesKept(lineage);
+        const invariant = new DeadlinesCheck(lineage);
         const take = () =>
           invariant.onHandled(
             world,

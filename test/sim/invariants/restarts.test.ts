@@ -20,10 +20,10 @@ import {
 import type { Search } from '../../../core/requests/search-state.ts';
 import { REJECTED_BUSY } from '../../../core/schema/outcomes.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { RecalledTrue } from '../../../sim/invariants/discovery/lookup-cache.ts';
-import { RefusalsTrue } from '../../../sim/invariants/requests/error-codes.ts';
-import { RestartsRemembered } from '../../../sim/invariants/runtime/restart-recovery.ts';
-import { RoundTripsTrue } from '../../../sim/invariants/membership/round-trip-estimate.ts';
+import { LookupCacheCheck } from '../../../sim/invariants/discovery/lookup-cache.ts';
+import { RejectionCodesCheck } from '../../../sim/invariants/requests/error-codes.ts';
+import { RestartRecoveryCheck } from '../../../sim/invariants/runtime/restart-recovery.ts';
+import { RoundTripEstimateCheck } from '../../../sim/invariants/membership/round-trip-estimate.ts';
 import { envelopeOf } from '../../rig.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, type Stage } from './stage.ts';
 
@@ -48,7 +48,7 @@ describe('the invariants of what nodes remember', () => {
   it('recalled-true sees a choice by what is too old, or was never told, and somebody asked who has left', () => {
     const stage = setStage();
     const { world, lineage, worldly } = stage;
-    const invariant = new RecalledTrue(lineage);
+    const invariant = new LookupCacheCheck(lineage);
     const say = (kind: number, from: number, to: number): Envelope =>
       said(worldly, { kind, from, to, body: {} });
     const choose = (): string[] => {
@@ -82,7 +82,7 @@ describe('the invariants of what nodes remember', () => {
     ] as const) {
       const stage = setStage();
       const { world, lineage, worldly } = stage;
-      const invariant = new RecalledTrue(lineage);
+      const invariant = new LookupCacheCheck(lineage);
       const ask = (): void => {
         hold(stage, FRANCE_FRONT, { isFinding: true });
         const envelope = { kind: FIND, from: FRANCE_FRONT, to: FRANCE_FRONT, body: {} };
@@ -106,7 +106,7 @@ describe('the invariants of what nodes remember', () => {
   it('refusals-true sees advice to wait longer than until the first has room', () => {
     const stage = setStage();
     const { world, lineage, worldly } = stage;
-    const invariant = new RefusalsTrue(lineage);
+    const invariant = new RejectionCodesCheck(lineage);
     const struck = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
     const refuse = (from: number, to: number, retryAfterUs: number): void => {
       const envelope = said(worldly, {
@@ -127,7 +127,7 @@ describe('the invariants of what nodes remember', () => {
 
   it('round-trips-true sees a node taken to be further away than it ever was', () => {
     const { world, lineage, worldly } = setStage();
-    const invariant = new RoundTripsTrue(lineage);
+    const invariant = new RoundTripEstimateCheck(lineage);
     const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
     invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }));
     world.nowUs += 20_000;
@@ -157,7 +157,7 @@ describe('the invariants of what nodes remember', () => {
 
   it('round-trips-true remembers a heartbeat that is under way for minutes, while many others are sent', () => {
     const { world, lineage } = setStage();
-    const invariant = new RoundTripsTrue(lineage);
+    const invariant = new RoundTripEstimateCheck(lineage);
     const { sessions } = world.machines[FRANCE_FRONT].node.bridge!.sessions;
     const [session] = sessions;
     const beat = (from: number, to: number, sentUs: number): Envelope =>
@@ -182,7 +182,7 @@ describe('the invariants of what nodes remember', () => {
   it('restarts-remembered sees a node that starts without what its disk has kept', () => {
     const { world, lineage } = setStage();
     const { node } = world.machines[FRANCE_FRONT];
-    const invariant = new RestartsRemembered(lineage);
+    const invariant = new RestartRecoveryCheck(lineage);
     const start = (hasLeft: boolean): string[] => {
       const record = recordOf({ affiliation: { certificate: null, hasLeft } });
       const body = { entries: [{ key: 'affiliation', record }], corrupt: [], next: '', condition: 0 };
@@ -205,7 +205,7 @@ describe('the invariants of what nodes remember', () => {
 
   it('restarts-remembered sees a boot with a number that another had', () => {
     const { world, lineage } = setStage();
-    const invariant = new RestartsRemembered(lineage);
+    const invariant = new RestartRecoveryCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
     const boot = (bootCount: number): string[] => {
       machine.lives++;
@@ -220,7 +220,7 @@ describe('the invariants of what nodes remember', () => {
 
   it('restarts-remembered sees a member whose disk is told that it has left', () => {
     const { world, lineage } = setStage();
-    const invariant = new RestartsRemembered(lineage);
+    const invariant = new RestartRecoveryCheck(lineage);
     const store = (hasLeft: boolean): number => {
       const record = recordOf({ affiliation: { certificate: null, hasLeft } });
       const body = { writes: [{ key: 'affiliation', record }] };
@@ -234,7 +234,7 @@ describe('the invariants of what nodes remember', () => {
 
   it('restarts-remembered sees an old record that is to be written over a newer one', () => {
     const { world, lineage } = setStage();
-    const invariant = new RestartsRemembered(lineage);
+    const invariant = new RestartRecoveryCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const key = 'settings/changed';
     const record = recordOf({ feature: { feature: 'settings', document: '' } });
@@ -255,7 +255,7 @@ describe('the invariants of what nodes remember', () => {
 
   it('restarts-remembered sees a node say that it is admitted before its disk knows', () => {
     const { world, lineage } = setStage();
-    const invariant = new RestartsRemembered(lineage);
+    const invariant = new RestartRecoveryCheck(lineage);
     const { node, platter } = world.machines[FRANCE_FRONT];
     const held = node.config.certificate!;
     const later = { ...held, untilWallUs: held.untilWallUs + 1 };
@@ -272,7 +272,7 @@ describe('the invariants of what nodes remember', () => {
 
   it('restarts-remembered sees a disk that a feature has asked in vain', () => {
     const { world, lineage } = setStage();
-    const invariant = new RestartsRemembered(lineage);
+    const invariant = new RestartRecoveryCheck(lineage);
     const key = 'settings/changed';
     const recordFor = (document: string) => recordOf({ feature: { feature: 'settings', document } });
     const ask = (document: string | null): number => {

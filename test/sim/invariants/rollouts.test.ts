@@ -7,13 +7,13 @@ import { recordOf } from '../../../core/schema/disk-records.ts';
 import { ORDER_CHECK, ORDER_REMOVE } from '../../../core/schema/model-bodies.ts';
 import { modelRecordOf, type CurrentRecord, type ModelRecord } from '../../../core/schema/model-record.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
-import { CopiesHanded } from '../../../sim/invariants/models/chunk-serving.ts';
+import { ChunkServingCheck } from '../../../sim/invariants/models/chunk-serving.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { ModelOrdersKept } from '../../../sim/invariants/models/operator-orders.ts';
-import { ModelsTold } from '../../../sim/invariants/models/catalog-gossip.ts';
-import { PullsProceed } from '../../../sim/invariants/models/download-progress.ts';
-import { VersionsFollowed } from '../../../sim/invariants/models/version-upgrade.ts';
-import { VersionsTried } from '../../../sim/invariants/models/canary-rollout.ts';
+import { ModelOperatorOrdersCheck } from '../../../sim/invariants/models/operator-orders.ts';
+import { CatalogGossipCheck } from '../../../sim/invariants/models/catalog-gossip.ts';
+import { DownloadProgressCheck } from '../../../sim/invariants/models/download-progress.ts';
+import { VersionUpgradeCheck } from '../../../sim/invariants/models/version-upgrade.ts';
+import { CanaryRolloutCheck } from '../../../sim/invariants/models/canary-rollout.ts';
 import { newsOf } from '../../publisher.ts';
 import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
 import { US_COMPUTE } from './stage.ts';
@@ -52,7 +52,7 @@ function setScene(invariant: Invariant) {
 
 describe('promises of rollouts', () => {
   it('models-told sees a node that keeps what it knows to itself, and one that never compares', () => {
-    const { world, models, say, hear, wait } = setScene(new ModelsTold(new Lineage()));
+    const { world, models, say, hear, wait } = setScene(new CatalogGossipCheck(new Lineage()));
     const { entries, channels } = models.registry;
     hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
     say(kinds.MODEL_NEWS, newsOf({ entries: [...entries.values()], channels: [...channels.values()] }));
@@ -67,7 +67,9 @@ describe('promises of rollouts', () => {
   });
 
   it('pulls-proceed sees a silent holder asked again, and a pull that stands still', () => {
-    const { world, machine, models, two, say, hear, wait } = setScene(new PullsProceed(new Lineage()));
+    const { world, machine, models, two, say, hear, wait } = setScene(
+      new DownloadProgressCheck(new Lineage()),
+    );
     startPull(models, world.stepper.clockOf(machine), two, world.library!.find(two)!.entry, 0);
     hear(kinds.HOLDER, { id: two, isWhole: true, region: 'eu/fr' });
     const ask = (): string => say(kinds.CHUNK_WANTED, { id: two, page: 0, place: 0 });
@@ -77,14 +79,14 @@ describe('promises of rollouts', () => {
   });
 
   it('copies-handed sees a copy denied in the own cluster, and one offered to another', () => {
-    const { one, say } = setScene(new CopiesHanded(new Lineage()));
+    const { one, say } = setScene(new ChunkServingCheck(new Lineage()));
     expect(say(kinds.HOLDER, { id: one, isWhole: true })).to.equal('');
     expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies having version 1 of m/);
     expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^wrongly offers/);
   });
 
   it('versions-followed sees a node that hides what it runs, stays behind, or stays with what is bad', () => {
-    const { models, other, one, say, wait, pointAtSecond } = setScene(new VersionsFollowed(new Lineage()));
+    const { models, other, one, say, wait, pointAtSecond } = setScene(new VersionUpgradeCheck(new Lineage()));
     expect(wait(5) + say(kinds.BEAT, { load: { installedModels: ['m'] } })).to.equal('');
     const hide = (n: number): string => say(kinds.BEAT, { load: { installedModels: [] } }, other, n);
     expect(hide(2), 'it may have taken the version up after it beat').to.equal('');
@@ -96,7 +98,7 @@ describe('promises of rollouts', () => {
   });
 
   it('model-orders-kept sees orders refused or unanswered, and a promise of a copy that is to go', () => {
-    const { one, say, hear, wait } = setScene(new ModelOrdersKept(new Lineage()));
+    const { one, say, hear, wait } = setScene(new ModelOperatorOrdersCheck(new Lineage()));
     const state = { installed: { id: one }, latest: { id: one } };
     const order = (which: number): void => hear(kinds.MODEL, { order: which, model: 'm' });
     const promise = (): string => {
@@ -118,7 +120,7 @@ describe('versions-tried', () => {
   const recordWith = (sort: Partial<ModelRecord>) => recordOf({ model: modelRecordOf(sort) });
 
   function setTrial() {
-    const scene = setScene(new VersionsTried(new Lineage()));
+    const scene = setScene(new CanaryRolloutCheck(new Lineage()));
     const { one, two, say, wait, pointAtSecond } = scene;
     const store = (sort: Partial<ModelRecord>): string =>
       say(kinds.STORE, { writes: [{ record: recordWith(sort) }] }, DISK);

@@ -1,16 +1,16 @@
 import { expect } from 'chai';
-import { SETTLEMENT_ASKED, SETTLEMENT_PAGE } from '../../../core/economy/settlement/messages.ts';
+import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../core/economy/settlement/messages.ts';
 import type { Item } from '../../../core/economy/settlement/documents.ts';
 import type { Settlement } from '../../../core/economy/settlement/state.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED } from '../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../sim/checks/unmet-money.ts';
-import { CrossingsEntered } from '../../../sim/invariants/economy/settlement/crossing-records.ts';
-import { DebtsTrue } from '../../../sim/invariants/economy/settlement/debt-enforcement.ts';
-import { SettlementsWhole } from '../../../sim/invariants/economy/settlement/completeness.ts';
-import { DebtorsWarned } from '../../../sim/invariants/economy/settlement/debt-notice.ts';
-import { SettlementsTrue } from '../../../sim/invariants/economy/settlement/statement-agreement.ts';
+import { CrossingRecordsCheck } from '../../../sim/invariants/economy/settlement/crossing-records.ts';
+import { DebtEnforcementCheck } from '../../../sim/invariants/economy/settlement/debt-enforcement.ts';
+import { SettlementCompletenessCheck } from '../../../sim/invariants/economy/settlement/completeness.ts';
+import { DebtNoticeCheck } from '../../../sim/invariants/economy/settlement/debt-notice.ts';
+import { StatementAgreementCheck } from '../../../sim/invariants/economy/settlement/statement-agreement.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
@@ -27,7 +27,7 @@ describe('promises about money between clusters', () => {
   });
 
   it('debtors-warned sees a cluster that is refused something before it owes anything, too early, or a lifeline', () => {
-    const invariant = new DebtorsWarned(new Lineage());
+    const invariant = new DebtNoticeCheck(new Lineage());
     const [request] = world.users.requests;
     const bridgeOf = (cluster: string) =>
       world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!;
@@ -56,7 +56,7 @@ describe('promises about money between clusters', () => {
   });
 
   it('crossings-entered sees an answer that crosses a border and is not entered', () => {
-    const invariant = new CrossingsEntered(new Lineage());
+    const invariant = new CrossingRecordsCheck(new Lineage());
     const [france, brazil] = ['france', 'brazil'].map(
       (cluster) => world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!.peer,
     );
@@ -70,7 +70,7 @@ describe('promises about money between clusters', () => {
   });
 
   it('settlements-true sees more settled than has crossed, and two statements about one period', () => {
-    const invariant = new SettlementsTrue(new Lineage());
+    const invariant = new StatementAgreementCheck(new Lineage());
     invariant.onTick(world);
     expect(invariant.checked, 'it has seen nothing cross').to.equal(0);
     const { judged } = invariant as unknown as { judged: Map<string, number> };
@@ -101,11 +101,11 @@ describe('promises about money between clusters', () => {
     const held = heldBy(signer);
     const pages = held.settled.get(statement.number)!;
     const judge = (changed: Item[][]): string[] => {
-      const invariant = new SettlementsWhole(new Lineage());
+      const invariant = new SettlementCompletenessCheck(new Lineage());
       held.statements = [];
       invariant.onTick({ ...world, nowUs: world.nowUs } as World);
       const asked = { account, number: 0, untilWallUs: statement.wallUs, after: '' };
-      const ask = { kind: SETTLEMENT_ASKED, from: signer, to: signer, body: asked };
+      const ask = { kind: SETTLEMENT_QUERY, from: signer, to: signer, body: asked };
       const later = { ...world, nowUs: world.nowUs + 1e6 } as World;
       invariant.onSent(later, Object.assign(new Envelope(), ask));
       held.statements = [{ ...statement, count: changed.flat().length }];
@@ -133,10 +133,10 @@ describe('promises about money between clusters', () => {
     const { account } = held;
     const items = [...held.batches.values()].flat();
     const tellOf = (untilWallUs: number): string[] => {
-      const invariant = new SettlementsWhole(new Lineage());
+      const invariant = new SettlementCompletenessCheck(new Lineage());
       const say = (kind: number, from: number, body: object): void =>
         invariant.onSent(world, Object.assign(new Envelope(), { kind, from, origin: asker, n: 1, body }));
-      say(SETTLEMENT_ASKED, asker, { account, number: 0, untilWallUs, after: '' });
+      say(SETTLEMENT_QUERY, asker, { account, number: 0, untilWallUs, after: '' });
       say(SETTLEMENT_PAGE, teller, { account, number: 0, items });
       expect(invariant.checked).to.equal(1);
       return invariant.breaches.map(({ what }) => what);
@@ -147,7 +147,7 @@ describe('promises about money between clusters', () => {
 
   it('debts-true sees debts that nobody has, and those that nobody sees', () => {
     const judge = (): string[] => {
-      const invariant = new DebtsTrue(new Lineage());
+      const invariant = new DebtEnforcementCheck(new Lineage());
       for (let s = 0; s < 32; s++) invariant.onTick({ ...world, nowUs: world.nowUs + s * 1e6 } as World);
       expect(invariant.checked).to.be.above(0);
       return invariant.breaches.map(({ what }) => what);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Use } from '../../../core/economy/ledger/documents.ts';
-import { standingOf } from '../../../core/economy/usage/account-status.ts';
+import { accountStatusOf } from '../../../core/economy/usage/account-status.ts';
 import type { Usage } from '../../../core/economy/usage/state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
@@ -42,7 +42,7 @@ describe('what lies in pods', () => {
   it('is no answer, and so takes none of the lifelines that an account shows', () => {
     const { world } = simulate(load(STORY));
     const [{ subscriber, wallUs }] = world.treasurers.list[0].billing.accounts[0].uses;
-    const shown = world.machines.map(({ node }) => standingOf(node, subscriber, wallUs).lifelinesLeft);
+    const shown = world.machines.map(({ node }) => accountStatusOf(node, subscriber, wallUs).lifelinesLeft);
     expect([...new Set(shown)]).to.deep.equal([20]);
   });
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
-import { CancelsObeyed } from '../../../sim/invariants/requests/cancellation.ts';
+import { CancellationCheck } from '../../../sim/invariants/requests/cancellation.ts';
 import { RECEIPT } from '../../../sim/invariants/economy/usage/accounts.ts';
-import { StreamsWhole } from '../../../sim/invariants/requests/stream-order.ts';
+import { StreamOrderCheck } from '../../../sim/invariants/requests/stream-order.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, type Stage } from './stage.ts';
 
 type Message = readonly [kind: number, body: unknown];
@@ -22,7 +22,7 @@ describe('the invariant streams-whole', () => {
   /** The violations found when a gateway sends these messages for one request. */
   function check(...messages: Message[]): string {
     const { world, lineage, worldly } = stage;
-    const invariant = new StreamsWhole(lineage);
+    const invariant = new StreamOrderCheck(lineage);
     for (const [kind, body] of messages)
       invariant.onSent(
         world,
@@ -54,7 +54,7 @@ describe('the invariant cancels-obeyed', () => {
     it(isLeft ? 'reports a job that outlasts its cancellation' : 'accepts a request without a job', () => {
       const { world, lineage } = setStage();
       const request = world.users.requests.at(-1)!;
-      const invariant = new CancelsObeyed(lineage);
+      const invariant = new CancellationCheck(lineage);
       invariant.onHandled(world, said(request, { kind: CANCEL, from: request.user, to: FRANCE_FRONT }));
       const { jobs } = world.machines[FRANCE_COMPUTE].node.compute!;
       if (isLeft) jobs.push({ origin: request.user, n: request.n } as (typeof jobs)[number]);

@@ -8,11 +8,11 @@ import { LIFELINE, PAID } from '../../../core/schema/priority.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { BillsTrue } from '../../../sim/invariants/economy/usage/bills.ts';
-import { BooksBalanced } from '../../../sim/invariants/economy/ledger/double-entry.ts';
-import { LifelinesFirst } from '../../../sim/invariants/economy/usage/priority-order.ts';
-import { UsesCounted } from '../../../sim/invariants/economy/usage/answer-metering.ts';
-import { UsesKept } from '../../../sim/invariants/economy/usage/usage-durability.ts';
+import { BillAmountsCheck } from '../../../sim/invariants/economy/usage/bills.ts';
+import { LedgerDoubleEntryCheck } from '../../../sim/invariants/economy/ledger/double-entry.ts';
+import { PriorityOrderCheck } from '../../../sim/invariants/economy/usage/priority-order.ts';
+import { AnswerMeteringCheck } from '../../../sim/invariants/economy/usage/answer-metering.ts';
+import { UsageDurabilityCheck } from '../../../sim/invariants/economy/usage/usage-durability.ts';
 import type { UserRequest } from '../../../sim/people/users.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { load, TOWN } from '../scenario-text.ts';
@@ -48,7 +48,7 @@ function expectToSee(invariant: Invariant, what: RegExp): void {
 
 describe('what is promised about use', () => {
   it('uses-counted sees an answer that nobody counts, or counts wrongly', () => {
-    const invariant = new UsesCounted(new Lineage());
+    const invariant = new AnswerMeteringCheck(new Lineage());
     const answer = said(request, { kind: ANSWER, from: gateway, to: request.user, body: request.answer });
     const use = receipt.body as Use;
     const count = (changes: Partial<Use>): void =>
@@ -64,11 +64,11 @@ describe('what is promised about use', () => {
     count({ id: 'another' });
     expectToSee(invariant, /before the usage record was on any disk$/);
     expect(invariant.breaches.at(-2)!.what).to.match(/under a second id/);
-    const careless = new UsesCounted(new Lineage());
+    const careless = new AnswerMeteringCheck(new Lineage());
     careless.onSent(world, answer);
     careless.onTick(world);
     expectToSee(careless, /answered without metering the request$/);
-    const other = new UsesCounted(new Lineage());
+    const other = new AnswerMeteringCheck(new Lineage());
     other.onSent(world, answer);
     other.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, contextTokens: 1e6 } }));
     expect(other.breaches[0]!.what).to.match(/tokens for an answer of/);
@@ -77,7 +77,7 @@ describe('what is promised about use', () => {
   it('uses-kept sees a use that is lost, or lies on one disk, and one of a request that was refused', () => {
     const lateUs = world.nowUs + 1e9;
     const judge = (): Invariant => {
-      const invariant = new UsesKept(new Lineage());
+      const invariant = new UsageDurabilityCheck(new Lineage());
       invariant.onSent(world, receipt);
       invariant.onTick({ ...world, nowUs: lateUs } as World);
       return invariant;
@@ -101,7 +101,7 @@ describe('what is promised about use', () => {
   });
 
   it('lifelines-first sees a lifeline that is served after others, or refused before them', () => {
-    const invariant = new LifelinesFirst(new Lineage());
+    const invariant = new PriorityOrderCheck(new Lineage());
     const machine = world.machines[gateway]!;
     const run = (priority: number, to = gateway): Envelope =>
       said(request, { kind: RUN, from: gateway, to, body: { ...request.want, priority } });
@@ -124,7 +124,7 @@ describe('what is promised about use', () => {
 
   it('bills-true sees who pays something else than what was used, and operators who are told too little', () => {
     const judge = (told: Envelope): Invariant => {
-      const invariant = new BillsTrue(new Lineage());
+      const invariant = new BillAmountsCheck(new Lineage());
       invariant.onSent({ ...world, nowUs: 0 } as World, told);
       invariant.onTick(world);
       return invariant;
@@ -163,7 +163,7 @@ describe('what is promised about use', () => {
         entries: entries.map(([account, micros]) => ({ account, micros })),
       };
       treasurer!.books = { ...books!, transactions: [...books!.transactions, more] };
-      const invariant = new BooksBalanced(new Lineage());
+      const invariant = new LedgerDoubleEntryCheck(new Lineage());
       invariant.onTick(world);
       return invariant;
     };
@@ -177,7 +177,7 @@ describe('what is promised about use', () => {
     );
     const balances = new Map(books!.balances).set('rounding', 1);
     treasurer!.books = { ...books!, balances };
-    const invariant = new BooksBalanced(new Lineage());
+    const invariant = new LedgerDoubleEntryCheck(new Lineage());
     invariant.onTick(world);
     expectToSee(invariant, /rounding has 1 micros in the books instead of -?\d+$/);
     treasurer!.books = books;

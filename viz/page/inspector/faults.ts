@@ -25,15 +25,15 @@ export function drawFault(store: Store, name: string): HTMLElement[] {
     ...describeFault(fault, store.startUs)
       .slice(fault.name === undefined ? 1 : 0)
       .map((line) => paragraphOf(line)),
-    ...tellEnds(store, 'Before', store.startUs, fault.atUs),
-    ...(untilUs > fault.atUs ? tellEnds(store, 'During', fault.atUs, untilUs) : []),
-    ...(untilUs < store.endUs ? tellEnds(store, 'After', untilUs, store.endUs) : []),
+    ...describeOutcomes(store, 'Before', store.startUs, fault.atUs),
+    ...(untilUs > fault.atUs ? describeOutcomes(store, 'During', fault.atUs, untilUs) : []),
+    ...(untilUs < store.endUs ? describeOutcomes(store, 'After', untilUs, store.endUs) : []),
     list,
   ];
 }
 
 /** Summarises the request outcomes between two times, at frame resolution. */
-function tellEnds(store: Store, when: string, fromUs: number, untilUs: number): HTMLElement[] {
+function describeOutcomes(store: Store, when: string, fromUs: number, untilUs: number): HTMLElement[] {
   const [before, last] = [fromUs, untilUs].map((timeUs) => store.indexAt(timeUs));
   const countOf = (series: string): number => store.sumAt(series, last) - store.sumAt(series, before);
   const answered = PLACES.reduce((sum, place) => sum + countOf(place), 0);

@@ -43,7 +43,7 @@ function drawHost(store: Store, host: number): HTMLElement {
 }
 
 /** Explains why a host has under-replicated pods or pending deletions. */
-export function tellShortage(store: Store, host: number): string[] {
+export function explainShortage(store: Store, host: number): string[] {
   const { header } = store;
   const frame = frameOf(store);
   if (frame === null) return [];

@@ -1,8 +1,8 @@
 import { formatClock } from '../../words/clock.ts';
 import { headingOf, rowOf, textOf } from '../elements.ts';
 import { EVENT_LABELS } from '../event-marks.ts';
-import { describeLink, findCuts, findLink, measureTraffic } from '../link-state.ts';
-import { tellShortage } from './live-pods.ts';
+import { describeLink, markPartitions, findLink, measureTraffic } from '../link-state.ts';
+import { explainShortage } from './live-pods.ts';
 import { describeNode, nodesOf, MEMBERSHIP_LABELS, membershipIn, STATE_LABELS } from '../nodes.ts';
 import { countOf, shortOf } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
@@ -28,7 +28,7 @@ export function drawLink(store: Store, name: string): HTMLElement[] {
   const { header, index, frames, positionUs } = store;
   const link = findLink(header, name);
   if (link === undefined) return [paragraphOf(`There is no link ${name} here.`)];
-  findCuts([link], frames[index] ?? null);
+  markPartitions([link], frames[index] ?? null);
   measureTraffic([link], header, frames, index);
   const lists = [link.left, link.right].map((end) => {
     const { name: cluster, label } = header.clusters[end];
@@ -83,7 +83,7 @@ export function drawLiveNode(store: Store, name: string): HTMLElement[] {
   return [
     paragraphOf(`as of ${formatClock(positionUs, true)}`, 'as-of'),
     ...lines.map((line) => paragraphOf(line)),
-    ...tellShortage(store, node).map((line) => paragraphOf(line)),
+    ...explainShortage(store, node).map((line) => paragraphOf(line)),
     ...past.map(({ atUs, kind }) =>
       paragraphOf(`${formatClock(atUs, true)}  ${EVENT_LABELS[kind]}`, 'under'),
     ),

@@ -1,11 +1,11 @@
-import type { Decisions, ProposalStory } from '../../../sim/record/decisions.ts';
+import type { Decisions, ProposalHistory } from '../../../sim/record/decisions.ts';
 import { formatClock } from '../../words/clock.ts';
-import { findCount, findStanding, isVotedOn } from '../proposal-status.ts';
-import { askWhy, sayChange, tellStanding, tellVoters } from '../decision-text.ts';
+import { findDecidingEntry, findStatus, isVotedOn } from '../proposal-status.ts';
+import { statusHeading, describeChange, explainStatus, describeVoters } from '../decision-text.ts';
 import { findProposal, loadDecisions } from '../load-decisions.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { tellWaiting } from '../protocol-changes.ts';
+import { describeConditions } from '../protocol-changes.ts';
 import { paragraphOf } from './members.ts';
 
 export function titleOfProposal(id: string): string | undefined {
@@ -23,8 +23,10 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
   return [
     paragraphOf(`${labelOfCluster(header, cluster)}, as of ${formatClock(positionUs, true)}`, 'as-of'),
     paragraphOf(`${author} proposed it at ${formatClock(proposedUs)}, on the ${track} track:`),
-    ...changes.map((change) => paragraphOf(sayChange(change, decisions), 'under')),
-    ...(isVotedOn(proposal) ? drawVote(decisions, proposal, positionUs) : [tellNoted(proposal, positionUs)]),
+    ...changes.map((change) => paragraphOf(describeChange(change, decisions), 'under')),
+    ...(isVotedOn(proposal)
+      ? drawVote(decisions, proposal, positionUs)
+      : [describeRecorded(proposal, positionUs)]),
     ...(comments.length === 0 ? [] : [headingOfText('Comments')]),
     ...comments.map(({ atUs, operator, text }) =>
       paragraphOf(`${operator}, at ${formatClock(atUs)}: “${text}”`, 'comment'),
@@ -32,19 +34,22 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
   ];
 }
 
-function drawVote(decisions: Decisions, proposal: ProposalStory, atUs: number): HTMLElement[] {
-  const stands = [...tellStanding(decisions, proposal, atUs), ...tellWaiting(decisions, proposal, atUs)];
-  const voters = atUs < proposal.proposedUs ? [] : tellVoters(decisions, proposal, atUs);
+function drawVote(decisions: Decisions, proposal: ProposalHistory, atUs: number): HTMLElement[] {
+  const stands = [
+    ...explainStatus(decisions, proposal, atUs),
+    ...describeConditions(decisions, proposal, atUs),
+  ];
+  const voters = atUs < proposal.proposedUs ? [] : describeVoters(decisions, proposal, atUs);
   return [
-    headingOfText(askWhy(findStanding(proposal, atUs))),
+    headingOfText(statusHeading(findStatus(proposal, atUs))),
     ...stands.map((line) => paragraphOf(line)),
     ...(voters.length === 0 ? [] : [headingOfText('Votes')]),
     ...voters.map((line) => paragraphOf(line)),
   ];
 }
 
-function tellNoted(proposal: ProposalStory, atUs: number): HTMLElement {
-  const count = findCount(proposal, atUs);
+function describeRecorded(proposal: ProposalHistory, atUs: number): HTMLElement {
+  const count = findDecidingEntry(proposal, atUs);
   return paragraphOf(
     count === null
       ? 'This needs no vote. It has not been recorded yet.'

@@ -2,9 +2,15 @@ import type { RequestStory } from '../../../sim/record/frame.ts';
 import { formatClock, formatSpan } from '../../words/clock.ts';
 import { MEMBERSHIP_LABELS, membershipIn } from '../nodes.ts';
 import { colourOf, labelOf, seriesOf } from '../../words/outcomes.ts';
-import { tellOutcome, tellQuestion, tellSteps, type Naming, type Sentence } from '../../words/sentences.ts';
+import {
+  describeOutcome,
+  describeRequest,
+  describeSteps,
+  type Naming,
+  type Sentence,
+} from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { fetchStory } from '../api.ts';
+import { fetchTrace } from '../api.ts';
 
 const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
   local: 'At the gateway',
@@ -13,7 +19,7 @@ const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
 };
 
 /** The side panel that shows the selected request's trace. */
-export class Story {
+export class TracePanel {
   private readonly store: Store;
   private readonly panel = document.querySelector<HTMLElement>('.story')!;
   private readonly naming: Naming;
@@ -42,7 +48,7 @@ export class Story {
   private async fetch(): Promise<void> {
     const { selection, story } = this.store;
     if (selection?.kind !== 'request' || story !== null) return;
-    const fetched = await fetchStory(selection.name).catch((error: Error) => error);
+    const fetched = await fetchTrace(selection.name).catch((error: Error) => error);
     // The selection may have changed during the fetch.
     if (this.store.selection !== selection) return;
     if (!(fetched instanceof Error)) this.store.setStory(fetched);
@@ -57,7 +63,7 @@ export class Story {
     if (selected === null) return;
     const steps = document.createElement('ol');
     steps.className = 'steps';
-    steps.append(...drawSteps(tellSteps(selected, this.naming), selected));
+    steps.append(...drawSteps(describeSteps(selected, this.naming), selected));
     this.panel.replaceChildren(this.drawHead(selected), steps);
     this.panel.scrollTop = 0;
   }
@@ -77,8 +83,8 @@ export class Story {
     const until = formatClock(story.endedUs - startUs, true);
     head.append(
       title,
-      textOf('p', 'question', tellQuestion(story, this.naming)),
-      textOf('p', 'answer', tellOutcome(story, this.naming)),
+      textOf('p', 'question', describeRequest(story, this.naming)),
+      textOf('p', 'answer', describeOutcome(story, this.naming)),
       textOf('p', 'when', `${from} – ${until}${story.detail === '' ? '' : ` · ${story.detail}`}`),
     );
     return head;

@@ -1,9 +1,9 @@
 import type { FrameHeader } from '../../../sim/record/frame.ts';
-import type { AskedOfPod } from '../../data/view.ts';
+import type { PodRequestSummary } from '../../data/view.ts';
 import { headingOf, rowOf, textOf } from '../elements.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { fetchReasons } from '../api.ts';
+import { fetchExplanation } from '../api.ts';
 import { findLink, titleOfLink } from '../link-state.ts';
 import { drawProposal, titleOfProposal } from './proposals.ts';
 import { drawFault } from './faults.ts';
@@ -30,7 +30,7 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
     tell: drawLink,
   },
   node: {
-    tell: (store, name) => (store.isLive ? drawLiveNode(store, name) : tellReasons(store, 'node', name)),
+    tell: (store, name) => (store.isLive ? drawLiveNode(store, name) : drawExplanation(store, 'node', name)),
   },
   fault: {
     titleOf: ({ faults }, name) => {
@@ -40,24 +40,24 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
     tell: drawFault,
   },
   proposal: { titleOf: (_header, name) => titleOfProposal(name), tell: drawProposal },
-  pod: { tell: (store, name) => tellReasons(store, 'pod', name) },
-  model: { tell: (store, name) => tellReasons(store, 'model', name) },
-  agent: { tell: (store, name) => tellReasons(store, 'agent', name) },
-  'pod-request': { tell: (store, name) => tellReasons(store, 'request', name) },
+  pod: { tell: (store, name) => drawExplanation(store, 'pod', name) },
+  model: { tell: (store, name) => drawExplanation(store, 'model', name) },
+  agent: { tell: (store, name) => drawExplanation(store, 'agent', name) },
+  'pod-request': { tell: (store, name) => drawExplanation(store, 'request', name) },
 };
 
 /** Renders the output of `watershed why` for a subject. */
-async function tellReasons(store: Store, subject: string, name: string): Promise<HTMLElement[]> {
-  const { lines, asked = [] } = await fetchReasons(subject, name, store.positionUs);
+async function drawExplanation(store: Store, subject: string, name: string): Promise<HTMLElement[]> {
+  const { lines, asked = [] } = await fetchExplanation(subject, name, store.positionUs);
   // The first line gives the time. An indented line belongs to the line above it.
   const paragraphs = lines.map((line, i) =>
     paragraphOf(line.trim(), i === 0 ? 'as-of' : line.startsWith('  ') ? 'under' : ''),
   );
-  return asked.length === 0 ? paragraphs : [...paragraphs, listAsked(asked)];
+  return asked.length === 0 ? paragraphs : [...paragraphs, listPodRequests(asked)];
 }
 
 /** Lists a pod's recent requests, newest first, each linked to its trace. */
-function listAsked(asked: readonly AskedOfPod[]): HTMLElement {
+function listPodRequests(asked: readonly PodRequestSummary[]): HTMLElement {
   const list = document.createElement('ol');
   list.className = 'rows entry-rows';
   list.append(

@@ -1,6 +1,6 @@
-import { askAgain } from '../polling.ts';
+import { throttleFetch } from '../polling.ts';
 import { openOnClick, redraw } from '../elements.ts';
-import { rove } from '../roving-focus.ts';
+import { rovingFocus } from '../roving-focus.ts';
 import type { Store, Subject } from '../store.ts';
 import { paragraphOf } from './members.ts';
 import { SUBJECTS } from './subjects.ts';
@@ -14,13 +14,13 @@ export class WhyPanel {
   private readonly panel = document.querySelector<HTMLElement>('.reasons')!;
   private readonly text = document.createElement('div');
   private readonly title = document.createElement('h2');
-  private readonly refresh = askAgain(() => this.ask(), PAUSE_MS);
+  private readonly refresh = throttleFetch(() => this.ask(), PAUSE_MS);
   private readonly markRows: () => void;
 
   constructor(store: Store) {
     this.store = store;
     this.panel.append(this.title, this.text);
-    this.markRows = rove(this.text, 'button', ['ArrowUp', 'ArrowDown']);
+    this.markRows = rovingFocus(this.text, 'button', ['ArrowUp', 'ArrowDown']);
     openOnClick(this.text, store);
     store.onChange((changed) => {
       if (changed.has('selection')) this.show();

@@ -1,6 +1,6 @@
 import type { MaliciousRole, ResolvedMalice } from '../../../scenario/malice/resolved-malice.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 
 /** `withForgers` adds these roles to a storm. They are left out of the general draw of adversaries. */
 export const DOCUMENT_ROLES: readonly MaliciousRole[] = ['document-forger', 'key-thief'];
@@ -14,7 +14,7 @@ export function withForgers(
   { untilUs }: Pick<ResolvedSwarm, 'untilUs'>,
   drawn: readonly ResolvedMalice[],
 ): ResolvedMalice[] {
-  const draw = diceFor(seed, 'forgers');
+  const draw = randomStream(seed, 'forgers');
   const malice = [...drawn];
   // A forger can be a Byzantine teller, and a cluster may tolerate only one.
   if (swarm !== undefined || drawn.some(({ as }) => as === 'double-teller')) return malice;

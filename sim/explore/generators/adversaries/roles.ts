@@ -1,23 +1,26 @@
 import fc from 'fast-check';
 import {
-  LIARS_ABOUT_REGIONS,
+  REGION_LIAR_ROLES,
   TYPE_OF_ROLE,
   type MaliciousRole,
   type ResolvedMalice,
 } from '../../../scenario/malice/resolved-malice.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
-import { momentOf, ppmOf, type Ground } from '../fault-targets.ts';
+import { randomStream } from '../random-streams.ts';
+import { momentOf, ppmOf, type FaultTargets } from '../fault-targets.ts';
 import { takesPlots } from '../membership/plots.ts';
 
 /** Samples an adversary with the given role. Returns null if no node can play it. */
-export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<ResolvedMalice> | null {
+export function adversariesOf(
+  role: MaliciousRole,
+  ground: FaultTargets,
+): fc.Arbitrary<ResolvedMalice> | null {
   const type = TYPE_OF_ROLE[role];
   const fit = ground.nodes.filter(({ types }) => type === null || types.includes(type));
   const regions = [...new Set(ground.clusters.map(({ region }) => region))];
   const elsewhere = (own: string): string[] => regions.filter((region) => region !== own);
   const liars = fit.filter(({ name, region, joinsUs, wantedModels = [] }) => {
-    if (LIARS_ABOUT_REGIONS.includes(role)) return elsewhere(region).length > 0;
+    if (REGION_LIAR_ROLES.includes(role)) return elsewhere(region).length > 0;
     if (role === 'double-teller' || role === 'key-thief') return ground.tellers.includes(name);
     if (role === 'address-borrower') return joinsUs !== undefined;
     if (role === 'consent-forger' && !ground.hasPodUsers) return false;
@@ -37,7 +40,7 @@ export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<Res
         fromUs: begins,
         untilUs: isBorn ? null : Math.max(begins + 1, ends),
         sharePpm,
-        region: LIARS_ABOUT_REGIONS.includes(role) ? others[word % others.length] : '',
+        region: REGION_LIAR_ROLES.includes(role) ? others[word % others.length] : '',
       };
     });
 }
@@ -67,7 +70,7 @@ export function withAccomplices(
     ({ as, node }) => as !== 'captured-voucher' || vouches.every(({ by }) => by !== node),
   );
   if (malice.length === 0 || !takesPlots(scenario)) return malice;
-  const draw = diceFor(seed, 'accomplices');
+  const draw = randomStream(seed, 'accomplices');
   const most = Math.min(1 + draw(1), Math.floor(nodes.length / NODES_AN_ACCOMPLICE));
   for (let i = 0; i < most; i++) {
     const cast = FORGERS.filter((role) => malice.every(({ as }) => as !== role)).flatMap((role) => {

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 import { groupOf } from '../membership/variants.ts';
 
 /**
@@ -24,8 +24,11 @@ export interface Keepers {
  * In half of the seeds, the index nodes of billing clusters also become gateways, so that some gateways meter accounts
  * that they do not keep. In one seed of eight, a gateway loses its disk and the run lasts until it has recovered.
  */
-export function drawKeepers({ clusters, nodes, swarm, calm }: ResolvedScenario, seed: number): Keepers {
-  const draw = diceFor(seed, 'keepers');
+export function drawAccountKeepers(
+  { clusters, nodes, swarm, calm }: ResolvedScenario,
+  seed: number,
+): Keepers {
+  const draw = randomStream(seed, 'keepers');
   const paying = nodes.filter(({ cluster }) =>
     clusters.some(({ name, economy }) => name === cluster && economy),
   );

@@ -2,8 +2,8 @@ import { numberOfChange } from '../../../../core/governance/rules/changes.ts';
 import { doesDecide } from '../../../../core/governance/rules/tracks.ts';
 import { NEVER_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import { usualEconomy } from '../../../scenario/resolve-economy.ts';
-import { APPEAL } from '../../../scenario/resolve-proposals.ts';
+import { defaultEconomy } from '../../../scenario/resolve-economy.ts';
+import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
 import type {
   ResolvedEconomy,
   ResolvedSpending,
@@ -12,7 +12,7 @@ import type {
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedGovernance } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 
 /** The economy settings of each cluster. */
 export type Economies = Readonly<Record<string, ResolvedEconomy>>;
@@ -30,7 +30,7 @@ export function drawFullDisks(
   { clusters, nodes, durationUs }: ResolvedScenario,
   seed: number,
 ): ResolvedFault[] {
-  const draw = diceFor(seed, 'fullDisks');
+  const draw = randomStream(seed, 'fullDisks');
   const paying = clusters.filter(({ economy }) => economy !== undefined);
   if (paying.length === 0 || draw(2) > 0) return [];
   const { name } = paying[draw(paying.length - 1)];
@@ -58,7 +58,7 @@ const MOST_TARIFFS = 5;
 export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
   const money = drawPrices(scenario, seed);
   // Under two thirds of the seeds operators mistype payments and reverse them.
-  const mistakesPpm = diceFor(seed, 'mistakes')(2) * 40 * PERCENT_PPM;
+  const mistakesPpm = randomStream(seed, 'mistakes')(2) * 40 * PERCENT_PPM;
   if (money.economies === undefined || mistakesPpm === 0) return money;
   const economies = Object.entries(money.economies).map(([name, one]) => [name, { ...one, mistakesPpm }]);
   return { ...money, economies: Object.fromEntries(economies) as Economies };
@@ -66,12 +66,12 @@ export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
 
 function drawPrices(scenario: ResolvedScenario, seed: number): Money {
   const { workloads, durationUs } = scenario;
-  const draw = diceFor(seed, 'money');
+  const draw = randomStream(seed, 'money');
   const isUsual = draw(3) === 0;
   const clusters = scenario.clusters.map((one) => withoutLate(one, durationUs));
   if (clusters.every(({ economy }) => economy === undefined))
-    return isUsual && workloads.length > 0 ? drawFresh(clusters, draw) : {};
-  if (!isUsual) return drawDear({ ...scenario, clusters }, draw);
+    return isUsual && workloads.length > 0 ? drawNewEconomies(clusters, draw) : {};
+  if (!isUsual) return drawChangedEconomies({ ...scenario, clusters }, draw);
   return { economies: economiesOf(clusters, (economy) => economy) };
 }
 
@@ -94,10 +94,10 @@ function economiesOf(
   );
 }
 
-function drawFresh(clusters: readonly ResolvedCluster[], draw: Dice): Money {
+function drawNewEconomies(clusters: readonly ResolvedCluster[], draw: Dice): Money {
   const billingDayUs = (5 + draw(25)) * SECOND_US;
   const billingMonthUs = billingDayUs * (1 + draw(5));
-  const usual = usualEconomy();
+  const usual = defaultEconomy();
   const lifelineRequests = draw(4);
   const economy: ResolvedEconomy = {
     ...usual,
@@ -126,7 +126,7 @@ function drawHabits(draw: Dice): Pick<ResolvedEconomy['people'], 'latePpm' | 'ne
   };
 }
 
-function drawDear({ clusters, peerings, durationUs }: ResolvedScenario, draw: Dice): Money {
+function drawChangedEconomies({ clusters, peerings, durationUs }: ResolvedScenario, draw: Dice): Money {
   const billingDayUs = (5 + draw(15)) * SECOND_US;
   const isTrading = peerings.some(({ price }) => price !== undefined);
   const billingMonthUs = Math.max(isTrading ? LEAST_MONTH_US : 0, billingDayUs * (1 + draw(3)));
@@ -264,7 +264,7 @@ function withTariffs(governance: ResolvedGovernance, { tariffs }: ResolvedEconom
     by: 1,
     name,
     track: track.name,
-    appeal: APPEAL,
+    appeal: DEFAULT_APPEAL,
     changes: [{ what: 'tariff' as const, name, value: 1 }],
     position: [0, 0] as const,
     wantedBy: [],

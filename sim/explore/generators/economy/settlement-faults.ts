@@ -2,7 +2,7 @@ import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 import type { Dice } from '../governance/proposals.ts';
 import type { Habits } from '../workload/habits.ts';
 
@@ -12,7 +12,7 @@ const LATE_US = 5 * SECOND_US;
 const CROWD = { meanGapUs: 200 * MS_US, deadlineUs: 10 * SECOND_US };
 
 /** Returns the minimum run length in which clusters that pay each other settle a month. */
-export function leastOfTradeUs({ peerings, durationUs }: ResolvedScenario): number {
+export function minTradeRunUs({ peerings, durationUs }: ResolvedScenario): number {
   return peerings.some(({ price }) => price !== undefined) ? Math.min(durationUs, 100 * SECOND_US) : 0;
 }
 
@@ -20,12 +20,12 @@ export function leastOfTradeUs({ peerings, durationUs }: ResolvedScenario): numb
  * Samples faults for the second in which two clusters settle a month. At about two thirds of the month ends, their
  * bridges are partitioned, crash during a write, or lose the statements that they signed.
  */
-export function drawSettlings(
+export function drawSettlementFaults(
   { peerings, nodes, parameters, swarm, workloads }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): Pick<Habits, 'askHabits'> & { readonly faults: readonly ResolvedFault[] } {
-  const draw = diceFor(seed, 'settlings');
+  const draw = randomStream(seed, 'settlings');
   const { billingMonthUs } = parameters;
   const priced = peerings.filter(({ price }) => price !== undefined);
   if (swarm !== undefined || priced.length === 0 || billingMonthUs === 0) return { faults: [] };
@@ -39,13 +39,13 @@ export function drawSettlings(
     );
     if (atUs <= fromUs + SECOND_US || left.length === 0 || right.length === 0 || draw(2) === 0) continue;
     const endUs = Math.min(untilUs, atUs + (2 + draw(28)) * SECOND_US);
-    faults.push(drawHarm(atUs, endUs, left, right, draw));
+    faults.push(drawFault(atUs, endUs, left, right, draw));
   }
   const isCrowded = draw(7) === 0 && workloads.length === 1 && workloads[0].meanGapUs > CROWD.meanGapUs;
   return { faults, ...(isCrowded ? { askHabits: CROWD } : {}) };
 }
 
-function drawHarm(
+function drawFault(
   settledUs: number,
   untilUs: number,
   left: string[],

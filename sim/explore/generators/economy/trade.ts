@@ -8,7 +8,7 @@ import type {
 } from '../../../scenario/resolved.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 
 /** The price and the payment behaviour of all peerings. */
 export interface Trade {
@@ -37,7 +37,7 @@ export function drawTrade(scenario: ResolvedScenario, seed: number): Traded {
   const { peerings, parameters, durationUs } = scenario;
   const { billingMonthUs } = parameters;
   const isHasty = billingMonthUs > 0 && billingMonthUs < LEAST_MONTH_US;
-  const draw = diceFor(seed, 'trade');
+  const draw = randomStream(seed, 'trade');
   if (peerings.some(({ price }) => price !== undefined)) return drawDispute(scenario, draw);
   if (peerings.length === 0 || isHasty || draw(3) > 0) return {};
   const monthUs = LEAST_MONTH_US + draw(30) * SECOND_US;

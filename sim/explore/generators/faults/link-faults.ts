@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { HARMED_MESSAGES } from '../../../scenario/faults/faultable-messages.ts';
+import { FAULTABLE_MESSAGES } from '../../../scenario/faults/faultable-messages.ts';
 import { apartOf, halvesOf, ringOf, type Shape } from '../../../scenario/faults/link-shapes.ts';
 import type { Lasting } from '../../../scenario/faults/resolved-faults.ts';
 import type { LinkFault, OnLinks, ResolvedLinkFault } from '../../../scenario/faults/resolved-link-faults.ts';
@@ -9,29 +9,29 @@ import {
   ppmOf,
   quantilesOf,
   spanOf,
-  turnsOf,
-  type Draw,
-  type Ground,
+  flappingSpanOf,
+  type FaultGenerator,
+  type FaultTargets,
 } from '../fault-targets.ts';
 
 type HarmOf<F extends LinkFault> = F extends unknown ? Omit<F, keyof OnLinks | keyof Lasting> : never;
 
 /** Applies a fault to random links. */
-function onLinks(harm: fc.Arbitrary<HarmOf<LinkFault>>): Draw {
+function onLinks(harm: fc.Arbitrary<HarmOf<LinkFault>>): FaultGenerator {
   return (ground) =>
     fc
-      .tuple(turnsOf(ground), linksOf(ground), harm)
+      .tuple(flappingSpanOf(ground), linksOf(ground), harm)
       .map(([times, links, what]) => [{ ...what, ...times, ...links } as LinkFault]);
 }
 
 /** A network partition that a `heal` fault ends early. */
-const heal: Draw = (ground) =>
+const heal: FaultGenerator = (ground) =>
   fc.tuple(spanOf(ground), linksOf(ground), fc.nat(1_000_000)).map(([span, links, placePpm]) => [
     { kind: 'cut', ...span, ...links },
     { kind: 'heal', atUs: placeIn(span, placePpm) },
   ]);
 
-export const LINK_NEMESES: Readonly<Record<ResolvedLinkFault['kind'], Draw>> = {
+export const LINK_FAULT_GENERATORS: Readonly<Record<ResolvedLinkFault['kind'], FaultGenerator>> = {
   cut: onLinks(fc.constant({ kind: 'cut' })),
   hold: onLinks(fc.constant({ kind: 'hold' })),
   loss: onLinks(ppmOf(500_000).map((ppm) => ({ kind: 'loss', ppm }))),
@@ -58,7 +58,7 @@ export const LINK_NEMESES: Readonly<Record<ResolvedLinkFault['kind'], Draw>> = {
 type Links = Pick<OnLinks, 'from' | 'to' | 'bothWays' | 'more' | 'only'>;
 
 /** Samples links in any shape that a scenario can express. One in five faults affects only some kinds of message. */
-function linksOf(ground: Ground): fc.Arbitrary<Links> {
+function linksOf(ground: FaultTargets): fc.Arbitrary<Links> {
   const names = ground.clusters.map(({ name }) => name);
   const shapes = [withinOf(names), isolationOf(ground, names)];
   const split = splitOf(ground);
@@ -70,7 +70,7 @@ function linksOf(ground: Ground): fc.Arbitrary<Links> {
   if (apart !== null) shapes.push(fc.constant(apart));
   const everything: fc.Arbitrary<{ readonly only?: string[] }> = fc.constant({});
   const only = fc
-    .shuffledSubarray([...HARMED_MESSAGES], { minLength: 1, maxLength: 3 })
+    .shuffledSubarray([...FAULTABLE_MESSAGES], { minLength: 1, maxLength: 3 })
     .map((messages) => ({ only: messages }));
   return fc
     .tuple(
@@ -85,7 +85,7 @@ function withinOf(names: readonly string[]): fc.Arbitrary<Shape> {
 }
 
 /** Isolates one cluster from the other clusters, or one node from all nodes. */
-function isolationOf({ nodes }: Ground, names: readonly string[]): fc.Arbitrary<Shape> {
+function isolationOf({ nodes }: FaultTargets, names: readonly string[]): fc.Arbitrary<Shape> {
   const node = fc
     .constantFrom(...nodes)
     .map(({ name }): Shape => ({ from: [name], to: [...names], bothWays: true }));
@@ -100,7 +100,7 @@ function isolationOf({ nodes }: Ground, names: readonly string[]): fc.Arbitrary<
 const MOST_SPLIT = 40;
 
 /** Partitions one cluster into two sides. Returns null if no cluster has a suitable size. */
-function splitOf({ clusters, nodes }: Ground): fc.Arbitrary<Shape> | null {
+function splitOf({ clusters, nodes }: FaultTargets): fc.Arbitrary<Shape> | null {
   const fit = clusters
     .map(({ name }) => nodes.filter(({ cluster }) => cluster === name).map((node) => node.name))
     .filter(({ length }) => length >= 4 && length <= MOST_SPLIT);
@@ -136,7 +136,7 @@ function halvesDrawn(names: readonly string[]): fc.Arbitrary<Shape> {
 }
 
 /** Groups the clusters by top-level region, as `apart: regions` does. */
-function regionsOf({ clusters }: Ground): string[][] {
+function regionsOf({ clusters }: FaultTargets): string[][] {
   const byRegion = new Map<string, string[]>();
   for (const { name, region } of clusters) {
     const [top] = region.split('/');

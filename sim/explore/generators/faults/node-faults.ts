@@ -9,10 +9,10 @@ import {
   placeIn,
   ppmOf,
   spanOf,
-  turnsOf,
-  type Draw,
-  type Ground,
-  type Misfortune,
+  flappingSpanOf,
+  type FaultGenerator,
+  type FaultTargets,
+  type FaultGroup,
   type Span,
 } from '../fault-targets.ts';
 
@@ -23,8 +23,8 @@ type HarmOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyo
 function onNodes(
   harm: fc.Arbitrary<HarmOf<LastingFault>>,
   type: string | null = null,
-  timesOf: (ground: Ground) => fc.Arbitrary<Span> = turnsOf,
-): Draw {
+  timesOf: (ground: FaultTargets) => fc.Arbitrary<Span> = flappingSpanOf,
+): FaultGenerator {
   return (ground) => {
     const nodes = nodesOf(ground, type);
     if (nodes === null) return null;
@@ -38,7 +38,7 @@ function onNodes(
  * Applies a disk fault together with a restart, because a node reads and writes its disk at boot. In half of the cases
  * a second restart interrupts that boot.
  */
-function onBoot(harm: fc.Arbitrary<HarmOf<LastingFault>>): Draw {
+function onBoot(harm: fc.Arbitrary<HarmOf<LastingFault>>): FaultGenerator {
   return (ground) =>
     fc
       .tuple(spanOf(ground), nodesOf(ground)!, harm, fc.nat(1_000_000), fc.nat(3 * MS_US), fc.boolean())
@@ -76,7 +76,7 @@ const clock: fc.Arbitrary<HarmOf<Extract<LastingFault, { kind: 'clock' }>>> = fc
     stepUs: isStep ? offUs : 0,
   }));
 
-const crash: Draw = (ground) =>
+const crash: FaultGenerator = (ground) =>
   fc.oneof(
     { weight: 2, arbitrary: onNodes(kind('crash'))(ground)! },
     {
@@ -89,7 +89,7 @@ const crash: Draw = (ground) =>
 const MOST_REPLACING_MS = 10_000;
 
 /** Two or three nodes lose their disks in turn, as far apart as possible, so that each loss can be repaired first. */
-const wipedInTurn: Draw = ({ nodes, fromUs, untilUs }) => {
+const wipedInTurn: FaultGenerator = ({ nodes, fromUs, untilUs }) => {
   const hosts = nodes.filter(({ types }) => types.includes('pod-host'));
   const names = (hosts.length > 1 ? hosts : nodes).map(({ name }) => name);
   if (names.length < 2) return null;
@@ -98,7 +98,7 @@ const wipedInTurn: Draw = ({ nodes, fromUs, untilUs }) => {
       fc.shuffledSubarray(names, { minLength: 2, maxLength: Math.min(3, names.length) }),
       fc.integer({ min: 1, max: MOST_REPLACING_MS }),
     )
-    .map(([wiped, lengthMs]): Misfortune => {
+    .map(([wiped, lengthMs]): FaultGroup => {
       const gapUs = Math.floor((untilUs - fromUs) / wiped.length);
       return wiped.map((name, i) => {
         const atUs = fromUs + i * gapUs;
@@ -107,22 +107,22 @@ const wipedInTurn: Draw = ({ nodes, fromUs, untilUs }) => {
     });
 };
 
-const wipe: Draw = (ground) => {
+const wipe: FaultGenerator = (ground) => {
   const any = onNodes(kind('wipe'))(ground)!;
   const inTurn = wipedInTurn(ground);
   return inTurn === null ? any : fc.oneof({ weight: 2, arbitrary: any }, { weight: 1, arbitrary: inTurn });
 };
 
 /** Corrupts a disk, and then restarts the node so that it reads the damage. */
-const bitRot: Draw = (ground) =>
-  fc.tuple(spanOf(ground), nodesOf(ground)!).map(([{ atUs, untilUs }, nodes]): Misfortune => [
+const bitRot: FaultGenerator = (ground) =>
+  fc.tuple(spanOf(ground), nodesOf(ground)!).map(([{ atUs, untilUs }, nodes]): FaultGroup => [
     { kind: 'bitRot', atUs, nodes },
     { kind: 'restart', atUs: Math.max(atUs, untilUs - 1), nodes },
   ]);
 
 const version = fc.integer({ min: 0, max: 254 }).map((drawn) => (drawn >= WIRE_VERSION ? drawn + 1 : drawn));
 
-export const NODE_NEMESES: Readonly<Record<ResolvedNodeFault['kind'], Draw>> = {
+export const NODE_FAULT_GENERATORS: Readonly<Record<ResolvedNodeFault['kind'], FaultGenerator>> = {
   crash,
   wipe,
   restore: onNodes(kind('restore')),

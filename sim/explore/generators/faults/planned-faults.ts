@@ -1,5 +1,5 @@
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 import type { Storm } from '../storm.ts';
 import { without } from '../../shrinking/smaller-storms.ts';
 
@@ -9,11 +9,11 @@ const ALL_PPM = 1_000_000;
  * In half of the seeds, adds the scenario's own faults, which random sampling would rarely reproduce. The planned
  * adversaries then replace the random ones, and in half of those seeds they attack at every opportunity.
  */
-export function drawOwnHarm(
+export function drawPlannedFaults(
   { faults: planned, malice = [], swarm }: ResolvedScenario,
   seed: number,
 ): Pick<Storm, 'faults' | 'malice'> {
-  const draw = diceFor(seed, 'ownHarm');
+  const draw = randomStream(seed, 'ownHarm');
   if (swarm !== undefined || draw(1) === 0) return { faults: [], malice: [] };
   // A planned fault need not fire here, because the recovery phase may start first.
   const faults = planned.map((fault) => without(fault, 'mustFire'));

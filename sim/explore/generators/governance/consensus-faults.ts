@@ -1,8 +1,8 @@
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import type { Deciding } from './governance.ts';
-import { diceFor } from '../random-streams.ts';
+import type { GovernanceByScope } from './governance.ts';
+import { randomStream } from '../random-streams.ts';
 
 const MOST_HARMED = 3;
 /** Crash points while a validator (teller) writes its vote to disk. */
@@ -20,12 +20,12 @@ interface Ending {
  * Samples faults for the seconds after a ballot, when the validators run consensus. Validators are partitioned with
  * ballots that the others lack, their messages are delayed or lost, or they crash, lose their disks or fill them.
  */
-export function drawCountings(
+export function drawConsensusFaults(
   { clusters, assemblies = [], nodes, swarm, seed }: ResolvedScenario,
-  deciding: Deciding,
+  deciding: GovernanceByScope,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
 ): ResolvedFault[] {
-  const draw = diceFor(seed, 'countings');
+  const draw = randomStream(seed, 'countings');
   if (swarm !== undefined || clusters.every(({ governance }) => governance === undefined)) return [];
   const endings = Object.entries(deciding).flatMap(([name, { proposals, tracks, tellers }]): Ending[] => {
     const members = assemblies.find((one) => one.name === name)?.members.map(({ cluster }) => cluster) ?? [
@@ -41,7 +41,7 @@ export function drawCountings(
   if (endings.length === 0) return [];
   const count = draw(3) === 0 ? 0 : 1 + draw(MOST_HARMED - 1);
   const drawn = Array.from({ length: count }).flatMap(() =>
-    drawHarm(endings[draw(endings.length - 1)], nodes, draw),
+    drawFault(endings[draw(endings.length - 1)], nodes, draw),
   );
   // Clip each fault to the fault window.
   return [...drawn, ...drawFullTeller(endings, seed)].flatMap((fault) => {
@@ -55,14 +55,14 @@ type Harm = ResolvedFault & { readonly untilUs: number };
 
 /** In a third of the seeds, a validator's disk is full during the count. */
 function drawFullTeller(endings: readonly Ending[], seed: number): Harm[] {
-  const draw = diceFor(seed, 'fullTellers');
+  const draw = randomStream(seed, 'fullTellers');
   const { endUs, tellers } = endings[draw(endings.length - 1)];
   const nodes = [tellers[draw(tellers.length - 1)]];
   const untilUs = endUs + (1 + draw(9)) * SECOND_US;
   return draw(2) === 0 ? [{ kind: 'fullDisk', atUs: endUs - SECOND_US, untilUs, nodes }] : [];
 }
 
-function drawHarm(
+function drawFault(
   { endUs, ballotUs, tellers, clusters }: Ending,
   all: ResolvedScenario['nodes'],
   draw: (most: number) => number,

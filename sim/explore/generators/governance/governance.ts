@@ -6,7 +6,7 @@ import {
   type Track,
 } from '../../../../core/governance/rules/tracks.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 import { BEHAVIOURS, EXTRA_HABITS } from '../../../scenario/governance-schema.ts';
 import { FROM_US } from '../../../scenario/resolve-governance.ts';
 import { decidedUs, FOLLOWING } from '../../../scenario/resolve-scope.ts';
@@ -18,10 +18,10 @@ import type {
 } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { drawProposal, speakersOf, trackFor, type Dice, type Stage } from './proposals.ts';
-import { COUNTED_US, drawEpisodes, drawThemes, type Themes } from './proposal-sequences.ts';
+import { COUNTED_US, drawProposalSequences, drawThemes, type Themes } from './proposal-sequences.ts';
 
 /** The voting rules, operator behaviour and proposals of each cluster, region and council. */
-export type Deciding = Readonly<Record<string, ResolvedGovernance>>;
+export type GovernanceByScope = Readonly<Record<string, ResolvedGovernance>>;
 
 const ALL_PPM = 1_000_000;
 const PERCENT_PPM = 10_000;
@@ -35,8 +35,11 @@ const MOST_PROPOSALS = 12;
  * Samples proposals of every kind, with ballots that last seconds. This applies to every seed if the scenario has
  * governance, and otherwise to half of the seeds.
  */
-export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { readonly deciding?: Deciding } {
-  const draw = diceFor(scenario.seed, 'deciding');
+export function drawAllGovernance(
+  scenario: ResolvedScenario,
+  untilUs: number,
+): { readonly deciding?: GovernanceByScope } {
+  const draw = randomStream(scenario.seed, 'deciding');
   const { clusters, assemblies = [], nodes } = scenario;
   const isPlanned = clusters.some(({ governance }) => governance !== undefined);
   const able = clusters.filter(
@@ -44,7 +47,7 @@ export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { rea
   );
   if (able.length === 0 || (!isPlanned && draw(1) === 0)) return {};
   const deciding: Record<string, ResolvedGovernance> = {};
-  const themes = drawThemes(scenario, diceFor(scenario.seed, 'themes'));
+  const themes = drawThemes(scenario, randomStream(scenario.seed, 'themes'));
   for (const cluster of able) {
     const governance = cluster.governance ?? usualGovernance(cluster, nodes);
     if (governance === null) continue;
@@ -69,8 +72,8 @@ export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { rea
       draw,
     );
   }
-  const drawMove = diceFor(scenario.seed, 'moves');
-  const drawHabit = diceFor(scenario.seed, 'mixedHabits');
+  const drawMove = randomStream(scenario.seed, 'moves');
+  const drawHabit = randomStream(scenario.seed, 'mixedHabits');
   const moving = Object.entries(deciding).map(([name, one]) => [
     name,
     withMixedHabits(withMoves(one, drawMove), drawHabit),
@@ -104,7 +107,7 @@ function drawGovernance(
   const longestUs = isFollowing ? SHORTEST_US : Math.min(LONGEST_US, untilUs / LEAST_BALLOTS);
   const ballotUs =
     SHORTEST_US + draw(Math.ceil(Math.max(0, longestUs - SHORTEST_US) / SECOND_US)) * SECOND_US;
-  const governance = hasten(about.governance, startUs, themes.isHastened ? ballotUs : null);
+  const governance = rescaleProposals(about.governance, startUs, themes.isHastened ? ballotUs : null);
   // A protocol change needs nearly all seats and a long time.
   const isAmending =
     scope.startsWith('council') &&
@@ -131,7 +134,7 @@ function drawGovernance(
     .map(({ name }) => name);
   const stage: Stage = { ...about, governance, tracks, names, newcomers: admitted.length };
   const fromUs = governance.fromUs + SECOND_US;
-  const drawn: ResolvedProposal[] = drawEpisodes(stage, themes, fromUs, draw);
+  const drawn: ResolvedProposal[] = drawProposalSequences(stage, themes, fromUs, draw);
   const count = isFollowing ? draw(2) : Math.max(1, 3 + draw(MOST_PROPOSALS - 3) - drawn.length);
   const lengthMs = Math.max(0, Math.floor((untilUs - fromUs) / MS_US));
   // Sometimes one operator submits many proposals at once, so that some have to wait.
@@ -180,7 +183,7 @@ function drawGovernance(
  * Moves the start of governance to `startUs`. If `ballotUs` is given, scales the times of the planned proposals to that
  * ballot length so that they fit a short run. Tariff proposals keep their times, because tariffs have fixed dates.
  */
-function hasten(
+function rescaleProposals(
   governance: ResolvedGovernance,
   startUs: number,
   ballotUs: number | null,

@@ -2,10 +2,10 @@ import type { ChangeName } from '../../../../core/governance/rules/changes.ts';
 import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
 import { EMERGENCY_TRACK, type Track } from '../../../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
-import { APPEAL } from '../../../scenario/resolve-proposals.ts';
+import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
 import type { ResolvedChange, ResolvedProposal } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { CAPABLE, drawChanges, trackFor, type Dice, type Stage } from './proposals.ts';
+import { CAPABILITY_NAMES, drawChanges, trackFor, type Dice, type Stage } from './proposals.ts';
 
 /**
  * Selects sequences of proposals that independent sampling would almost never produce in time: an emergency measure and
@@ -45,7 +45,12 @@ export const COUNTED_US = 2 * SECOND_US;
 type Step = readonly [atUs: number, by: number, track: Track | undefined, changes: ResolvedChange[]];
 
 /** Returns the proposals of the selected sequences, sorted by time. */
-export function drawEpisodes(stage: Stage, themes: Themes, fromUs: number, draw: Dice): ResolvedProposal[] {
+export function drawProposalSequences(
+  stage: Stage,
+  themes: Themes,
+  fromUs: number,
+  draw: Dice,
+): ResolvedProposal[] {
   const { scope, scenario } = stage;
   const episodes = {
     measure: themes.isEmergency ? drawMeasure(stage, fromUs + draw(8 * SECOND_US), draw) : [],
@@ -55,7 +60,7 @@ export function drawEpisodes(stage: Stage, themes: Themes, fromUs: number, draw:
   const proposals = Object.entries(episodes).flatMap(([name, steps]) =>
     steps.flatMap(([atUs, by, track, changes], i): ResolvedProposal[] => {
       if (track === undefined || changes.length === 0 || atUs >= scenario.durationUs) return [];
-      const opinions = { appeal: APPEAL, position: [0, 0] as const, wantedBy: [], unwantedBy: [] };
+      const opinions = { appeal: DEFAULT_APPEAL, position: [0, 0] as const, wantedBy: [], unwantedBy: [] };
       return [{ atUs, by, name: `storm-${name}-${i + 1}`, track: track.name, changes, ...opinions }];
     }),
   );
@@ -107,7 +112,7 @@ function drawSeats({ tracks, members, scope }: Stage, fromUs: number, draw: Dice
 
 /** Samples a protocol change. One or two operators register implementations, and some object and may withdraw. */
 function drawProtocol({ tracks, members, scope }: Stage, fromUs: number, draw: Dice): Step[] {
-  const [name] = CAPABLE;
+  const [name] = CAPABILITY_NAMES;
   const anybody = (): number => 1 + draw(members - 1);
   if (scope === 'cluster') {
     const track = trackFor(tracks, 'ready');

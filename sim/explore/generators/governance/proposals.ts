@@ -131,7 +131,7 @@ function settingsOf(draw: Dice): [ParameterName, number][] {
 }
 
 /** The optional protocol capabilities that a council can enable. */
-export const CAPABLE = Object.keys(CAPABILITIES);
+export const CAPABILITY_NAMES = Object.keys(CAPABILITIES);
 const PROGRAMS = 4;
 
 /** Returns changes that register every cluster with the council, which then waits for their readiness. */
@@ -200,18 +200,18 @@ const CHANGES_DRAWN: { readonly [K in ChangeName]?: DrawChange } = {
         value: 1,
       })),
     ),
-  protocol: onOff('protocol', () => CAPABLE),
+  protocol: onOff('protocol', () => CAPABILITY_NAMES),
   cluster: ({ scenario }, draw) =>
     oneOf(speakersOf(scenario), draw).map((one) => ({ ...one, value: draw(3) === 0 ? 0 : 1 })),
   // In a council, readiness is reported by the clusters' nodes and is not proposed.
-  ready: onOff('ready', ({ scope }) => (scope === 'cluster' ? CAPABLE : [])),
+  ready: onOff('ready', ({ scope }) => (scope === 'cluster' ? CAPABILITY_NAMES : [])),
   implementation: (_, draw) =>
-    oneOf(CAPABLE, draw).map((name) => ({
+    oneOf(CAPABILITY_NAMES, draw).map((name) => ({
       what: 'implementation',
       name: `${name} program-${1 + draw(PROGRAMS - 1)}`,
       value: 1,
     })),
-  objection: onOff('objection', () => CAPABLE),
+  objection: onOff('objection', () => CAPABILITY_NAMES),
   stand: ({ members }, draw) =>
     Array.from({ length: members }, (_, i) => i + 1)
       .filter(() => draw(1) === 0)

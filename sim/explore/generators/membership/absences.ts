@@ -2,7 +2,7 @@ import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 
 /** A node with little work in progress has left or joined within half of this time. */
 const SETTLED_US = 4 * SECOND_US;
@@ -17,7 +17,7 @@ export function drawAbsence(
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): { readonly orders: readonly ResolvedOrder[]; readonly faults: readonly ResolvedFault[] } {
-  const draw = diceFor(seed, 'absences');
+  const draw = randomStream(seed, 'absences');
   const timesOf = ({ joinsUs }: ResolvedNode): number => (joinsUs === undefined ? 2 : 1);
   /** Returns the earliest and the latest time at which the node's first absence can start. */
   const spanOf = (node: ResolvedNode): readonly [number, number] => [

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { drawMoment, drawOne, drawUs, type Chance } from '../sampling.ts';
-import { groupOf, joinPlots, type GroupChange, type Plot } from './variants.ts';
+import { drawMoment, drawOne, drawUs, type Sampler } from '../sampling.ts';
+import { groupOf, mergePlots, type GroupChange, type Plot } from './variants.ts';
 
 /** The largest wall clock error that the node faults produce (`MOST_OFF_US`). */
 const AHEAD_US = 15 * SECOND_US;
@@ -10,7 +10,7 @@ const AHEAD_US = 15 * SECOND_US;
  * In three quarters of the seeds, moves the arrival of new nodes into the fault window, which is usually over before
  * their planned time. More of them wait for operator approval, and a fault hits them or their sponsor meanwhile.
  */
-export function drawArrivals({ nodes }: ResolvedScenario, chance: Chance): Plot {
+export function drawArrivals({ nodes }: ResolvedScenario, chance: Sampler): Plot {
   const { draw } = chance;
   const newcomers = nodes.filter(({ joinsUs }) => joinsUs !== undefined);
   if (newcomers.length === 0 || draw(3) === 0) return {};
@@ -27,7 +27,7 @@ export function drawArrivals({ nodes }: ResolvedScenario, chance: Chance): Plot 
       ...(node.leavesUs === undefined ? {} : { leavesUs: joinsUs + drawUs(chance, 1, 15) }),
     };
     if (waits || draw(3) === 0)
-      plot = joinPlots(plot, drawMishap(nodes, node, joinsUs, waits ? waitsUs : 0, chance));
+      plot = mergePlots(plot, drawJoinFault(nodes, node, joinsUs, waits ? waitsUs : 0, chance));
   }
   const parameters = {
     pollTicketUs: drawUs(chance, 1, 3),
@@ -35,15 +35,15 @@ export function drawArrivals({ nodes }: ResolvedScenario, chance: Chance): Plot 
     ...(draw(3) === 0 ? { ticketUs: drawUs(chance, 4, 10) } : {}),
     ...(draw(3) === 0 ? { maxTickets: 1 } : {}),
   };
-  return joinPlots(plot, { variant: { groups }, parameters });
+  return mergePlots(plot, { variant: { groups }, parameters });
 }
 
-function drawMishap(
+function drawJoinFault(
   nodes: readonly ResolvedNode[],
   { name, cluster }: ResolvedNode,
   joinsUs: number,
   waitsUs: number,
-  chance: Chance,
+  chance: Sampler,
 ): Plot {
   // The sponsor is the node that a newcomer contacts first.
   const first = nodes.find(
@@ -73,7 +73,7 @@ function drawMishap(
  * If admissions expire, shortens their term in half of the seeds so that they expire during the faults. In half of
  * those, a member's clock briefly jumps past the end of its own admission before the renewal.
  */
-export function drawShortTerms({ clusters, nodes }: ResolvedScenario, chance: Chance): Plot {
+export function drawShortTerms({ clusters, nodes }: ResolvedScenario, chance: Sampler): Plot {
   const cluster = clusters.find(({ operators }) => operators?.renewBeforeUs !== undefined);
   if (cluster === undefined || chance.draw(1) === 0) return {};
   const [termUs, renewBeforeUs] = [drawUs(chance, 20, 32), drawUs(chance, 6, 8)];

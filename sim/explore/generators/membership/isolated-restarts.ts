@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 
 const MOST_DOWN_US = 5 * SECOND_US;
 const MOST_ALONE_US = 25 * SECOND_US;
@@ -15,13 +15,13 @@ const LEAST_NODES = 3;
  * @param others the run's other faults; if one loses data, this node keeps its disk, because two losses may be
  * unrecoverable
  */
-export function drawLoneStart(
+export function drawIsolatedRestart(
   { nodes, swarm }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
   others: readonly ResolvedFault[],
 ): ResolvedFault[] {
-  const draw = diceFor(seed, 'loneStarts');
+  const draw = randomStream(seed, 'loneStarts');
   const latestUs = untilUs - MOST_DOWN_US - MOST_ALONE_US;
   if (swarm !== undefined || latestUs <= fromUs || draw(2) > 0) return [];
   const { name, cluster } = nodes[draw(nodes.length - 1)];

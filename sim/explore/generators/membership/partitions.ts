@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 
 /** The time that each side needs to declare the other dead, even with few nodes to confirm a suspicion. */
 const SHORTEST_US = 20 * SECOND_US;
@@ -15,12 +15,12 @@ const MOST_NODES = 40;
  * In a third of the seeds, partitions one cluster for long enough that each side declares the other dead. General link
  * faults rarely do this.
  */
-export function drawDivision(
+export function drawLongPartition(
   { clusters, nodes, swarm }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedFault[] {
-  const draw = diceFor(seed, 'divisions');
+  const draw = randomStream(seed, 'divisions');
   const latestUs = untilUs - LONGEST_US;
   const able = clusters
     .map(({ name }) => nodes.filter(({ cluster }) => cluster === name))

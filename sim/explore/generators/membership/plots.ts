@@ -1,18 +1,18 @@
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { drawArrivals, drawShortTerms } from './arrivals.ts';
-import type { Chance } from '../sampling.ts';
-import { diceFor, type PURPOSES } from '../random-streams.ts';
+import type { Sampler } from '../sampling.ts';
+import { randomStream, type STREAM_KEYS } from '../random-streams.ts';
 import {
   drawFullDiskOrder,
   drawHeartbeats,
   drawOutage,
   drawPeeringChanges,
-  drawShortMemories,
+  drawSmallTables,
 } from './operations.ts';
 import { drawEquivocation, drawOtherTrust, drawVouching } from './vouching.ts';
-import { joinPlots, withVariant, type Plot } from './variants.ts';
+import { mergePlots, withVariant, type Plot } from './variants.ts';
 
-type DrawPlot = (scenario: ResolvedScenario, chance: Chance) => Plot;
+type DrawPlot = (scenario: ResolvedScenario, chance: Sampler) => Plot;
 
 /**
  * Returns true if the scenario has only nodes and requests. Other scenarios have their own targeted faults, which plots
@@ -27,8 +27,8 @@ export function takesPlots({ swarm, pods, agents, models, clusters }: ResolvedSc
 }
 
 /** Each plot with its random stream. A later plot sees the changes of the earlier ones. */
-const PLOTS: readonly (readonly [keyof typeof PURPOSES, DrawPlot])[] = [
-  ['shortMemories', drawShortMemories],
+const PLOTS: readonly (readonly [keyof typeof STREAM_KEYS, DrawPlot])[] = [
+  ['shortMemories', drawSmallTables],
   ['arrivals', drawArrivals],
   ['shortTerms', drawShortTerms],
   ['heartbeats', drawHeartbeats],
@@ -52,8 +52,8 @@ export function drawPlots(
   for (const [purpose, drawPlot] of PLOTS) {
     // With the heartbeat detector, nodes know only the index nodes and would miss the operators' ledger entries.
     if (isPaid && purpose === 'heartbeats') continue;
-    const chance = { fromUs, untilUs, draw: diceFor(seed, purpose) };
-    all = joinPlots(all, drawPlot(withVariant(scenario, all.variant), chance));
+    const chance = { fromUs, untilUs, draw: randomStream(seed, purpose) };
+    all = mergePlots(all, drawPlot(withVariant(scenario, all.variant), chance));
   }
   const isInTime = ({ atUs }: { readonly atUs: number }): boolean => atUs < untilUs;
   const faults = (all.faults ?? []).filter(isInTime);

@@ -36,7 +36,7 @@ export function withVariant(scenario: ResolvedScenario, variant: Variant | undef
 }
 
 /** Merges two plots. If both change the same setting, the second wins. */
-export function joinPlots(one: Plot, other: Plot): Plot {
+export function mergePlots(one: Plot, other: Plot): Plot {
   const isVaried = one.variant !== undefined || other.variant !== undefined;
   const joined = <T>(left: Readonly<Record<string, T>> = {}, right: Readonly<Record<string, T>> = {}) => ({
     ...left,

@@ -3,7 +3,7 @@ import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts'
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 import type { ResolvedAudit } from '../../../scenario/trust/resolved-audits.ts';
 import type { ResolvedVouch } from '../../../scenario/trust/resolved-vouches.ts';
-import { drawMoment, drawOne, drawSome, drawUs, type Chance } from '../sampling.ts';
+import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../sampling.ts';
 import { groupOf, type Plot } from './variants.ts';
 
 const [EXPERIMENTAL, PEER, COMMUNITY, VERIFIED] = [1, 2, 3, 4];
@@ -13,7 +13,7 @@ const MOST_VOUCHERS = 4;
 const MOST_SUBJECTS = 5;
 
 /** In a fifth of the seeds, a group of gateways, bridges or compute nodes claims more or less trust than is attested. */
-export function drawOtherTrust({ nodes }: ResolvedScenario, chance: Chance): Plot {
+export function drawOtherTrust({ nodes }: ResolvedScenario, chance: Sampler): Plot {
   const able = nodes.filter(({ types }) =>
     types.some((type) => ['gateway', 'bridge', 'compute'].includes(type)),
   );
@@ -29,7 +29,7 @@ export function drawOtherTrust({ nodes }: ResolvedScenario, chance: Chance): Plo
  * most if the scenario has vouches. Waiting periods shrink to seconds, so nodes gain trust and lose it again when a
  * vouch expires, is withdrawn or exceeds the voucher's limit.
  */
-export function drawVouching(scenario: ResolvedScenario, chance: Chance): Plot {
+export function drawVouching(scenario: ResolvedScenario, chance: Sampler): Plot {
   const { nodes, clusters, vouches: planned = [], audits = [], malice = [] } = scenario;
   const { draw } = chance;
   const hopeful = nodes.filter(({ claimedTrust, attestedTrust }) => claimedTrust > attestedTrust);
@@ -69,17 +69,17 @@ export function drawVouching(scenario: ResolvedScenario, chance: Chance): Plot {
       levelUs: drawUs(chance, 6, 15),
       conductSaveUs: drawUs(chance, 2, 8),
     },
-    faults: drawMishaps(own, vouches, chance),
+    faults: drawVouchFaults(own, vouches, chance),
   };
 }
 
 /** Half of the documents are valid from the start, so that a node has gained trust by the time others expire. */
-function drawDates(chance: Chance): readonly [fromUs: number, endUs: number] {
+function drawDates(chance: Sampler): readonly [fromUs: number, endUs: number] {
   const fromUs = chance.draw(1) * drawMoment(chance);
   return [fromUs, Math.max(fromUs, drawMoment(chance)) + drawUs(chance, 1, 10)];
 }
 
-function drawVouch(by: ResolvedNode, subject: ResolvedNode, chance: Chance): ResolvedVouch {
+function drawVouch(by: ResolvedNode, subject: ResolvedNode, chance: Sampler): ResolvedVouch {
   const [fromUs, endUs] = drawDates(chance);
   const end = chance.draw(3);
   const level = chance.draw(3) === 0 ? PEER : COMMUNITY;
@@ -88,7 +88,7 @@ function drawVouch(by: ResolvedNode, subject: ResolvedNode, chance: Chance): Res
 }
 
 /** Half of the audits have one flaw. */
-function drawAudit({ name }: ResolvedNode, auditor: string, chance: Chance): ResolvedAudit {
+function drawAudit({ name }: ResolvedNode, auditor: string, chance: Sampler): ResolvedAudit {
   const [fromUs, endUs] = drawDates(chance);
   const untilUs = endUs + chance.draw(1) * 60 * SECOND_US;
   const sound = { by: auditor, subject: name, promisedPpm: 999_000, disclosure: 'accounts', fromUs, untilUs };
@@ -97,10 +97,10 @@ function drawAudit({ name }: ResolvedNode, auditor: string, chance: Chance): Res
 }
 
 /** May restart all index nodes at once, and may isolate a voucher or an index node while a vouch is withdrawn. */
-function drawMishaps(
+function drawVouchFaults(
   own: readonly ResolvedNode[],
   vouches: readonly ResolvedVouch[],
-  chance: Chance,
+  chance: Sampler,
 ): ResolvedFault[] {
   const indexes = own.filter(({ types }) => types.includes('index')).map(({ name }) => name);
   const withdrawn = vouches.filter(({ withdrawnUs }) => withdrawnUs !== null);
@@ -121,7 +121,7 @@ function drawMishaps(
  * removed and returns honest, while other nodes restart. This applies to an eighth of the seeds, or to a quarter if the
  * scenario has vouches, in which case the node is a voucher or a subject.
  */
-export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Chance): Plot {
+export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Sampler): Plot {
   const involved = nodes.filter(({ name }) =>
     vouches.some(({ by, subject }) => name === by || name === subject),
   );

@@ -23,7 +23,7 @@ const LEAST_VERSIONS = 4;
  * Speed and failure rate of a version. Half are good. The others are slow, always fail, or fail at a rate at which
  * nodes disagree about them.
  */
-const FATES: readonly (readonly [slowPpm: number, failsPpm: number])[] = [
+const VERSION_PROFILES: readonly (readonly [slowPpm: number, failsPpm: number])[] = [
   [ALL_PPM, 0],
   [ALL_PPM, 0],
   [900_000, 0],
@@ -67,7 +67,7 @@ function drawMoves(moves: MovingModel, followers: readonly ResolvedNode[], draw:
   const chunkBytes = isLong ? 10_000 : [100_000, 1_000_000, MAX_CHUNK_BYTES][draw(2)];
   const chunks = isLong ? MAX_PAGE - 1 : 1 + draw(15);
   const versions = Array.from({ length: Math.max(LEAST_VERSIONS, moves.versions.length) }, (_, i) => {
-    const [slowPpm, failsPpm] = FATES[i === 0 ? 0 : draw(FATES.length - 1)];
+    const [slowPpm, failsPpm] = VERSION_PROFILES[i === 0 ? 0 : draw(VERSION_PROFILES.length - 1)];
     const sizeBytes = (chunks + draw(2)) * chunkBytes - draw(1) * draw(chunkBytes - 1);
     return { sizeBytes, slowPpm, failsPpm };
   });

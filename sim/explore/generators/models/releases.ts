@@ -9,7 +9,7 @@ import type {
   ResolvedSwarm,
 } from '../../../scenario/resolved.ts';
 import { drawCatalogue, type Catalogue } from './catalogues.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 import type { Dice } from '../governance/proposals.ts';
 import type { Habits } from '../workload/habits.ts';
 
@@ -33,7 +33,7 @@ export function drawReleases(
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): Releases {
-  const draw = diceFor(seed, 'releases');
+  const draw = randomStream(seed, 'releases');
   const { models, nodes, swarm, workloads } = scenario;
   const followersOf = ({ name }: ResolvedModel): ResolvedNode[] =>
     nodes.filter(({ wantedModels }) => wantedModels?.includes(name));
@@ -55,7 +55,7 @@ export function drawReleases(
       orders.push({ kind: 'release', atUs, model: model.name, version });
       orders.push(...drawOrders(stage, model, version, atUs));
     }
-    faults.push(...drawHarm(stage, atUs));
+    faults.push(...drawFault(stage, atUs));
     atUs += SECOND_US + draw(draw(1) === 0 ? 8 * SECOND_US : mostGapUs);
   }
   const isAllAbout = models.length === 1 && workloads.every(({ meanGapUs }) => meanGapUs > BUSY.meanGapUs);
@@ -130,7 +130,7 @@ function drawOrders(
 }
 
 /** Samples a fault for the nodes that download, serve or trial a version. */
-function drawHarm({ nodes, followers, draw }: Stage, releasedUs: number): ResolvedFault[] {
+function drawFault({ nodes, followers, draw }: Stage, releasedUs: number): ResolvedFault[] {
   const { cluster, name } = oneOf(followers, draw);
   const own = nodes.filter((node) => node.cluster === cluster);
   const all = namesOf(followers.filter((node) => node.cluster === cluster));

@@ -1,12 +1,12 @@
 import { findPolicyFault, type DataLocationPolicy } from '../../../../core/schema/location-policy.ts';
-import type { Beginning } from '../run-length.ts';
-import { diceFor } from '../random-streams.ts';
+import type { RunSetup } from '../run-length.ts';
+import { randomStream } from '../random-streams.ts';
 import { NODE_DEFAULTS } from '../../../scenario/places/resolve-nodes.ts';
 import type { ResolvedPods } from '../../../scenario/pods/resolved-pods.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 
 /** Additional pod owners and an additional pod host, in the first cluster that has pods. */
-export interface MorePods {
+export interface ExtraPods {
   readonly owners?: ResolvedPods;
   readonly host?: ResolvedNode;
 }
@@ -31,7 +31,7 @@ const LEVELS = [PEER, COMMUNITY, VERIFIED, VERIFIED];
  * Adds variety to a scenario's few policies and similar hosts. Two thirds of the seeds add three busy owners with
  * random policies, and two fifths add a host that differs from the others.
  */
-export function drawMorePods(scenario: ResolvedScenario, beginning: Beginning, seed: number): MorePods {
+export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, seed: number): ExtraPods {
   const { pods = [], nodes, clusters, swarm } = scenario;
   // A scenario that `shrink` wrote already has these additions.
   const hasOdd = nodes.some((node) => node.name.includes(`/${ODD_HOST}-`));
@@ -40,7 +40,7 @@ export function drawMorePods(scenario: ResolvedScenario, beginning: Beginning, s
   const { region } = clusters.find((one) => one.name === name)!;
   const hosts = nodes.filter(({ cluster, podStorage }) => cluster === name && podStorage !== null);
   const regions = [...new Set(hosts.map((host) => host.region))];
-  const [ofOwners, ofHost] = [diceFor(seed, 'moreOwners'), diceFor(seed, 'oddHost')];
+  const [ofOwners, ofHost] = [randomStream(seed, 'moreOwners'), randomStream(seed, 'oddHost')];
   return {
     ...(ofOwners(2) > 0 ? { owners: drawOwners(name, region, regions, beginning, ofOwners) } : {}),
     ...(ofHost(4) < 2 ? { host: drawHost(pods[0], hosts, beginning, ofHost) } : {}),
@@ -55,7 +55,7 @@ function drawOwners(
   cluster: string,
   wide: string,
   regions: readonly string[],
-  { start, durationUs }: Beginning,
+  { start, durationUs }: RunSetup,
   draw: Dice,
 ): ResolvedPods {
   const fromUs = start === 'settled' ? SETTLED_US : FOUND_US;
@@ -107,7 +107,7 @@ function drawPlaces(home: string, wide: string, regions: readonly string[], draw
 function drawHost(
   { cluster, sizeBytes }: ResolvedPods,
   others: readonly ResolvedNode[],
-  { durationUs }: Beginning,
+  { durationUs }: RunSetup,
   draw: Dice,
 ): ResolvedNode {
   const trust = LEVELS[draw(LEVELS.length - 1)];
@@ -135,7 +135,10 @@ function drawHost(
 }
 
 /** Adds the host as the last node of its cluster, and the owners as the last pod group. */
-export function withMorePods(scenario: ResolvedScenario, { owners, host }: MorePods = {}): ResolvedScenario {
+export function withExtraPods(
+  scenario: ResolvedScenario,
+  { owners, host }: ExtraPods = {},
+): ResolvedScenario {
   const { pods = [], nodes } = scenario;
   const last = nodes.findLastIndex(({ cluster }) => cluster === host?.cluster);
   return {

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 
 const MOST_LOST = 3;
 /** Maximum duration of a wipe and of other outages. The longer one gives other hosts time to take over. */
@@ -9,12 +9,12 @@ const SHORT_US = 5 * SECOND_US;
 const LONG_US = 50 * SECOND_US;
 
 /** In half of the seeds, some pod hosts restart, crash or lose their disks while owners use their pods. */
-export function drawLostHosts(
+export function drawHostFailures(
   { pods = [], nodes, swarm }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedFault[] {
-  const draw = diceFor(seed, 'lostHosts');
+  const draw = randomStream(seed, 'lostHosts');
   const hosts = nodes.filter(
     ({ cluster, podStorage }) => podStorage !== null && pods.some((group) => group.cluster === cluster),
   );

@@ -1,8 +1,8 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
-import { drawTrouble, type Scene, type Trouble } from './targeted-faults.ts';
+import { randomStream } from '../random-streams.ts';
+import { drawTargetedFaults, type FaultWindow, type TargetedFaults } from './targeted-faults.ts';
 
 /**
  * Long absences and clock jumps of pod hosts (R6.2-2). A run lasts minutes, so the limit of 30 days is scaled down to seconds. Most
@@ -14,7 +14,7 @@ const JUMP_US = 15 * SECOND_US;
 const DAY_US = 86_400 * SECOND_US;
 
 /** One host is away while a pod is deleted. */
-function oneAway({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function oneAway({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   return {
     faults: [{ kind: 'crash', atUs, untilUs, nodes: [nodes[0]] }],
     orders: [{ kind: 'deletePods', atUs: atUs + SECOND_US, pods: [pods[draw(pods.length - 1)]] }],
@@ -22,7 +22,7 @@ function oneAway({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<Trouble> 
 }
 
 /** All hosts are away, and one of them returns late. Meanwhile another restarts, and its operator may release it. */
-function allAway({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function allAway({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const lateUs = untilUs + draw(1) * 3 * AWAY_US;
   const last = [nodes[nodes.length - 1]];
   const soonUs = (): number => untilUs + SECOND_US + draw(2 * AWAY_US);
@@ -44,7 +44,10 @@ function allAway({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<Trouble> 
 }
 
 /** One host's clock jumps ahead, if possible just before a pod expires. */
-function jumpClock({ pods = [] }: ResolvedScenario, { nodes, atUs, untilUs }: Scene): Partial<Trouble> {
+function jumpClock(
+  { pods = [] }: ResolvedScenario,
+  { nodes, atUs, untilUs }: FaultWindow,
+): Partial<TargetedFaults> {
   const [expiryUs] = pods.flatMap(({ policies: [policy], ageUs = 0 }) => {
     const endUs = (policy.retention.maxDays ?? Infinity) * DAY_US - ageUs;
     return endUs > 2 * JUMP_US && endUs < DAY_US / 24 ? [endUs] : [];
@@ -57,12 +60,12 @@ function jumpClock({ pods = [] }: ResolvedScenario, { nodes, atUs, untilUs }: Sc
 }
 
 /** Draws one of these faults for about a quarter of the seeds. */
-export function drawPodAbsences(scenario: ResolvedScenario, seed: number): Trouble {
+export function drawPodAbsences(scenario: ResolvedScenario, seed: number): TargetedFaults {
   const { pods = [], swarm, durationUs } = scenario;
-  const draw = diceFor(seed, 'podAbsences');
+  const draw = randomStream(seed, 'podAbsences');
   const groups = swarm === undefined && draw(2) === 0 ? pods : [];
-  const makers = [oneAway, allAway, allAway, (scene: Scene) => jumpClock(scenario, scene)];
-  const { faults, orders } = drawTrouble(scenario, groups, 'pod-host', makers, draw);
+  const makers = [oneAway, allAway, allAway, (scene: FaultWindow) => jumpClock(scenario, scene)];
+  const { faults, orders } = drawTargetedFaults(scenario, groups, 'pod-host', makers, draw);
   const isInRun = ({ atUs }: { readonly atUs: number }): boolean => atUs < durationUs;
   return {
     faults: faults.filter(isInRun),

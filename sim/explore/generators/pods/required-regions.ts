@@ -4,7 +4,7 @@ import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 import { podsOf } from '../workload/orders.ts';
 import { PARAMETER_RANGES } from '../parameters.ts';
 
@@ -15,7 +15,7 @@ const IN_FORCE_US = 12 * SECOND_US;
 /** Range of the outage's duration. It is long enough for other hosts to notice it and take over. */
 const [LEAST_US, MOST_US] = [10 * SECOND_US, 40 * SECOND_US];
 
-interface FewPlaces {
+interface RequiredRegions {
   readonly orders: readonly ResolvedOrder[];
   readonly faults: readonly ResolvedFault[];
   readonly parameters?: Partial<Parameters>;
@@ -26,13 +26,13 @@ interface FewPlaces {
  * owners keep writing. In a quarter of these cases the pods allow only that region and all its hosts crash, so the
  * replicas elsewhere cannot move.
  */
-export function drawFewPlaces(
+export function drawRequiredRegions(
   scenario: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
-): FewPlaces {
+): RequiredRegions {
   const { pods = [], nodes, swarm } = scenario;
-  const draw = diceFor(seed, 'fewPlaces');
+  const draw = randomStream(seed, 'fewPlaces');
   const clusters = [...new Set(pods.map(({ cluster }) => cluster))];
   const [regions, some] = placesOf(nodes, clusters[draw(Math.max(0, clusters.length - 1))]);
   const atUs = Math.max(fromUs, Math.min(...pods.map((group) => group.fromUs)) + SECOND_US);

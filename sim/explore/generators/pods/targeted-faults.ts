@@ -1,17 +1,17 @@
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import { diceFor } from '../random-streams.ts';
+import { randomStream } from '../random-streams.ts';
 import { podsOf } from '../workload/orders.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder, ResolvedScenario } from '../../../scenario/resolved.ts';
 
-export interface Trouble {
+export interface TargetedFaults {
   readonly faults: readonly ResolvedFault[];
   readonly orders: readonly ResolvedOrder[];
   readonly parameters: Partial<Parameters>;
 }
 
 /** The cluster and the time window in which people use pods or agents, before the recovery phase. */
-export interface Scene {
+export interface FaultWindow {
   readonly cluster: string;
   /** The pod hosts or the agent hosts, in random order. */
   readonly nodes: readonly string[];
@@ -22,12 +22,12 @@ export interface Scene {
   readonly draw: (most: number) => number;
 }
 
-type Maker = (scene: Scene) => Partial<Trouble>;
+type Maker = (scene: FaultWindow) => Partial<TargetedFaults>;
 
-const NONE: Trouble = { faults: [], orders: [], parameters: {} };
+const NONE: TargetedFaults = { faults: [], orders: [], parameters: {} };
 const SECOND_US = 1_000_000;
 /** The recovery phase never starts before this fraction of the run. */
-const STORMY = 0.45;
+const FAULT_SHARE = 0.45;
 const [SHORTEST_US, LONGEST_US] = [8 * SECOND_US, 30 * SECOND_US];
 const MOST_PODS = 6;
 
@@ -46,7 +46,7 @@ const MESSAGES = [
 ];
 
 /** Drops or delays one kind of message. In half of the cases a host also crashes, so that another takes over. */
-function missMessages({ cluster, nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function missMessages({ cluster, nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const only = [MESSAGES[draw(MESSAGES.length - 1)]];
   const links = { atUs, untilUs, from: [cluster], to: [cluster], bothWays: false, only };
   const harms: ResolvedFault[] = [
@@ -60,13 +60,13 @@ function missMessages({ cluster, nodes, atUs, untilUs, draw }: Scene): Partial<T
 }
 
 /** Stalls disks, so that a decision may be outdated by the time its write completes. */
-function stallDisks({ nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function stallDisks({ nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const byUs = SECOND_US / 2 + draw(4 * SECOND_US);
   return { faults: [{ kind: 'stalledDisk', atUs, untilUs, nodes: nodes.slice(0, 1 + draw(1)), byUs }] };
 }
 
 /** Fills a host's disk for long enough that other hosts take over, and shortens the repair delay. */
-function fillDisk({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
+function fillDisk({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
   return {
     faults: [{ kind: 'fullDisk', atUs, untilUs: untilUs + LONGEST_US, nodes: [nodes[0]] }],
     parameters: { podRepairUs: 2 * SECOND_US, podRepairAfterUs: 10 * SECOND_US },
@@ -74,7 +74,7 @@ function fillDisk({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
 }
 
 /** Deletions wait for a crashed host. Meanwhile a host that confirmed them restarts, possibly from a backup. */
-function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const first = draw(pods.length - 1);
   const deleted = pods.slice(first, first + MOST_PODS);
   const againUs = atUs + 2 * SECOND_US + draw(untilUs - atUs - 4 * SECOND_US);
@@ -91,7 +91,7 @@ function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<T
 }
 
 /** Corrupts a disk shortly before a restart, so that the host keeps only the records that it wrote in between. */
-function rotDisk({ nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function rotDisk({ nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const rottenUs = atUs + 2 * SECOND_US + draw(SHORTEST_US / 2);
   const one = { nodes: [nodes[0]] };
   return {
@@ -120,7 +120,7 @@ function holdRequests(only: readonly string[]): Maker {
 }
 
 /** Owners query and then stop their agents while checkpoint writes are stalled. */
-function stallCheckpoints({ cluster, nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function stallCheckpoints({ cluster, nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const soonUs = (): number => atUs + SHORTEST_US / 2 + draw(untilUs - atUs - SHORTEST_US / 2);
   return {
     faults: [
@@ -134,7 +134,7 @@ function stallCheckpoints({ cluster, nodes, atUs, untilUs, draw }: Scene): Parti
 }
 
 /** The disks are full only intermittently, because an agent must start before it has a checkpoint to write. */
-function refuseCheckpoints({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
+function refuseCheckpoints({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
   const turn = [SECOND_US, 3 * SECOND_US];
   return {
     faults: [{ kind: 'fullDisk', atUs, untilUs, nodes: [...nodes], flap: { onUs: turn, offUs: turn } }],
@@ -142,14 +142,14 @@ function refuseCheckpoints({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
 }
 
 /** Agents resume from their checkpoints with their remaining budgets. */
-function restartHosts({ nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function restartHosts({ nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   return {
     faults: nodes.map((name) => ({ kind: 'restart', atUs: atUs + draw(untilUs - atUs), nodes: [name] })),
   };
 }
 
 /** Drops replies and duplicates requests, so that owners retry and hosts see requests twice. */
-function garbleAgents({ cluster, atUs, untilUs, draw }: Scene): Partial<Trouble> {
+function garbleAgents({ cluster, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const links = { atUs, untilUs, from: [cluster], to: [cluster], bothWays: false, ppm: 500_000 };
   return {
     faults: [
@@ -179,21 +179,27 @@ const OF_AGENTS: readonly Maker[] = [
 ];
 
 /** In five seeds of six, aims a fault at one step of a pod operation or an agent. General faults rarely hit one. */
-export function drawPodTroubles(scenario: ResolvedScenario, seed: number): Trouble {
+export function drawTargetedPodFaults(scenario: ResolvedScenario, seed: number): TargetedFaults {
   const { pods = [], agents = [], swarm } = scenario;
   if (swarm !== undefined) return NONE;
-  const ofPods = drawTrouble(scenario, pods, 'pod-host', OF_PODS, diceFor(seed, 'podTroubles'));
-  const ofAgents = drawTrouble(scenario, agents, 'compute', OF_AGENTS, diceFor(seed, 'agentTroubles'));
+  const ofPods = drawTargetedFaults(scenario, pods, 'pod-host', OF_PODS, randomStream(seed, 'podTroubles'));
+  const ofAgents = drawTargetedFaults(
+    scenario,
+    agents,
+    'compute',
+    OF_AGENTS,
+    randomStream(seed, 'agentTroubles'),
+  );
   return {
     faults: [...ofPods.faults, ...ofAgents.faults],
-    orders: [...ofPods.orders, ...ofAgents.orders, ...drawTakings(scenario, seed)],
+    orders: [...ofPods.orders, ...ofAgents.orders, ...drawReceiptOrders(scenario, seed)],
     parameters: ofPods.parameters,
   };
 }
 
 /** In half of the seeds, the owners of the last pods collect their receipts twice while others use the pods. */
-function drawTakings(scenario: ResolvedScenario, seed: number): ResolvedOrder[] {
-  const draw = diceFor(seed, 'takings');
+function drawReceiptOrders(scenario: ResolvedScenario, seed: number): ResolvedOrder[] {
+  const draw = randomStream(seed, 'takings');
   const last = scenario.pods?.at(-1);
   if (last === undefined || draw(1) === 0) return [];
   const pods = podsOf(scenario)
@@ -208,17 +214,17 @@ function drawTakings(scenario: ResolvedScenario, seed: number): ResolvedOrder[] 
   }));
 }
 
-export function drawTrouble(
+export function drawTargetedFaults(
   scenario: ResolvedScenario,
   groups: readonly { readonly cluster: string; readonly fromUs: number }[],
   type: string,
   troubles: readonly Maker[],
-  draw: Scene['draw'],
-): Trouble {
+  draw: FaultWindow['draw'],
+): TargetedFaults {
   if (groups.length === 0 || draw(5) === 0) return NONE;
   const [{ cluster }] = groups;
   const fromUs = Math.min(...groups.map((group) => group.fromUs));
-  const latestUs = Math.floor(scenario.durationUs * STORMY) - SHORTEST_US;
+  const latestUs = Math.floor(scenario.durationUs * FAULT_SHARE) - SHORTEST_US;
   const own = scenario.nodes.filter((node) => node.cluster === cluster && node.joinsUs === undefined);
   const gateways = own.filter(({ types }) => types.includes('gateway'));
   const nodes = own

@@ -4,7 +4,7 @@ import type { AgentHabits } from '../../../scenario/agents/resolved-agents.ts';
 import type { PodHabits, ResolvedConsent } from '../../../scenario/pods/resolved-pods.ts';
 import type { ResolvedScenario, ResolvedStreaming, ResolvedWorkload } from '../../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../../engine/seeds.ts';
-import { diceFor, PURPOSES } from '../random-streams.ts';
+import { randomStream, STREAM_KEYS } from '../random-streams.ts';
 
 /** Behaviour that overrides the scenario's settings for all groups of people. */
 export interface Habits {
@@ -52,7 +52,7 @@ export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
 
 /** Under a third of the seeds most answers are streamed, many requests are cancelled and a few are invalid, so faults hit streams midway. */
 function drawStreaming({ workloads }: ResolvedScenario, seed: number): Habits {
-  const draw = diceFor(seed, 'streams');
+  const draw = randomStream(seed, 'streams');
   if (workloads.length === 0 || draw(2) > 0) return {};
   const streaming = {
     streamedPpm: (50 + draw(50)) * PERCENT_PPM,
@@ -65,7 +65,7 @@ function drawStreaming({ workloads }: ResolvedScenario, seed: number): Habits {
 
 /** In a quarter of the seeds, users send many requests with short deadlines, so queues fill and deadlines expire. */
 function drawAskHabits({ workloads }: ResolvedScenario, seed: number): Habits {
-  const draw = diceFor(seed, 'asks');
+  const draw = randomStream(seed, 'asks');
   if (workloads.length === 0 || draw(3) > 0) return {};
   const leastUs = Math.min(...workloads.map((group) => group.meanGapUs)) / 2;
   const meanGapUs = ASK_GAPS_US.find((gapUs) => gapUs >= leastUs);
@@ -77,17 +77,17 @@ function drawAskHabits({ workloads }: ResolvedScenario, seed: number): Habits {
 /** In half of the seeds, agents that read pods encrypt their results, and so may read encrypted pods too. */
 function drawResultEncryption({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
   const readsPods = agents.some(({ pods = 0 }) => pods > 0);
-  return readsPods && diceFor(seed, 'agentResults')(1) === 0 ? { encryptResults: true } : {};
+  return readsPods && randomStream(seed, 'agentResults')(1) === 0 ? { encryptResults: true } : {};
 }
 
 /** In half of the seeds, agents start so often that their steps queue, and half of them are stopped or revoked. */
 function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
   const { nemesis } = createRoots(seed);
-  if (agents.length === 0 || drawKeyed(nemesis, PURPOSES.agents, 0) % 2 > 0) return {};
+  if (agents.length === 0 || drawKeyed(nemesis, STREAM_KEYS.agents, 0) % 2 > 0) return {};
   if (agents.some(({ unaskedPpm }) => unaskedPpm > ALL_PPM / 2)) return {};
   const leastUs = Math.min(...agents.map((group) => group.meanGapUs)) / MOST_TIMES;
   const meanGapUs = GAPS_US.find((gapUs) => gapUs >= leastUs) ?? 2 * GAPS_US[GAPS_US.length - 1];
-  const stoppedPpm = (drawKeyed(nemesis, PURPOSES.agents, 1) % 40) * PERCENT_PPM;
+  const stoppedPpm = (drawKeyed(nemesis, STREAM_KEYS.agents, 1) % 40) * PERCENT_PPM;
   return { meanGapUs, stoppedPpm, revokedPpm: ALL_PPM / 2 - stoppedPpm };
 }
 
@@ -96,7 +96,7 @@ function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): Agent
  * quarter, its time budget is a few seconds.
  */
 function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
-  const draw = diceFor(seed, 'agentBudgets');
+  const draw = randomStream(seed, 'agentBudgets');
   const what = draw(3);
   if (agents.length === 0 || what > 1) return {};
   if (what === 0) return { budgetUs: (2 + draw(10)) * SECOND_US };
@@ -105,7 +105,7 @@ function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): Agen
 }
 
 function drawPodHabits({ pods = [] }: ResolvedScenario, seed: number): Habits {
-  const draw = diceFor(seed, 'habits');
+  const draw = randomStream(seed, 'habits');
   const sharePpm = (mostPercent: number): number => draw(mostPercent) * PERCENT_PPM;
   if (pods.length === 0 || draw(2) === 0) return {};
   const shares = pods.map(

@@ -3,12 +3,12 @@ import { findPolicyFault, type DataLocationPolicy } from '../../../../core/schem
 import type { OrderKind, ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { drawSettings } from '../parameters.ts';
-import { momentOf, MS_US, type Ground } from '../fault-targets.ts';
+import { momentOf, MS_US, type FaultTargets } from '../fault-targets.ts';
 
 /** One order, or an order together with the order that reverses it. */
 type Episode = readonly ResolvedOrder[];
 /** The generator of one kind of order. It returns null if the scenario has no possible target. */
-type DrawOrder = (scenario: ResolvedScenario, ground: Ground) => fc.Arbitrary<Episode> | null;
+type DrawOrder = (scenario: ResolvedScenario, ground: FaultTargets) => fc.Arbitrary<Episode> | null;
 
 const MOST_LATER_MS = 30_000;
 
@@ -30,7 +30,7 @@ function someOf<T>(items: readonly T[], most: number): fc.Arbitrary<T[]> {
 
 /** Samples the time of an order, and the time of its reversal or null. */
 function timesOf(
-  ground: Ground,
+  ground: FaultTargets,
   isAlwaysBack = false,
 ): fc.Arbitrary<{ atUs: number; backUs: number | null }> {
   return fc
@@ -67,7 +67,7 @@ function pairsOf({ clusters, nodes }: ResolvedScenario): (readonly [string, stri
   );
 }
 
-function peerOf(scenario: ResolvedScenario, { untilUs: latestUs }: Ground) {
+function peerOf(scenario: ResolvedScenario, { untilUs: latestUs }: FaultTargets) {
   const models = scenario.models.map(({ name }) => name);
   const exports = fc.oneof(fc.constant(['*']), fc.subarray(models));
   const untilUs = fc.option(fc.nat(latestUs), { freq: 1 });
@@ -251,7 +251,7 @@ const hasAgents = ({ agents = [] }: ResolvedScenario, name: string): boolean =>
 const hasGateway = ({ nodes }: ResolvedScenario, name: string): boolean =>
   nodes.some(({ cluster, types }) => cluster === name && types.includes('gateway'));
 
-export const ORDER_NEMESES: Readonly<Record<OrderKind, DrawOrder>> = {
+export const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   ...{ join, leave, set, peer, unpeer, remove, release, recall, setPolicy, withdrawConsents },
   pull: onModel('pull'),
   check: onModel('check'),
@@ -289,10 +289,10 @@ function repeated(episode: fc.Arbitrary<Episode>): fc.Arbitrary<Episode> {
 /** Samples a run's orders, sorted by time. In a quarter of the cases they all start together, so that they conflict. */
 export function ordersOver(
   scenario: ResolvedScenario,
-  ground: Ground,
+  ground: FaultTargets,
   { orders: most = 0 }: ResolvedSwarm,
 ): fc.Arbitrary<ResolvedOrder[]> {
-  const drawn = (Object.entries(ORDER_NEMESES) as [OrderKind, DrawOrder][]).flatMap(([kind, draw]) => {
+  const drawn = (Object.entries(ORDER_GENERATORS) as [OrderKind, DrawOrder][]).flatMap(([kind, draw]) => {
     const arbitrary = draw(scenario, ground);
     return arbitrary === null ? [] : [{ weight: WEIGHTS[kind] ?? 1, arbitrary }];
   });

@@ -1,12 +1,12 @@
-import type { Held } from '../../../../core/economy/ledger/gossip.ts';
+import type { LedgerSync } from '../../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isHonest, listensTo } from '../../support/node-conditions.ts';
+import { isHonest, acceptsFrom } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
-import { Owed } from '../../support/pending-replies.ts';
+import { PendingReplies } from '../../support/pending-replies.ts';
 
 /** The anti-entropy message. Its steps are: total checksum, checksums of parts, names, and names in reply. */
 const HELD = kindOf('REPLICATE', 6);
@@ -16,29 +16,30 @@ const NAMES = 2;
  * A gateway that lacks tariffs and accounts serves everyone for free (R2-10). The next ledger entry repairs an
  * interrupted exchange, so the bug rarely shows in bills and is checked here directly.
  */
-export class LedgersCompared extends Invariant {
+export class LedgerAntiEntropyCheck extends Invariant {
   readonly name = 'ledgers-compared';
   readonly tier = 'internal';
   readonly promise =
     'a member replies with its ledger summary when it learns of a ledger with a different document count or with a document that it lacks';
   readonly watches = { handled: [HELD], sent: [HELD], ticks: true } as const;
-  private readonly owed = new Owed();
+  private readonly owed = new PendingReplies();
   /** The sender's document count when it sent each checksum message. */
-  private readonly counts = new WeakMap<Held, number>();
+  private readonly counts = new WeakMap<LedgerSync, number>();
 
   override onSent(world: World, envelope: Envelope): void {
     this.owed.onSent(world, envelope);
     const machine = world.machines[envelope.from];
-    const held = envelope.body as Held;
+    const held = envelope.body as LedgerSync;
     if (held.step < NAMES && machine !== undefined && isHonest(machine))
       this.counts.set(held, documentsOf(machine)?.size ?? 0);
   }
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     const [other, machine] = [world.machines[from], world.machines[to]];
-    if (!isHonest(machine) || other?.cluster !== machine.cluster || !listensTo(world, machine, from)) return;
+    if (!isHonest(machine) || other?.cluster !== machine.cluster || !acceptsFrom(world, machine, from))
+      return;
     this.checked++;
-    const held = body as Held;
+    const held = body as LedgerSync;
     const documents = documentsOf(machine);
     const count = documents?.size ?? 0;
     const differs =

@@ -1,11 +1,11 @@
-import type { Brought, Taken } from '../../../../core/economy/ledger/ledger.ts';
+import type { LedgerSubmit, LedgerSubmitted } from '../../../../core/economy/ledger/ledger.ts';
 import type { LedgerDocument, Spending } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant, mayForget } from '../../invariant.ts';
-import { KnownAccounts, type Begun } from '../usage/accounts.ts';
+import { Invariant, mayLoseData } from '../../invariant.ts';
+import { KnownAccounts, type EffectiveTariff } from '../usage/accounts.ts';
 import { findBrokenRule } from '../usage/tariff-rules.ts';
 import { indexOfLedger, signatureOf } from './ledger-index.ts';
 import { SECOND_US } from '../../support/node-conditions.ts';
@@ -26,7 +26,7 @@ const PAYMENT = 2;
 type Expected = string | null;
 
 /** R2-3, R2-4, R2-8, R2-10. */
-export class MoneyEntered extends Invariant {
+export class LedgerDocumentValidationCheck extends Invariant {
   readonly name = 'money-entered';
   readonly tier = 'internal';
   readonly promise =
@@ -34,19 +34,22 @@ export class MoneyEntered extends Invariant {
   readonly watches = { handled: [LEDGER_BROUGHT], sent: [LEDGER_TAKEN] } as const;
   private readonly accounts = new KnownAccounts();
   /** The submitted documents and their expected results, by request. */
-  private readonly brought = new Map<string, { documents: Brought['documents']; expected: Expected[] }>();
+  private readonly brought = new Map<
+    string,
+    { documents: LedgerSubmit['documents']; expected: Expected[] }
+  >();
 
   override onHandled(world: World, envelope: Envelope): void {
     const machine = world.machines[envelope.to];
     if (machine === undefined || machine.adversary !== null) return;
-    const { documents } = envelope.body as Brought;
+    const { documents } = envelope.body as LedgerSubmit;
     const tariffs = [...this.accounts.tariffsOf(machine)];
     const expected = documents.map((document) => {
       if (Object.values(document).filter((one) => one !== null).length !== 1)
         return 'it does not state exactly one thing';
       // Resubmitting a stored document succeeds.
       if (findHeld(machine, document) !== undefined) return '';
-      const fault = judge(world, machine, document, tariffs);
+      const fault = check(world, machine, document, tariffs);
       const { tariff } = document;
       if (fault === '' && tariff !== null) tariffs.push({ tariff, fromWallUs: tariff.fromWallUs });
       return fault;
@@ -61,7 +64,7 @@ export class MoneyEntered extends Invariant {
     this.brought.delete(key);
     const machine = world.machines[envelope.from];
     const { name } = machine.spec;
-    const { faults } = envelope.body as Taken;
+    const { faults } = envelope.body as LedgerSubmitted;
     told.documents.forEach((document, i) => {
       const [said, expected] = [faults[i], told.expected[i]];
       const what = Object.entries(document).find(([, one]) => one !== null)?.[0] ?? 'blank document';
@@ -71,7 +74,7 @@ export class MoneyEntered extends Invariant {
           this.violate(world, `${name} accepts a ${what} although ${expected}`);
         const held = findHeld(machine, document);
         const isThere = held !== undefined && machine.platter.records.has(`ledger/${held}`);
-        if (!isThere && !mayForget(world, name))
+        if (!isThere && !mayLoseData(world, name))
           this.violate(world, `${name} acknowledges a ${what} that is not on its disk`);
       } else if (expected === '' && !BUSY.test(said))
         this.violate(world, `${name} rejects a valid ${what}: ${said}`);
@@ -88,11 +91,11 @@ function findHeld(machine: Machine, document: LedgerDocument): string | undefine
   return indexOfLedger(machine)?.names.get(signatureOf(document));
 }
 
-function judge(
+function check(
   world: World,
   machine: Machine,
   { tariff, subscription, payment, spending, reversal }: LedgerDocument,
-  tariffs: readonly Begun[],
+  tariffs: readonly EffectiveTariff[],
 ): Expected {
   const { signatures, genesis } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
   const founding = world.operators.genesisOf(machine);
@@ -111,7 +114,7 @@ function judge(
   const isEntry =
     payment !== null || reversal?.sort === PAYMENT || subscription !== null || (isDecided && tariff !== null);
   if (signers.size < (isEntry ? 1 : threshold)) return 'too few operators have signed it';
-  const fault = spending === null ? '' : judgeSpending(spending);
+  const fault = spending === null ? '' : checkSpending(spending);
   if (fault !== '' || tariff === null) return fault !== '' || !isDecided ? fault : null;
   const rule = findBrokenRule(tariff, tariffs, machine.node.config.parameters);
   if (rule !== null) return rule;
@@ -121,7 +124,7 @@ function judge(
   return wallUs > lastWallUs ? 'it was announced too late' : '';
 }
 
-function judgeSpending({ purpose, subscriber, isImport }: Spending): string {
+function checkSpending({ purpose, subscriber, isImport }: Spending): string {
   if ((purpose === REBATE) !== (subscriber !== null))
     return 'rebates, and only rebates, must name a subscriber';
   return isImport && !MAY_LEAVE.includes(purpose) ? 'spending for that purpose must stay in the region' : '';

@@ -9,7 +9,7 @@ const ACCOUNTS =
   /^(?:subscriber .+|cash|income|renewal|operations|infrastructure|jobs|levy|rebate|rounding|imports)$/;
 
 /** Checks the monthly books against the documents that operators signed (R2-1, R2-3, R2-4, R2-6). */
-export class BooksBalanced extends Invariant {
+export class LedgerDoubleEntryCheck extends Invariant {
   readonly name = 'books-balanced';
   readonly tier = 'guarantee';
   readonly promise =
@@ -22,11 +22,11 @@ export class BooksBalanced extends Invariant {
       const { books } = treasurer;
       if (books === null || books === this.judged.get(treasurer)) continue;
       this.judged.set(treasurer, books);
-      this.judge(world, treasurer, books);
+      this.check(world, treasurer, books);
     }
   }
 
-  private judge(world: World, treasurer: Treasurer, { transactions, balances }: Books): void {
+  private check(world: World, treasurer: Treasurer, { transactions, balances }: Books): void {
     const { name } = world.scenario.clusters[treasurer.cluster];
     this.checked++;
     let abroad = 0;

@@ -4,8 +4,8 @@ import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, isHonest } from '../../support/node-conditions.ts';
-import { Invariant, mayForget } from '../../invariant.ts';
+import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
+import { Invariant, mayLoseData } from '../../invariant.ts';
 import { tokensOf, usesOf } from '../usage/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 import { flatMap } from '../../support/lists.ts';
@@ -29,7 +29,7 @@ interface Had {
 }
 
 /** A node that crashed now would recover all its billing state (R2-10). */
-export class MoneyStored extends Invariant {
+export class LedgerPersistenceCheck extends Invariant {
   readonly name = 'money-stored';
   readonly tier = 'internal';
   readonly promise =
@@ -44,13 +44,13 @@ export class MoneyStored extends Invariant {
     if (!isPaidFor(world)) return;
     const second = Math.floor(world.nowUs / 1_000_000);
     for (const machine of world.own) {
-      this.judgeUnwritten(world, machine);
+      this.checkUnwritten(world, machine);
       const every = Math.max(EVERY, Math.floor(machine.platter.records.size / RECORDS));
-      if ((second + machine.index) % every === 0 && isAtRest(world, machine)) this.judge(world, machine);
+      if ((second + machine.index) % every === 0 && isAtRest(world, machine)) this.check(world, machine);
     }
   }
 
-  private judgeUnwritten(world: World, machine: Machine): void {
+  private checkUnwritten(world: World, machine: Machine): void {
     const settlement = machine.node.features['settlement'] as Settlement | null;
     if (settlement === null) return;
     for (const { account, unwritten } of settlement.accounts.values()) {
@@ -60,7 +60,7 @@ export class MoneyStored extends Invariant {
       const before = this.unwritten.get(key);
       if (first === undefined) this.unwritten.delete(key);
       else if (before?.id !== first.id) this.unwritten.set(key, { id: first.id, atUs: world.nowUs });
-      else if (world.nowUs >= before.atUs + UNWRITTEN_US && easeUs(world, machine) > UNWRITTEN_US)
+      else if (world.nowUs >= before.atUs + UNWRITTEN_US && healthyForUs(world, machine) > UNWRITTEN_US)
         this.violate(
           world,
           `${machine.spec.name} has not written a border crossing from ${world.nowUs - before.atUs} µs ago`,
@@ -68,7 +68,7 @@ export class MoneyStored extends Invariant {
     }
   }
 
-  private judge(world: World, machine: Machine): void {
+  private check(world: World, machine: Machine): void {
     const { features } = machine.node;
     const ledger = features['ledger'] as Ledger | null;
     const usage = features['usage'] as Usage | null;
@@ -134,5 +134,5 @@ function sumOf<T>(items: readonly T[], count: (item: T) => number): number {
 /** Returns true if the node is running, has no pending writes, and has a reliable disk. */
 function isAtRest(world: World, machine: Machine): boolean {
   const { node, spec } = machine;
-  return isHonest(machine) && node.features.writes === null && !mayForget(world, spec.name);
+  return isHonest(machine) && node.features.writes === null && !mayLoseData(world, spec.name);
 }

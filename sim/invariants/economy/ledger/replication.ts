@@ -1,13 +1,13 @@
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
-import type { Held } from '../../../../core/economy/usage/replication.ts';
+import type { UsesAck } from '../../../../core/economy/usage/replication.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf, NOTE_DEAD, type Noted } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';
-import { Invariant, mayForget } from '../../invariant.ts';
+import { Invariant, mayLoseData } from '../../invariant.ts';
 import { RECEIPT } from '../usage/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
@@ -28,7 +28,7 @@ interface Written {
 }
 
 /** R2-10. */
-export class MoneyCopied extends Invariant {
+export class LedgerReplicationCheck extends Invariant {
   readonly name = 'money-copied';
   readonly tier = 'internal';
   readonly promise =
@@ -47,7 +47,7 @@ export class MoneyCopied extends Invariant {
     const by = world.machines[from];
     if (by === undefined || by.adversary !== null) return;
     if (kind === USES_HELD) {
-      this.judgeHeld(world, by, body as Held);
+      this.checkHeld(world, by, body as UsesAck);
       return;
     }
     const to = partnerOf(world, by, 'gateway');
@@ -56,11 +56,11 @@ export class MoneyCopied extends Invariant {
   }
 
   /** Checks an acknowledgement. Its receiver relies on it to erase its own copy or to release an answer. */
-  private judgeHeld(world: World, { node, platter, spec }: Machine, { uses }: Held): void {
+  private checkHeld(world: World, { node, platter, spec }: Machine, { uses }: UsesAck): void {
     const { accounts } = node.features['usage'] as Usage;
     this.checked++;
     // A record that was forwarded and erased in the meantime is no longer in memory either.
-    const isUnkept = ({ id }: Held['uses'][number]): boolean =>
+    const isUnkept = ({ id }: UsesAck['uses'][number]): boolean =>
       !platter.records.has(`usage/${id}`) &&
       [...accounts.values()].some(({ months }) => [...months.values()].some((month) => month.has(id)));
     if (uses.some(isUnkept))
@@ -69,14 +69,14 @@ export class MoneyCopied extends Invariant {
 
   override onTick(world: World): void {
     if (!isPaidFor(world)) return;
-    this.uses = this.uses.filter((use) => this.isOpen(world, use) && !this.judgeUse(world, use));
+    this.uses = this.uses.filter((use) => this.isOpen(world, use) && !this.checkUse(world, use));
     for (const machine of world.own) {
       if (!isHonest(machine)) continue;
-      this.judgeRefused(world, machine);
+      this.checkRefused(world, machine);
       const settlement = machine.node.features['settlement'] as Settlement | null;
       if (settlement === null) continue;
       const to = partnerOf(world, machine, 'bridge');
-      if (to !== null) this.judgeBatches(world, machine, to, settlement);
+      if (to !== null) this.checkBatches(world, machine, to, settlement);
     }
   }
 
@@ -86,14 +86,14 @@ export class MoneyCopied extends Invariant {
     const isForgiven =
       by.lives !== life ||
       to.diskLostUs >= atUs ||
-      mayForget(world, to.spec.name) ||
-      mayForget(world, by.spec.name) ||
+      mayLoseData(world, to.spec.name) ||
+      mayLoseData(world, by.spec.name) ||
       (this.buriedUs.get(`${by.index} ${to.peer}`) ?? -1) >= atUs;
     return !isForgiven;
   }
 
   /** Returns true if the record needs no further checks: it has arrived, or a violation was reported. */
-  private judgeUse(world: World, { by, to, id }: Written): boolean {
+  private checkUse(world: World, { by, to, id }: Written): boolean {
     if (to.platter.records.has(`usage/${id}`)) return true;
     if (!isHonest(by)) return false;
     this.checked++;
@@ -107,7 +107,7 @@ export class MoneyCopied extends Invariant {
   }
 
   /** If a gateway's disk rejects a usage record, the gateway must replicate the record so that it can release the answer. */
-  private judgeRefused(world: World, by: Machine): void {
+  private checkRefused(world: World, by: Machine): void {
     const { writes } = by.node.features;
     const usage = by.node.features['usage'] as Usage | null;
     if (usage === null || usage.pending.size === 0 || writes === null) return;
@@ -123,7 +123,7 @@ export class MoneyCopied extends Invariant {
     }
   }
 
-  private judgeBatches(world: World, by: Machine, to: Machine, { accounts }: Settlement): void {
+  private checkBatches(world: World, by: Machine, to: Machine, { accounts }: Settlement): void {
     const theirs = (to.node.features['settlement'] as Settlement | null)?.accounts;
     for (const [account, held] of accounts) {
       const { growing, batches, uncopied } = held;

@@ -1,6 +1,6 @@
 import type { LedgerDocument } from '../../../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
-import type { Asked, Page } from '../../../../core/economy/ledger/ledger.ts';
+import type { LedgerQuery, Page } from '../../../../core/economy/ledger/ledger.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
@@ -11,7 +11,7 @@ import { Invariant } from '../../invariant.ts';
 const [LEDGER_ASKED, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
 
 /** Payments are private, but a reader who audits the books or a bill must see all relevant documents (R2-10). */
-export class LedgerShown extends Invariant {
+export class LedgerVisibilityCheck extends Invariant {
   readonly name = 'ledger-shown';
   readonly tier = 'guarantee';
   readonly promise =
@@ -23,7 +23,7 @@ export class LedgerShown extends Invariant {
   private readonly subscribers: (ReadonlySet<Peer> | undefined)[] = [];
 
   override onHandled(_world: World, { to, body }: Envelope): void {
-    this.after.set(to, (body as Asked).after);
+    this.after.set(to, (body as LedgerQuery).after);
   }
 
   override onSent(world: World, { from, to, body }: Envelope): void {

@@ -1,19 +1,19 @@
-import type { SettlementAsked, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
+import type { SettlementQuery, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Item } from '../../../../core/economy/settlement/documents.ts';
-import type { Entry, Held, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { Entry, AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, lastHarmUs, READY, worldPeerOf } from '../../support/node-conditions.ts';
-import { hadFullDisk, Invariant, mayForget } from '../../invariant.ts';
+import { healthyForUs, lastFaultUs, READY, worldPeerOf } from '../../support/node-conditions.ts';
+import { hadFullDisk, Invariant, mayLoseData } from '../../invariant.ts';
 import { RECEIPT } from '../usage/accounts.ts';
 import { costsOf, isPaidFor } from './agreed-prices.ts';
 import { PERIODS } from '../../support/constants.ts';
 
-type Statement = Held['statements'][number];
+type Statement = AccountState['statements'][number];
 
 /** The messages with which a bridge fetches another bridge's unsettled entries. */
 const SETTLEMENT_ASKED = kindOf('DISCOVER', 12);
@@ -32,7 +32,7 @@ interface Entered {
 }
 
 /** Checks statements against the entries of both signers (R2-9). */
-export class SettlementsWhole extends Invariant {
+export class SettlementCompletenessCheck extends Invariant {
   readonly name = 'settlements-whole';
   readonly tier = 'guarantee';
   readonly promise =
@@ -51,7 +51,7 @@ export class SettlementsWhole extends Invariant {
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, body } = envelope;
-    if (kind === SETTLEMENT_PAGE) this.judgePage(world, envelope);
+    if (kind === SETTLEMENT_PAGE) this.checkPage(world, envelope);
     else if (kind === RECEIPT) {
       const { id, contextTokens, generatedTokens } = body as Use;
       this.tokens.set(id.slice(0, ID_LENGTH), contextTokens + generatedTokens);
@@ -60,7 +60,7 @@ export class SettlementsWhole extends Invariant {
 
   private noteQuestion({ machines, nowUs }: World, envelope: Envelope): void {
     const { from, body } = envelope;
-    const { account, number, untilWallUs } = body as SettlementAsked;
+    const { account, number, untilWallUs } = body as SettlementQuery;
     if (number > 0 || machines[from] === undefined) return;
     const key = `${from} ${nameOf(account)} ${untilWallUs}`;
     if (!this.askedUs.has(key)) this.askedUs.set(key, nowUs);
@@ -68,7 +68,7 @@ export class SettlementsWhole extends Invariant {
   }
 
   /** Checks that a page has no entries from after the end of the period, which the other side would not sign. */
-  private judgePage(world: World, envelope: Envelope): void {
+  private checkPage(world: World, envelope: Envelope): void {
     const { account, number, items } = envelope.body as SettlementPage;
     const machine = world.machines[envelope.from];
     const untilWallUs = this.untilWallUs.get(questionOf(envelope));
@@ -96,11 +96,11 @@ export class SettlementsWhole extends Invariant {
     for (const machine of world.own) {
       const state = machine.node.features['settlement'] as Settlement | null;
       if (state === null || !machine.isUp || machine.node.phase !== READY) continue;
-      for (const held of state.accounts.values()) this.judgeNew(world, machine, held);
+      for (const held of state.accounts.values()) this.checkNew(world, machine, held);
     }
   }
 
-  private read({ nowUs }: World, machine: Machine, { account, batches }: Held): void {
+  private read({ nowUs }: World, machine: Machine, { account, batches }: AccountState): void {
     const { entries, read } = this.enteredBy(machine, nameOf(account));
     for (const [name, batch] of batches) {
       const known = read.get(name) ?? 0;
@@ -123,21 +123,21 @@ export class SettlementsWhole extends Invariant {
   }
 
   /** Checks the statements that the left signer has stored since the last tick. */
-  private judgeNew(world: World, machine: Machine, held: Held): void {
+  private checkNew(world: World, machine: Machine, held: AccountState): void {
     const account = nameOf(held.account);
     let settled = this.settled.get(account);
     if (settled === undefined) this.settled.set(account, (settled = new Map()));
     for (const statement of held.statements.slice(-PERIODS)) {
       if (settled.has(`${statement.number}`)) continue;
       const items = (held.settled.get(statement.number) ?? []).flat();
-      if (items.length === statement.count) this.judge(world, machine, held, statement, items, settled);
+      if (items.length === statement.count) this.check(world, machine, held, statement, items, settled);
     }
   }
 
-  private judge(
+  private check(
     world: World,
     machine: Machine,
-    held: Held,
+    held: AccountState,
     statement: Statement,
     items: readonly Item[],
     settled: Map<string, number>,
@@ -206,7 +206,11 @@ export class SettlementsWhole extends Invariant {
 
   /** Returns true if no fault has affected the two bridges for `SETTLED_US`. */
   private isCalm(world: World, left: Machine, right: Machine): boolean {
-    const easedUs = Math.min(easeUs(world, left), easeUs(world, right), world.nowUs - lastHarmUs(world));
+    const easedUs = Math.min(
+      healthyForUs(world, left),
+      healthyForUs(world, right),
+      world.nowUs - lastFaultUs(world),
+    );
     return easedUs >= SETTLED_US;
   }
 
@@ -236,7 +240,7 @@ function questionOf({ origin, originBoot, n }: Envelope): string {
   return `${origin} ${originBoot} ${n}`;
 }
 
-function nameOf({ left, right, currency }: Statement | Held['account']): string {
+function nameOf({ left, right, currency }: Statement | AccountState['account']): string {
   return `${left} ${right} ${currency}`;
 }
 
@@ -246,6 +250,6 @@ function isSound(world: World, left: Machine, right: Machine): boolean {
     (one) =>
       !one.spec.types.includes('bridge') ||
       (one.cluster !== left.cluster && one.cluster !== right.cluster) ||
-      (one.adversary === null && one.diskLostUs < 0 && !mayForget(world, one.spec.name)),
+      (one.adversary === null && one.diskLostUs < 0 && !mayLoseData(world, one.spec.name)),
   );
 }

@@ -6,7 +6,7 @@ import type { World } from '../../../world/world.ts';
 import { Invariant } from '../../invariant.ts';
 
 /** A crossing is owed only if both sides record it at the same price (R2-9). */
-export class CrossingsEntered extends Invariant {
+export class CrossingRecordsCheck extends Invariant {
   readonly name = 'crossings-entered';
   readonly tier = 'internal';
   readonly promise =
@@ -27,11 +27,11 @@ export class CrossingsEntered extends Invariant {
     const [source, bridge, sink] = [world.machines[this.broughtBy], world.machines[from], world.machines[to]];
     if (source === undefined || bridge === undefined || bridge.adversary !== null) return;
     const isServed = sink !== undefined && sink.cluster !== bridge.cluster;
-    if (isServed) this.judge(world, bridge, sink, true, body as Answer);
-    else if (source.cluster !== bridge.cluster) this.judge(world, bridge, source, false, body as Answer);
+    if (isServed) this.check(world, bridge, sink, true, body as Answer);
+    else if (source.cluster !== bridge.cluster) this.check(world, bridge, source, false, body as Answer);
   }
 
-  private judge(world: World, bridge: Machine, other: Machine, isServed: boolean, answer: Answer): void {
+  private check(world: World, bridge: Machine, other: Machine, isServed: boolean, answer: Answer): void {
     const { node, spec } = bridge;
     const { own, held } = node.bridge!.agreements;
     const { peering } = [...held.values()].find(({ peering: { left, right } }) =>

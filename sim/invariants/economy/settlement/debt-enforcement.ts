@@ -1,7 +1,7 @@
-import type { Held, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, isHonest } from '../../support/node-conditions.ts';
+import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
 import { isPaidFor } from './agreed-prices.ts';
 import { flatten } from '../../support/lists.ts';
@@ -14,7 +14,7 @@ const EVERY = 4;
 const MEMORY = 12;
 
 /** Recomputes the debts between clusters from each bridge's own account data (R2-9). */
-export class DebtsTrue extends Invariant {
+export class DebtEnforcementCheck extends Invariant {
   readonly name = 'debts-true';
   readonly tier = 'internal';
   readonly promise =
@@ -48,7 +48,7 @@ export class DebtsTrue extends Invariant {
         const before = this.wrong.get(key);
         if (before?.limitedWallUs !== limitedWallUs)
           this.wrong.set(key, { limitedWallUs, sinceUs: world.nowUs });
-        else if (world.nowUs - before.sinceUs >= LOOKED_US && easeUs(world, machine) >= LOOKED_US) {
+        else if (world.nowUs - before.sinceUs >= LOOKED_US && healthyForUs(world, machine) >= LOOKED_US) {
           const owes = limitedWallUs === null ? 'nothing is owed' : 'something is owed';
           const does = isLimited ? 'limits service' : 'does not limit service';
           const says = isKnown
@@ -64,7 +64,7 @@ export class DebtsTrue extends Invariant {
 /** Returns the time at which service is limited, based on the oldest debt above the tolerance, or null if there is none. */
 function findLimit(
   world: World,
-  { account, statements, settled, remittances, batches }: Held,
+  { account, statements, settled, remittances, batches }: AccountState,
   own: string,
   { debtDueUs, debtNoticeUs, debtToleratedPpm, billingMonthUs }: Parameters,
   wallUs: number,

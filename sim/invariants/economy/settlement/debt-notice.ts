@@ -11,7 +11,7 @@ import { pricesOf } from './agreed-prices.ts';
 const UNPAID = 'has not paid';
 
 /** R2-9. */
-export class DebtorsWarned extends Invariant {
+export class DebtNoticeCheck extends Invariant {
   readonly name = 'debtors-warned';
   readonly tier = 'guarantee';
   readonly promise =
@@ -58,10 +58,10 @@ export class DebtorsWarned extends Invariant {
       if ((body as Cross).priority === LIFELINE && speaker.adversary === null)
         this.lifelines.set(keyOf(to, from, envelope), world.nowUs);
     } else if ((body as Refused).detail.includes(UNPAID) && speaker.adversary === null)
-      this.judge(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
+      this.check(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
   }
 
-  private judge(world: World, { spec, node }: Machine, other: string, lifelineUs = -Infinity): void {
+  private check(world: World, { spec, node }: Machine, other: string, lifelineUs = -Infinity): void {
     this.checked++;
     const { debtDueUs, debtNoticeUs } = node.config.parameters;
     const sinceUs = this.servedUs.get(`${spec.cluster} ${other}`) ?? Infinity;

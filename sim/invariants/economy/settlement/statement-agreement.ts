@@ -1,16 +1,16 @@
-import type { Held, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { READY } from '../../support/node-conditions.ts';
-import { Invariant, mayForget } from '../../invariant.ts';
+import { Invariant, mayLoseData } from '../../invariant.ts';
 import { pricesOf } from './agreed-prices.ts';
 
-type Statement = Held['statements'][number];
+type Statement = AccountState['statements'][number];
 
 /** R2-4, R2-9. */
-export class SettlementsTrue extends Invariant {
+export class StatementAgreementCheck extends Invariant {
   readonly name = 'settlements-true';
   readonly tier = 'guarantee';
   readonly promise =
@@ -49,12 +49,12 @@ export class SettlementsTrue extends Invariant {
       for (const held of state.accounts.values()) {
         const names = sidesOf(world, held);
         if (names !== null && !names.some((name) => falseOnes.has(name)))
-          this.judge(world, machine, held, names);
+          this.check(world, machine, held, names);
       }
     }
   }
 
-  private judge(world: World, machine: Machine, held: Held, names: readonly [string, string]): void {
+  private check(world: World, machine: Machine, held: AccountState, names: readonly [string, string]): void {
     const { statements, account } = held;
     const of = `${names.join(' ')} ${account.currency}`;
     const key = `${machine.index} ${machine.lives} ${of}`;
@@ -74,7 +74,7 @@ export class SettlementsTrue extends Invariant {
     const bridges = world.machines.filter(
       ({ spec }) => names.includes(spec.cluster) && spec.types.includes('bridge'),
     );
-    if (bridges.some((one) => one.diskLostUs >= 0 || mayForget(world, one.spec.name))) return;
+    if (bridges.some((one) => one.diskLostUs >= 0 || mayLoseData(world, one.spec.name))) return;
     for (const statement of statements) {
       const first = this.firsts.get(`${of} ${statement.number}`);
       if (first === undefined) this.firsts.set(`${of} ${statement.number}`, { statement, by: name });
@@ -97,7 +97,7 @@ function isSame(one: Statement, other: Statement): boolean {
 }
 
 /** Returns the names of an account's left and right clusters, or null if either is unknown. */
-function sidesOf({ machines }: World, { account }: Held): readonly [string, string] | null {
+function sidesOf({ machines }: World, { account }: AccountState): readonly [string, string] | null {
   const nameOf = (genesis: string): string | undefined =>
     machines.find(({ node }) => node.bridge?.agreements.own === genesis)?.spec.cluster;
   const [left, right] = [nameOf(account.left), nameOf(account.right)];

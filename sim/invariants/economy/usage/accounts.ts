@@ -19,7 +19,7 @@ export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
 export const LONGEST_US = 91_000_000;
 
 /** A tariff with its effective start time. */
-export interface Begun {
+export interface EffectiveTariff {
   readonly tariff: Tariff;
   readonly fromWallUs: number;
 }
@@ -30,7 +30,7 @@ interface Known {
   /** The number of tariffs in the index when the list was built. */
   readonly count: number;
   readonly decided: DecidedTariffs | null;
-  readonly tariffs: readonly Begun[];
+  readonly tariffs: readonly EffectiveTariff[];
 }
 
 export interface Terms {
@@ -45,7 +45,7 @@ export class KnownAccounts {
   /** Returns the terms that the node now applies to a user, or null if the user has no account or there is no tariff. */
   termsOf(world: World, machine: Machine, user: Peer): Terms | null {
     const { wallUs } = world.stepper.clockOf(machine);
-    const hasBegun = ({ fromWallUs }: Begun | Subscription): boolean => fromWallUs <= wallUs;
+    const hasBegun = ({ fromWallUs }: EffectiveTariff | Subscription): boolean => fromWallUs <= wallUs;
     const tariff = this.tariffsOf(machine).findLast(hasBegun)?.tariff;
     const subscriptions = indexOfLedger(machine)?.subscriptions.get(ownPeerOf(world, machine, user));
     const subscription = subscriptions?.findLast(hasBegun);
@@ -54,7 +54,7 @@ export class KnownAccounts {
       : { tariff, subscription };
   }
 
-  tariffsOf(machine: Machine): readonly Begun[] {
+  tariffsOf(machine: Machine): readonly EffectiveTariff[] {
     const index = indexOfLedger(machine);
     if (index === null) return [];
     const decided = machine.node.config.decided?.tariffs ?? null;
@@ -69,8 +69,8 @@ export class KnownAccounts {
   }
 }
 
-function inOrder(index: LedgerIndex, decided: DecidedTariffs | null): Begun[] {
-  const tariffs: Begun[] = [];
+function inOrder(index: LedgerIndex, decided: DecidedTariffs | null): EffectiveTariff[] {
+  const tariffs: EffectiveTariff[] = [];
   for (const [name, tariff] of index.tariffs) {
     const fromWallUs = beginOf(name, tariff, decided);
     if (fromWallUs !== null) tariffs.push({ tariff, fromWallUs });

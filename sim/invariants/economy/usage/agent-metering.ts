@@ -2,7 +2,7 @@ import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
+import { healthyForUs, ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
 import { KnownAccounts, usesOf } from './accounts.ts';
 
@@ -19,7 +19,7 @@ interface Done {
 }
 
 /** Checks usage records against the steps that hosts have completed (R2-7). */
-export class StepsCounted extends Invariant {
+export class AgentMeteringCheck extends Invariant {
   readonly name = 'steps-counted';
   readonly tier = 'guarantee';
   override readonly subject = 'agents';
@@ -35,8 +35,8 @@ export class StepsCounted extends Invariant {
     for (const machine of machines) this.note(world, machine);
     for (const { cluster } of treasurers.list) {
       const members = machines.filter((one) => one.cluster === cluster);
-      if (members.some((one) => one.diskLostUs >= 0 || easeUs(world, one) < TOLD_US)) continue;
-      for (const done of this.done.values()) if (done.cluster === cluster) this.judge(world, members, done);
+      if (members.some((one) => one.diskLostUs >= 0 || healthyForUs(world, one) < TOLD_US)) continue;
+      for (const done of this.done.values()) if (done.cluster === cluster) this.check(world, members, done);
     }
   }
 
@@ -61,7 +61,7 @@ export class StepsCounted extends Invariant {
     }
   }
 
-  private judge(world: World, members: readonly Machine[], { owner, steps, owedUs }: Done): void {
+  private check(world: World, members: readonly Machine[], { owner, steps, owedUs }: Done): void {
     const ids = new Set(
       members.flatMap((machine) => {
         const usage = machine.node.features['usage'] as Usage | null;

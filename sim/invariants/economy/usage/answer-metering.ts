@@ -15,7 +15,7 @@ interface Owed {
 }
 
 /** Checks the receipts sent to users against the disks (R2-2, R2-7). */
-export class UsesCounted extends Invariant {
+export class AnswerMeteringCheck extends Invariant {
   readonly name = 'uses-counted';
   readonly tier = 'guarantee';
   readonly promise =
@@ -52,7 +52,7 @@ export class UsesCounted extends Invariant {
     if (machine === undefined || machine.adversary !== null || request === null || to !== request.user)
       return;
     if (kind === RECEIPT) {
-      this.judgeReceipt(world, machine, request, body as Use);
+      this.checkReceipt(world, machine, request, body as Use);
       return;
     }
     const key = `${request.index} ${from} ${machine.lives}`;
@@ -75,7 +75,7 @@ export class UsesCounted extends Invariant {
     this.owed.clear();
   }
 
-  private judgeReceipt(world: World, machine: Machine, request: UserRequest, use: Use): void {
+  private checkReceipt(world: World, machine: Machine, request: UserRequest, use: Use): void {
     this.checked++;
     const { id, subscriber, wallUs, contextTokens, generatedTokens } = use;
     const { name } = machine.spec;

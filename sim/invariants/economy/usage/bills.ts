@@ -8,9 +8,9 @@ import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from './charges.ts';
-import { easeUs } from '../../support/node-conditions.ts';
-import { INDEFINITE, Invariant, mayForget, OK } from '../../invariant.ts';
-import { KnownAccounts, RECEIPT, tokensOf, type Begun } from './accounts.ts';
+import { healthyForUs } from '../../support/node-conditions.ts';
+import { INDEFINITE, Invariant, mayLoseData, OK } from '../../invariant.ts';
+import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from './accounts.ts';
 import { flatMap } from '../../support/lists.ts';
 
 /** Operators start to read usage records this long before they write a bill. */
@@ -27,7 +27,7 @@ interface Receipt extends Pick<Use, 'id' | 'wallUs'> {
 }
 
 /** R2-2, R2-8. */
-export class BillsTrue extends Invariant {
+export class BillAmountsCheck extends Invariant {
   readonly name = 'bills-true';
   readonly tier = 'guarantee';
   readonly promise =
@@ -37,9 +37,9 @@ export class BillsTrue extends Invariant {
   /** The last bill checked for each account. */
   private readonly judged = new Map<Account, Account['bill']>();
   /** The members' tariff lists at the last tick, by cluster. */
-  private readonly views = new Map<number, readonly (readonly Begun[])[]>();
+  private readonly views = new Map<number, readonly (readonly EffectiveTariff[])[]>();
   /** The tariff lists that running gateways last had, by cluster. */
-  private readonly shown = new Map<number, readonly (readonly Begun[])[]>();
+  private readonly shown = new Map<number, readonly (readonly EffectiveTariff[])[]>();
   private readonly receipts = new Map<number, Receipt[]>();
 
   override onSent({ nowUs }: World, { to, body }: Envelope): void {
@@ -58,7 +58,7 @@ export class BillsTrue extends Invariant {
         const { bill } = account;
         if (bill === null || bill === this.judged.get(account)) continue;
         this.judged.set(account, bill);
-        this.judge(world, treasurer, account, bill);
+        this.check(world, treasurer, account, bill);
       }
     for (const { cluster } of world.treasurers.list) {
       const members = world.machines.filter((one) => one.cluster === cluster);
@@ -71,14 +71,14 @@ export class BillsTrue extends Invariant {
   }
 
   /** Returns the distinct tariff lists of these nodes, which learn of new tariffs at different times. */
-  private viewsOf(members: readonly Machine[]): (readonly Begun[])[] {
+  private viewsOf(members: readonly Machine[]): (readonly EffectiveTariff[])[] {
     const views = members.map((one) => this.accounts.tariffsOf(one));
-    const isSame = (one: readonly Begun[], other: readonly Begun[]): boolean =>
+    const isSame = (one: readonly EffectiveTariff[], other: readonly EffectiveTariff[]): boolean =>
       one.length === other.length && one.every(({ fromWallUs }, i) => fromWallUs === other[i].fromWallUs);
     return views.filter((all, i) => views.findLastIndex((other) => isSame(all, other)) === i);
   }
 
-  private judge(
+  private check(
     world: World,
     { cluster }: Treasurer,
     { payer, payments, rebates, uses, subscriptions }: Account,
@@ -98,7 +98,7 @@ export class BillsTrue extends Invariant {
     const now = this.viewsOf(members);
     const before = [...(this.views.get(cluster) ?? []), ...(this.shown.get(cluster) ?? [])];
     const views = [...now, ...flatMap(before, (old) => flatMap(now, (all) => viewsBetween(old, all)))];
-    const dueBy = (tariffs: readonly Begun[]): number => {
+    const dueBy = (tariffs: readonly EffectiveTariff[]): number => {
       const charges = chargesOf(parameters, tariffs, subscriptions, uses, billedWallUs);
       return Math.max(0, charges.reduce((sum, one) => sum + microsOf(one), 0) - paid);
     };
@@ -108,13 +108,14 @@ export class BillsTrue extends Invariant {
     if (!views.some((tariffs) => dueBy(tariffs) === micros) && !members.some(isLearning))
       this.violate(world, `${who} is billed ${micros} micros but owes ${Math.max(...views.map(dueBy))}`);
     const isQuiet = members.every(
-      (one) => one.diskLostUs < 0 && !mayForget(world, one.spec.name) && easeUs(world, one) >= 3 * READ_US,
+      (one) =>
+        one.diskLostUs < 0 && !mayLoseData(world, one.spec.name) && healthyForUs(world, one) >= 3 * READ_US,
     );
-    if (isQuiet) this.judgeUses(world, payer.user, uses, billedWallUs);
+    if (isQuiet) this.checkUses(world, payer.user, uses, billedWallUs);
   }
 
   /** Checks the billed usage against the user's receipts and rejected requests. */
-  private judgeUses(world: World, user: Peer, uses: readonly Use[], billedWallUs: number): void {
+  private checkUses(world: World, user: Peer, uses: readonly Use[], billedWallUs: number): void {
     const { billingMonthUs } = world.scenario.parameters;
     const who = world.identities.names[user];
     const untilUs = billedWallUs - WALL_EPOCH_US - READ_US;
@@ -146,8 +147,12 @@ export class BillsTrue extends Invariant {
 }
 
 /** Returns every possible intermediate tariff list. Several tariffs can arrive between two ticks, in any order. */
-function viewsBetween(before: readonly Begun[], now: readonly Begun[]): (readonly Begun[])[] {
-  const isOld = ({ fromWallUs }: Begun): boolean => before.some((one) => one.fromWallUs === fromWallUs);
+function viewsBetween(
+  before: readonly EffectiveTariff[],
+  now: readonly EffectiveTariff[],
+): (readonly EffectiveTariff[])[] {
+  const isOld = ({ fromWallUs }: EffectiveTariff): boolean =>
+    before.some((one) => one.fromWallUs === fromWallUs);
   const news = now.filter((one) => !isOld(one)).slice(0, MOST_NEWS);
   const views = Array.from({ length: 2 ** news.length }, (_, chosen) =>
     now.filter((one) => isOld(one) || ((chosen >> news.indexOf(one)) & 1) === 1),

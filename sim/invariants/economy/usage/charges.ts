@@ -1,6 +1,6 @@
 import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import type { Begun } from './accounts.ts';
+import type { EffectiveTariff } from './accounts.ts';
 
 /** One subscriber's charge for one month. */
 export interface Charge {
@@ -16,7 +16,7 @@ export interface Charge {
  */
 export function chargesOf(
   { billingDayUs, billingMonthUs }: Pick<Parameters, 'billingDayUs' | 'billingMonthUs'>,
-  tariffs: readonly Begun[],
+  tariffs: readonly EffectiveTariff[],
   subscriptions: readonly Subscription[],
   uses: readonly Use[],
   untilWallUs: number,
@@ -67,7 +67,7 @@ function isCharged(terms: Subscription | undefined): boolean {
 
 function chargeTokens(
   dayUs: number,
-  tariffs: readonly Begun[],
+  tariffs: readonly EffectiveTariff[],
   subscriptions: readonly Subscription[],
   uses: readonly Use[],
 ): number {

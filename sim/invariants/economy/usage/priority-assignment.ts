@@ -23,7 +23,7 @@ import {
   usesOf,
   type Terms,
 } from './accounts.ts';
-import { STRANGER } from '../../support/constants.ts';
+import { NO_ACCOUNT_DETAIL } from '../../support/constants.ts';
 
 /** Error codes after which a usage record may exist. An answer that came too late may be metered briefly. */
 const MAY_HAVE_USE = [...INDEFINITE, 4];
@@ -49,7 +49,7 @@ interface Known {
 const SHED = 'others that are more protected';
 
 /** Checks priorities against the gateway's own knowledge (R2-5, R2-8). */
-export class PrioritiesTrue extends Invariant {
+export class PriorityAssignmentCheck extends Invariant {
   readonly name = 'priorities-true';
   readonly tier = 'internal';
   readonly promise =
@@ -107,8 +107,8 @@ export class PrioritiesTrue extends Invariant {
       const { code, detail } = body as Refused;
       // A retry is evaluated afresh, and the gateway may know the account by then.
       if (INDEFINITE.includes(code)) this.asked.delete(key);
-      if (detail.startsWith(SHED)) this.judgeShed(world, machine, request, known);
-      if (detail.startsWith(STRANGER)) this.judgeStranger(world, machine, request, known);
+      if (detail.startsWith(SHED)) this.checkShed(world, machine, request, known);
+      if (detail.startsWith(NO_ACCOUNT_DETAIL)) this.checkStranger(world, machine, request, known);
       return;
     }
     const priority = (body as Run).priority ?? null;
@@ -175,7 +175,7 @@ export class PrioritiesTrue extends Invariant {
   }
 
   /** A gateway must not shed a lifeline, or a request of higher priority than the one that found no capacity. */
-  private judgeShed(world: World, machine: Machine, request: UserRequest, known: Known): void {
+  private checkShed(world: World, machine: Machine, request: UserRequest, known: Known): void {
     const { terms, most, used, isInArrears } = known;
     if (terms === null || this.passedOn.has(known)) return;
     this.passedOn.add(known);
@@ -193,7 +193,7 @@ export class PrioritiesTrue extends Invariant {
       );
   }
 
-  private judgeStranger(world: World, machine: Machine, request: UserRequest, known: Known): void {
+  private checkStranger(world: World, machine: Machine, request: UserRequest, known: Known): void {
     this.checked++;
     const { asked } = this.strangers.get(known.strangers) ?? { asked: 0 };
     if (known.terms !== null || asked <= world.scenario.parameters.strangerRequests)
@@ -213,20 +213,20 @@ export class PrioritiesTrue extends Invariant {
         if (machine.cluster !== cluster || !machine.isUp || machine.adversary !== null) continue;
         // A leaving node no longer keeps accounts.
         if ((machine.node.affiliation?.leaving ?? null) !== null) continue;
-        for (const { payer } of billing.accounts) this.judgeArrears(world, machine, payer.user);
+        for (const { payer } of billing.accounts) this.checkArrears(world, machine, payer.user);
       }
     }
   }
 
   /** Checks a gateway's arrears review, provided that its data has not changed since the last tick. */
-  private judgeArrears(world: World, machine: Machine, user: Peer): void {
+  private checkArrears(world: World, machine: Machine, user: Peer): void {
     const account = accountOf(world, machine, user);
     const ledger = machine.node.features['ledger'] as Ledger | null;
     if (account === undefined || ledger === null || account.months.size === 0) return;
     const key = `${machine.index} ${user}`;
     const before = this.looked.get(key);
     const uses = usesOf(account);
-    this.judgeCount(world, machine, account, uses);
+    this.checkCount(world, machine, account, uses);
     const tariffs = this.accounts.tariffsOf(machine).length;
     // Cancelling a usage record changes the token total but not the record count.
     const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
@@ -248,7 +248,7 @@ export class PrioritiesTrue extends Invariant {
   }
 
   /** Checks the daily request count against the stored records. Only gateways qualify: other nodes forward their records. */
-  private judgeCount(
+  private checkCount(
     world: World,
     { spec, cluster, node }: Machine,
     account: Account,

@@ -4,7 +4,7 @@ import type { Priority } from '../../../../core/schema/priority.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isPlain, trustOf } from '../../trust/attested-trust.ts';
+import { hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
 import { Invariant } from '../../invariant.ts';
 import { PAID, PRIORITIES } from './accounts.ts';
 import { isPublic } from '../../runtime/rate-limits.ts';
@@ -13,7 +13,7 @@ import { OVERLOADED, PEER } from '../../support/constants.ts';
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
 /** Checks the queues of compute nodes (R2-5). */
-export class LifelinesFirst extends Invariant {
+export class PriorityOrderCheck extends Invariant {
   readonly name = 'lifelines-first';
   readonly tier = 'guarantee';
   readonly promise = 'a compute node never starts or keeps a request in preference to one of higher priority';
@@ -33,12 +33,12 @@ export class LifelinesFirst extends Invariant {
     if (kind === RUN) this.asked.set(key, Math.max(this.asked.get(key) ?? 0, (body as Run).priority ?? PAID));
     if (kind === RUN && isPublic(body as Run)) this.ofPublic.add(key);
     if (machine.adversary !== null) return;
-    if (kind === INFER) this.judgeBegun(world, machine, envelope.n);
-    else if (kind === REFUSED) this.judgeRefusal(world, machine, envelope);
+    if (kind === INFER) this.checkBegun(world, machine, envelope.n);
+    else if (kind === REFUSED) this.checkRefusal(world, machine, envelope);
   }
 
   /** Checks that no job of higher priority is waiting for the same model with its data ready. */
-  private judgeBegun(world: World, { node, spec }: Machine, number: number): void {
+  private checkBegun(world: World, { node, spec }: Machine, number: number): void {
     const { jobs } = node.compute!;
     const begun = jobs.find((job) => job.number === number);
     if (begun === undefined) return;
@@ -54,7 +54,7 @@ export class LifelinesFirst extends Invariant {
       this.complain(world, spec.name, 'begins', priorityOf(begun), priorityOf(waiting));
   }
 
-  private judgeRefusal(world: World, { node, spec }: Machine, envelope: Envelope): void {
+  private checkRefusal(world: World, { node, spec }: Machine, envelope: Envelope): void {
     const { from, to, body } = envelope;
     const key = keyOf(from, to, envelope);
     const priority = this.asked.get(key);
@@ -65,7 +65,8 @@ export class LifelinesFirst extends Invariant {
     const isFull = jobs.length + 1 >= node.config.slots + node.config.queueLimit;
     const { code, detail } = body as Refused;
     // A node at trust level `peer` rate-limits public requests, so it may reject one before its queue is full.
-    const hasRate = this.ofPublic.delete(key) && (!isPlain(world, from) || trustOf(world, from) === PEER);
+    const hasRate =
+      this.ofPublic.delete(key) && (!hasFixedTrust(world, from) || trustOf(world, from) === PEER);
     // An admitted job may pass on an overload error from its pod's host.
     if (code !== OVERLOADED || !(isFull || hasRate) || detail.startsWith('the disk of its host is full'))
       return;

@@ -8,11 +8,11 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Treasurer } from '../../../people/treasurer.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, isHonest, lastHarmUs, ownPeerOf } from '../../support/node-conditions.ts';
-import { MADE_GOOD_US } from '../../support/disk-losses.ts';
+import { healthyForUs, isHonest, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
+import { REPAIR_US } from '../../support/disk-losses.ts';
 import { Invariant } from '../../invariant.ts';
 import { KnownAccounts } from './accounts.ts';
-import { Lives } from '../../support/per-boot.ts';
+import { PerBoot } from '../../support/per-boot.ts';
 import { HOUR_US } from '../../support/constants.ts';
 
 /** Time for gateways to receive the pod hosts' end-of-day usage records. */
@@ -43,14 +43,14 @@ class Night {
 }
 
 /** Checks storage usage against replica sizes, in scenarios that set the length of the billing day (R2-1, R2-7). */
-export class StorageCounted extends Invariant {
+export class StorageMeteringCheck extends Invariant {
   readonly name = 'storage-counted';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'billable pod storage is metered completely, once per day and once per pod rather than per replica';
   readonly watches = { sent: [SIGN], notes: [NOTE_POD_GONE], ticks: true } as const;
-  private readonly nights = new Lives(() => new Night());
+  private readonly nights = new PerBoot(() => new Night());
   private readonly accounts = new KnownAccounts();
   private readonly sizes = new Map<OwnedPod, Size>();
   /** The last day checked, by cluster. */
@@ -72,7 +72,7 @@ export class StorageCounted extends Invariant {
   }
 
   /** Every host meters its own replicas, because any other host may be down. */
-  private judgeHost(world: World, machine: Machine): void {
+  private checkHost(world: World, machine: Machine): void {
     const { billingDayUs } = world.scenario.parameters;
     const { spec, node } = machine;
     const night = this.nights.of(machine);
@@ -80,7 +80,7 @@ export class StorageCounted extends Invariant {
     const isOff = world.scenario.faults.some(
       (fault) => fault.kind === 'clock' && fault.nodes.includes(spec.name),
     );
-    const isAble = isHonest(machine) && easeUs(world, machine) > 0 && !isOff;
+    const isAble = isHonest(machine) && healthyForUs(world, machine) > 0 && !isOff;
     const all = podsOf(world, machine.cluster).flatMap(({ id, owner }) => {
       const { copy = null, law } = node.pods?.entries.get(id) ?? {};
       const bytes = copy?.versions.reduce((sum, { content }) => sum + content.sizeBytes, 0) ?? 0;
@@ -115,14 +115,14 @@ export class StorageCounted extends Invariant {
       if (economy!.tariffs.every(({ storageMicros }) => storageMicros === undefined)) continue;
       for (const pod of podsOf(world, cluster)) this.measure(world, cluster, pod);
       for (const machine of world.own)
-        if (machine.cluster === cluster && machine.spec.podStorage !== null) this.judgeHost(world, machine);
+        if (machine.cluster === cluster && machine.spec.podStorage !== null) this.checkHost(world, machine);
       const day = Math.floor((WALL_EPOCH_US + world.nowUs - TOLD_US) / billingDayUs) - 1;
       if (day === (this.judged.get(cluster) ?? day)) {
         this.judged.set(cluster, day);
         continue;
       }
       this.judged.set(cluster, day);
-      for (const account of treasurer.billing.accounts) this.judge(world, treasurer, account, day);
+      for (const account of treasurer.billing.accounts) this.check(world, treasurer, account, day);
     }
   }
 
@@ -141,7 +141,7 @@ export class StorageCounted extends Invariant {
     size.mostBytes = Math.max(size.mostBytes, most);
   }
 
-  private judge(world: World, { cluster }: Treasurer, { payer, subscriptions }: Account, day: number): void {
+  private check(world: World, { cluster }: Treasurer, { payer, subscriptions }: Account, day: number): void {
     const { billingDayUs } = world.scenario.parameters;
     const pods = podsOf(world, cluster).filter(({ owner }) => owner === payer.user);
     const members = world.machines.filter((one) => one.cluster === cluster);
@@ -162,12 +162,12 @@ export class StorageCounted extends Invariant {
       );
     const endUs = (day + 1) * billingDayUs - WALL_EPOCH_US;
     const isQuiet =
-      endUs - lastHarmUs(world) >= MADE_GOOD_US &&
+      endUs - lastFaultUs(world) >= REPAIR_US &&
       sizes.every(({ sinceUs }) => sinceUs < endUs - SURELY_US) &&
       members.every(
         (one) => Math.abs(world.stepper.clockOf(one).wallUs - WALL_EPOCH_US - world.nowUs) < SURELY_US,
       ) &&
-      members.every((one) => one.diskLostUs < 0 && easeUs(world, one) >= MADE_GOOD_US) &&
+      members.every((one) => one.diskLostUs < 0 && healthyForUs(world, one) >= REPAIR_US) &&
       members.every(
         (one) => (this.accounts.termsOf(world, one, payer.user)?.tariff.storageMicros ?? null) !== null,
       );

@@ -1,6 +1,6 @@
 import type { Tariff } from '../../../../core/economy/ledger/documents.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import type { Begun } from './accounts.ts';
+import type { EffectiveTariff } from './accounts.ts';
 
 const YEAR_US = 365 * 86_400_000_000;
 const MILLION = 1_000_000n;
@@ -8,7 +8,7 @@ const MILLION = 1_000_000n;
 /** Returns the rule that a tariff breaks, or null. `before` lists the earlier tariffs in chronological order (R2-8). */
 export function findBrokenRule(
   tariff: Tariff,
-  before: readonly Begun[],
+  before: readonly EffectiveTariff[],
   { lifelineRequests, tariffNoticeUs, tariffRisePpm, billingMonthUs }: Parameters,
 ): string | null {
   const { blocks, renewalPpm, jobsPpm, levyPpm, fromWallUs, noticeUs, currency } = tariff;

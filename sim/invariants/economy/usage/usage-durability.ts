@@ -5,8 +5,8 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, isAlive, lastHarmUs, ownPeerOf } from '../../support/node-conditions.ts';
-import { INDEFINITE, Invariant, labelOf, mayForget, OK } from '../../invariant.ts';
+import { healthyForUs, isAlive, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
+import { INDEFINITE, Invariant, labelOf, mayLoseData, OK } from '../../invariant.ts';
 import { RECEIPT } from './accounts.ts';
 
 /** Number of receipts and requests checked per second, in rotation. */
@@ -30,7 +30,7 @@ interface Receipt {
 }
 
 /** R2-2, R2-10. */
-export class UsesKept extends Invariant {
+export class UsageDurabilityCheck extends Invariant {
   readonly name = 'uses-kept';
   readonly tier = 'guarantee';
   readonly promise =
@@ -51,12 +51,12 @@ export class UsesKept extends Invariant {
   override onTick(world: World): void {
     if (this.receipts.length === 0) return;
     for (let i = 0; i < A_TICK; i++) {
-      this.judgeKept(world, this.receipts[this.nextReceipt++ % this.receipts.length]);
-      this.judgeRefused(world, world.users.requests[this.nextRequest++ % world.users.requests.length]);
+      this.checkKept(world, this.receipts[this.nextReceipt++ % this.receipts.length]);
+      this.checkRefused(world, world.users.requests[this.nextRequest++ % world.users.requests.length]);
     }
   }
 
-  private judgeKept(world: World, receipt: Receipt): void {
+  private checkKept(world: World, receipt: Receipt): void {
     const { request, key, cluster, hosts } = receipt;
     const hasIt = ({ platter }: Machine): boolean => platter.records.has(key);
     this.checked++;
@@ -75,31 +75,34 @@ export class UsesKept extends Invariant {
     // once the keepers have the record, and anti-entropy restores a copy that one keeper loses.
     const sinceUs = Math.max(request.askedUs, receipt.atUs - COMPARED_US);
     const lost = members.filter(
-      ({ diskLostUs, spec }) => diskLostUs >= sinceUs || mayForget(world, spec.name),
+      ({ diskLostUs, spec }) => diskLostUs >= sinceUs || mayLoseData(world, spec.name),
     );
     const isLost = lost.length > (receipt.hosts.length > 0 ? 1 : 0);
     if (holders.length === 0 && !isLost)
       this.violate(world, `${labelOf(request)}: its usage record has disappeared from all disks`, request);
     const gateways = members.filter(({ spec }) => spec.types.includes('gateway'));
     const isThere = (one: Machine): boolean =>
-      easeUs(world, one) >= ROUNDS_US &&
+      healthyForUs(world, one) >= ROUNDS_US &&
       gateways.every((other) => other === one || isAlive(world, one, other.peer));
     const isOld = WALL_EPOCH_US + world.nowUs - request.want.notAfterWallUs >= YOUNG_US + ROUNDS_US;
     const isQuiet =
-      isOld && gateways.length > 1 && world.nowUs - lastHarmUs(world) >= ROUNDS_US && gateways.every(isThere);
+      isOld &&
+      gateways.length > 1 &&
+      world.nowUs - lastFaultUs(world) >= ROUNDS_US &&
+      gateways.every(isThere);
     // A record that is corrupt on its last disk cannot be replicated.
     if (holders.length === 1 && isQuiet && !holders[0].platter.isRotten(key))
       this.violate(world, `${labelOf(request)}: its usage record is still on only one disk`, request);
   }
 
   /** Checks that a rejected request is not metered. A gateway that has crashed since could not cancel its record. */
-  private judgeRefused(world: World, request: UserRequest): void {
+  private checkRefused(world: World, request: UserRequest): void {
     const { user, cluster, code, askedUs, endedUs } = request;
     if (code <= OK || INDEFINITE.includes(code) || world.nowUs - endedUs < TAKEN_BACK_US) return;
     const gateways = world.machines.filter((one) => one.cluster === cluster && one.node.gateway !== null);
     const isQuiet =
-      world.nowUs - lastHarmUs(world) >= TAKEN_BACK_US &&
-      gateways.every((one) => easeUs(world, one) >= TAKEN_BACK_US && one.anchorUs < askedUs);
+      world.nowUs - lastFaultUs(world) >= TAKEN_BACK_US &&
+      gateways.every((one) => healthyForUs(world, one) >= TAKEN_BACK_US && one.anchorUs < askedUs);
     if (!isQuiet) return;
     const held = gateways.flatMap((gateway) => {
       const usage = gateway.node.features['usage'] as Usage | null;

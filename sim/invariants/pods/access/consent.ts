@@ -4,7 +4,7 @@ import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { ConsentFlow } from '../../../people/consent-flow.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { rangesOf } from '../../support/node-conditions.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { refsIn } from '../../../base/contents.ts';
 import { Invariant } from '../../invariant.ts';
 import { podHostsOf, policiesOn } from '../replication/record-order.ts';
@@ -18,7 +18,7 @@ const MARGIN_US = 1_100_000;
  * Checks against the consent that owners really gave and the withdrawals confirmed to them (R6.2-1, R6.2-4). Consent
  * has two locks: the owner has understood the proposal, and the use is authorised.
  */
-export class AccessConsented extends Invariant {
+export class PodConsentRequiredCheck extends Invariant {
   readonly name = 'access-consented';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -31,8 +31,8 @@ export class AccessConsented extends Invariant {
   private readonly knownUs = new Map<number, number>();
 
   override onSent(world: World, envelope: Envelope): void {
-    if (envelope.kind === INFER) this.judgeModel(world, envelope);
-    else if (envelope.kind === POD_FOUND) this.judgeGiving(world, envelope);
+    if (envelope.kind === INFER) this.checkModel(world, envelope);
+    else if (envelope.kind === POD_FOUND) this.checkGiving(world, envelope);
     else {
       const signature = (envelope.body as PodRead).permission?.proposal.signature;
       if (signature !== undefined) this.grounds.set(keyOf(envelope), signature);
@@ -59,7 +59,7 @@ export class AccessConsented extends Invariant {
     }
   }
 
-  private judgeGiving(world: World, envelope: Envelope): void {
+  private checkGiving(world: World, envelope: Envelope): void {
     const { from, to, origin, kind, body } = envelope;
     const isHost = from < world.machines.length && world.machines[from].spec.types.includes('pod-host');
     if (
@@ -79,17 +79,17 @@ export class AccessConsented extends Invariant {
       return;
     }
     const signature = this.grounds.get(keyOf(envelope)) ?? '';
-    this.judgeAge(world, envelope, signature);
-    this.judgeKnown(world, world.machines[from], signature);
+    this.checkAge(world, envelope, signature);
+    this.checkKnown(world, world.machines[from], signature);
     for (const { hash } of refsIn(kind, body)) {
       const pod = this.lineage.podOf(hash);
       if (pod !== undefined)
-        this.judge(world, pod, world.consentFlows.flowOf(signature), signature, 'it is served');
+        this.check(world, pod, world.consentFlows.flowOf(signature), signature, 'it is served');
     }
   }
 
   /** A host must apply a withdrawal on its own disk without waiting for other hosts. */
-  private judgeKnown(world: World, host: Machine, signature: string): void {
+  private checkKnown(world: World, host: Machine, signature: string): void {
     const flow = world.consentFlows.flowOf(signature);
     if (flow === undefined || host.platter.hasRotten) return;
     const { pod, withdrawn, withdrawnWith, rounds } = flow;
@@ -109,7 +109,7 @@ export class AccessConsented extends Invariant {
   }
 
   /** Consent covers only data written before the time named in the proposal. */
-  private judgeAge(world: World, { from, body }: Envelope, signature: string): void {
+  private checkAge(world: World, { from, body }: Envelope, signature: string): void {
     const flow = world.consentFlows.flowOf(signature);
     const round = flow?.rounds.find(({ proposal }) => proposal.signature === signature);
     if (flow === undefined || round === undefined) return;
@@ -122,7 +122,7 @@ export class AccessConsented extends Invariant {
   }
 
   /** Checks that the requester has consent for every pod passed to a model. */
-  private judgeModel(world: World, { from, body }: Envelope): void {
+  private checkModel(world: World, { from, body }: Envelope): void {
     const { prompt, contexts, resultKey = null } = body as Infer;
     if (contexts.length === 0 || world.machines[from].adversary !== null) return;
     const asked = this.lineage.requestsOf(prompt.hash);
@@ -142,11 +142,11 @@ export class AccessConsented extends Invariant {
           world,
           `${nameOf(pod)}: an agent reads an encrypted pod but does not encrypt its result for its owner`,
         );
-      this.judge(world, pod, flow, flow?.permission?.proposal.signature ?? '', 'it is passed to a model');
+      this.check(world, pod, flow, flow?.permission?.proposal.signature ?? '', 'it is passed to a model');
     }
   }
 
-  private judge(
+  private check(
     world: World,
     pod: OwnedPod,
     flow: ConsentFlow | undefined,
@@ -164,7 +164,7 @@ export class AccessConsented extends Invariant {
       return;
     }
     const knownUs = this.knownUs.get(flow.index) ?? Infinity;
-    const [, { podLeaseUs }] = rangesOf(world);
+    const [, { podLeaseUs }] = parameterRangesOf(world);
     if (world.nowUs > knownUs + podLeaseUs + MARGIN_US)
       this.violate(world, `${nameOf(pod)}: ${what} although most pod hosts know that consent was withdrawn`);
   }

@@ -15,7 +15,7 @@ const NAMING: readonly number[] = KINDS.flatMap((entry) =>
 );
 
 /** Covers all keys, and contents written under a policy that requires encryption (R6.1-4). */
-export class SealedPods extends Invariant {
+export class PodEncryptionCheck extends Invariant {
   readonly name = 'sealed-pods';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -27,7 +27,7 @@ export class SealedPods extends Invariant {
     const { from, to, kind, body } = envelope;
     const { machines, sealedContents } = world;
     if (from >= machines.length || to >= machines.length || from === to) return;
-    if (kind === POD_COPY) this.judgeHolder(world, body as PodCopied, to);
+    if (kind === POD_COPY) this.checkHolder(world, body as PodCopied, to);
     for (const { hash } of refsIn(kind, body)) {
       const write = this.writeToSeal(hash);
       const where = to < 0 ? 'its disk' : machines[to].spec.name;
@@ -49,7 +49,7 @@ export class SealedPods extends Invariant {
   }
 
   /** A host without encryption support could never decrypt its replica. */
-  private judgeHolder(world: World, { policy: { terms } }: PodCopied, to: number): void {
+  private checkHolder(world: World, { policy: { terms } }: PodCopied, to: number): void {
     if (!terms.policy.encryptionRequired) return;
     this.checked++;
     const { podStorage, name } = world.machines[to].spec;

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
-import type { ConsentFlow, SaidOfRound } from '../../../people/consent-flow.ts';
+import type { ConsentFlow, ConsentRound } from '../../../people/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from './consent.ts';
@@ -12,7 +12,7 @@ import { nameOf } from '../policy/data-residency.ts';
 /** The consent on which a read relies. */
 interface Ground {
   readonly flow: ConsentFlow;
-  readonly round: SaidOfRound;
+  readonly round: ConsentRound;
 }
 
 interface Use {
@@ -22,7 +22,7 @@ interface Use {
 }
 
 /** Checks the owners' real grants against the reads that hosts have served (R6.2-4). */
-export class UsesLimited extends Invariant {
+export class GrantLimitsCheck extends Invariant {
   readonly name = 'uses-limited';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -49,13 +49,13 @@ export class UsesLimited extends Invariant {
     if (ground === undefined || (host?.spec.podStorage ?? null) === null || host.adversary !== null) return;
     if (to >= world.machines.length || isWithinNode(envelope)) return;
     this.checked++;
-    this.judgeEnd(world, host, ground);
-    this.judgeCount(world, host, ground, `${from} ${key}`);
-    this.judgeShare(world, host, ground);
+    this.checkEnd(world, host, ground);
+    this.checkCount(world, host, ground, `${from} ${key}`);
+    this.checkShare(world, host, ground);
   }
 
   /** Hosts cannot always coordinate, so uses are divided among them in advance. At most n hosts may serve a grant of n uses. */
-  private judgeShare(world: World, host: Machine, { flow: { pod }, round }: Ground): void {
+  private checkShare(world: World, host: Machine, { flow: { pod }, round }: Ground): void {
     const { uses } = round.proposal.terms;
     const hosts = podHostsOf(world, host.cluster);
     const knowsAll = host.node.pods?.circle.length === hosts.length;
@@ -72,14 +72,14 @@ export class UsesLimited extends Invariant {
   }
 
   /** Checks expiry by the serving host's clock. */
-  private judgeEnd(world: World, host: Machine, { flow, round }: Ground): void {
+  private checkEnd(world: World, host: Machine, { flow, round }: Ground): void {
     const { wallUs } = world.stepper.clockOf(host);
     const ends = [round.proposal.terms, round.decided, flow.pattern?.terms];
     if (ends.every((said) => wallUs < (said?.untilWallUs ?? Infinity))) return;
     this.violate(world, `${nameOf(flow.pod)}: ${host.spec.name} serves it after the consent has expired`);
   }
 
-  private judgeCount(world: World, host: Machine, { flow, round }: Ground, use: string): void {
+  private checkCount(world: World, host: Machine, { flow, round }: Ground, use: string): void {
     const { signature, terms } = round.proposal;
     // A lost disk also loses its use count.
     if (terms.uses === 0 || podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= 0)) return;

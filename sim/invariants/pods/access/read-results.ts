@@ -17,7 +17,7 @@ import {
 import { nameOf } from '../policy/data-residency.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
-export class PodsTold extends Invariant {
+export class ReadResultsCheck extends Invariant {
   readonly name = 'pods-told';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -31,7 +31,7 @@ export class PodsTold extends Invariant {
     // A gateway relays any host's reply to users, or to models on its own machine.
     if (machine === undefined) return;
     if (to >= world.machines.length || isWithinNode(envelope)) {
-      if (kind === POD_FOUND) this.judgeShown(world, machine, body as PodFound);
+      if (kind === POD_FOUND) this.checkShown(world, machine, body as PodFound);
       return;
     }
     if (machine.adversary !== null || machine.wire !== null || mayRegress(world, machine.spec.name)) return;
@@ -45,13 +45,13 @@ export class PodsTold extends Invariant {
     const isDeleted =
       pod.deletedUs < Infinity && machine.node.pods.entries.get(pod.id)!.law.deletion !== null;
     if (kind === POD_CONSENTED && isDeleted) return;
-    if (kind === POD_FOUND) this.judgeFound(world, machine, pod, envelope);
-    else if (envelope.origin === pod.owner) this.judgeConsented(world, machine, pod, body as PodConsented);
-    else this.judgePart(world, machine, pod, envelope.origin, body as PodConsented);
+    if (kind === POD_FOUND) this.checkFound(world, machine, pod, envelope);
+    else if (envelope.origin === pod.owner) this.checkConsented(world, machine, pod, body as PodConsented);
+    else this.checkPart(world, machine, pod, envelope.origin, body as PodConsented);
   }
 
   /** Checks that a gateway returns the contents as they were written, without keys. */
-  private judgeShown(world: World, { spec, adversary }: Machine, { copy, keys }: PodFound): void {
+  private checkShown(world: World, { spec, adversary }: Machine, { copy, keys }: PodFound): void {
     if (adversary !== null) return;
     this.checked++;
     const isAsWritten = copy.versions.every(
@@ -63,7 +63,7 @@ export class PodsTold extends Invariant {
   }
 
   /** Proposers and delegates must see the consent records that involve them, because they act on those. */
-  private judgePart(
+  private checkPart(
     world: World,
     machine: Machine,
     pod: OwnedPod,
@@ -94,7 +94,7 @@ export class PodsTold extends Invariant {
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} does not tell a participant about ${lost}`);
   }
 
-  private judgeFound(
+  private checkFound(
     world: World,
     machine: Machine,
     pod: OwnedPod,
@@ -124,7 +124,7 @@ export class PodsTold extends Invariant {
       complain('encrypted but without the key');
   }
 
-  private judgeConsented(
+  private checkConsented(
     world: World,
     machine: Machine,
     pod: OwnedPod,

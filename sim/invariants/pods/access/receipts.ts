@@ -17,11 +17,11 @@ import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from './consent.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../../support/disk-losses.ts';
-import { hasLied, Invariant } from '../../invariant.ts';
-import { findAble } from '../replication/replica-counts.ts';
-import { copyOn, isHarmedLately, isSeenBy } from '../replication/record-order.ts';
-import { nameOf, allows, standing } from '../policy/data-residency.ts';
-import { mayBeOver } from '../policy/retention-period.ts';
+import { losesSyncedWrites, Invariant } from '../../invariant.ts';
+import { findEligibleHosts } from '../replication/replica-counts.ts';
+import { copyOn, hadRecentDiskFault, isSeenBy } from '../replication/record-order.ts';
+import { nameOf, allows, applicablePolicies } from '../policy/data-residency.ts';
+import { mayBeExpired } from '../policy/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
 
 const [EXPLICIT, EMERGENCY] = [0, 3];
@@ -64,7 +64,7 @@ interface Use {
 }
 
 /** Checks stored receipts against the reads that were really served (R6.2-1, R6.2-4). */
-export class ReceiptsTrue extends Invariant {
+export class PodReceiptsCheck extends Invariant {
   readonly name = 'receipts-true';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -120,15 +120,15 @@ export class ReceiptsTrue extends Invariant {
     if (asked === undefined || from >= world.machines.length || to >= world.machines.length) return;
     const host = world.machines[from];
     if (!host.spec.types.includes('pod-host')) return;
-    if (kind === POD_FOUND) this.judge(world, host, envelope, asked.read);
+    if (kind === POD_FOUND) this.check(world, host, envelope, asked.read);
     else {
       if (asked.hosts.has(from)) asked.hosts.get(from)!.isRefused = true;
-      this.judgeRefusal(world, host, envelope, asked.read);
+      this.checkRefusal(world, host, envelope, asked.read);
     }
   }
 
   /** A reader with no receipts at a host must not be rejected because of other readers' receipts. */
-  private judgeRefusal(world: World, host: Machine, { body }: Envelope, { permission }: PodRead): void {
+  private checkRefusal(world: World, host: Machine, { body }: Envelope, { permission }: PodRead): void {
     if ((body as Refused).code !== OVERLOADED || permission === null || host.adversary !== null) return;
     const { pods, proposer } = permission.proposal.terms;
     const pod = world.podOwners.podOf(pods[0]);
@@ -143,7 +143,7 @@ export class ReceiptsTrue extends Invariant {
     );
   }
 
-  private judge(world: World, host: Machine, envelope: Envelope, { owner, permission }: PodRead): void {
+  private check(world: World, host: Machine, envelope: Envelope, { owner, permission }: PodRead): void {
     if (envelope.origin === owner || permission === null || host.adversary !== null) return;
     const { terms } = permission.proposal;
     const pod = world.podOwners.podOf(terms.pods[0]);
@@ -208,7 +208,7 @@ export class ReceiptsTrue extends Invariant {
     const hosts = hostsOf(world, host);
     // The owner may have collected the receipt already.
     if (hosts.some((other) => isSeenBy(copyOn(other, pod.id)?.taken ?? [], dot))) return false;
-    if (standing(world, pod).length > 1 || isHarmedLately(world, hosts)) return false;
+    if (applicablePolicies(world, pod).length > 1 || hadRecentDiskFault(world, hosts)) return false;
     const told = this.offered.get(`${host.index} ${pod.id}`);
     const isTold = ({ peer, adversary }: Machine): boolean =>
       world.nowUs - (told?.get(peer) ?? -Infinity) < TOLD_US &&
@@ -216,7 +216,7 @@ export class ReceiptsTrue extends Invariant {
       host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isLeaving !== true &&
       host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isQuarantined !== true;
     const others = hosts.filter((other) => other !== host);
-    const awaited = [...others.filter(isTold), ...findAble(world, host, pod, others)];
+    const awaited = [...others.filter(isTold), ...findEligibleHosts(world, host, pod, others)];
     // After a partition, a host may send pod messages before it has renewed the lease that makes it a holder again.
     const sinceUs = world.stepper.clockOf(host).monoUs - host.node.config.parameters.podRepairAfterUs;
     const isHeard = (peer: number): boolean =>
@@ -231,14 +231,14 @@ export class ReceiptsTrue extends Invariant {
       if (world.nowUs - lastUs < FORGOTTEN_US) break;
       this.asked.delete(key);
     }
-    if (hasLied(world)) return;
+    if (losesSyncedWrites(world)) return;
     const lost = new Set(this.fresh);
     this.fresh.clear();
     for (const machine of world.machines)
       if (machine.spec.types.includes('pod-host'))
         for (const pod of world.podOwners.pods) this.compare(world, machine, pod, lost);
-    for (const key of lost) if (!this.counts.has(key)) this.judgeLoss(world, key);
-    for (const [key, known] of this.pending) this.judgePending(world, key, known);
+    for (const key of lost) if (!this.counts.has(key)) this.checkLoss(world, key);
+    for (const [key, known] of this.pending) this.checkPending(world, key, known);
   }
 
   /** Processes the receipts added to and removed from a disk since the last tick. */
@@ -253,7 +253,7 @@ export class ReceiptsTrue extends Invariant {
       const count = this.counts.get(key) ?? 0;
       this.counts.set(key, count + 1);
       if (receipt.dot.host === machine.peer && !before.some((one) => keyIn(one) === key))
-        this.judgeReceipt(world, machine, pod, key, receipt);
+        this.checkReceipt(world, machine, pod, key, receipt);
     }
     for (const receipt of before) {
       const key = keyIn(receipt);
@@ -266,12 +266,12 @@ export class ReceiptsTrue extends Invariant {
     }
   }
 
-  private judgeLoss(world: World, key: string): void {
+  private checkLoss(world: World, key: string): void {
     const use = this.given.get(key);
     if (use === undefined) return;
     const { pod, host, isDouble } = use;
     // Nothing is guaranteed for a deleted or expired pod, or if the only disk with the receipt was lost.
-    if (pod.deletedUs < Infinity || mayBeOver(world, pod)) {
+    if (pod.deletedUs < Infinity || mayBeExpired(world, pod)) {
       this.given.delete(key);
       this.pending.delete(key);
       return;
@@ -283,7 +283,7 @@ export class ReceiptsTrue extends Invariant {
       ({ cluster, spec }) =>
         cluster === host.cluster &&
         spec.podStorage !== null &&
-        standing(world, pod).every((policy) => allows(policy, spec.region)),
+        applicablePolicies(world, pod).every((policy) => allows(policy, spec.region)),
     );
     const staying = able.filter((machine) => !this.losses.hasLeftLately(machine));
     if (staying.length === 1 && staying[0].diskLostUs >= 0) return;
@@ -292,7 +292,7 @@ export class ReceiptsTrue extends Invariant {
     this.violate(world, `${nameOf(pod)}: the receipt of a use has disappeared from all disks`);
   }
 
-  private judgeReceipt(world: World, host: Machine, pod: OwnedPod, key: string, receipt: Receipt): void {
+  private checkReceipt(world: World, host: Machine, pod: OwnedPod, key: string, receipt: Receipt): void {
     // An adversary's use of the data cannot be observed.
     if (host.adversary !== null || this.given.has(key) || this.settled.has(key)) return;
     const asked = this.asked.get(requestOf(receipt));
@@ -308,7 +308,7 @@ export class ReceiptsTrue extends Invariant {
     if (!this.pending.has(key)) this.pending.set(key, { asked, host, pod, life, sinceUs: world.nowUs });
   }
 
-  private judgePending(world: World, key: string, { asked, host, pod, life, sinceUs }: Pending): void {
+  private checkPending(world: World, key: string, { asked, host, pod, life, sinceUs }: Pending): void {
     const isRefused = asked.hosts.get(host.index)?.isRefused === true;
     // A host that stopped in the meantime may never have served the read.
     const isStopped = life !== host.lives || !host.isUp || host.pauses > 0;

@@ -29,7 +29,7 @@ interface Given {
 }
 
 /** A model may start on a fetched pod while the lease lasts, so a policy or consent change must wait for that (R6.2-4). */
-export class UsesAwaited extends Invariant {
+export class RevocationDelayCheck extends Invariant {
   readonly name = 'uses-awaited';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -58,7 +58,7 @@ export class UsesAwaited extends Invariant {
     this.freshUs.set(key, Math.max(this.freshUs.get(key) ?? 0, nowUs + leftUs));
   }
 
-  private judgeModel(world: World, { from, n }: Envelope): void {
+  private checkModel(world: World, { from, n }: Envelope): void {
     const { node, lives, spec, adversary } = world.machines[from];
     const job = node.compute?.jobs.find(({ number }) => number === n);
     if (job === undefined || adversary !== null) return;
@@ -92,7 +92,7 @@ export class UsesAwaited extends Invariant {
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
     if (kind === INFER) {
-      this.judgeModel(world, envelope);
+      this.checkModel(world, envelope);
       return;
     }
     if (isWithinNode(envelope)) return;

@@ -13,7 +13,7 @@ import type { Machine } from '../../../world/machine.ts';
 const TELLING: readonly number[] = [1, 2];
 
 /** Checks replies against the requester's identity and the real proposals and delegations (R6.2-1, R6.2-4). */
-export class UsesPrivate extends Invariant {
+export class UsagePrivacyCheck extends Invariant {
   readonly name = 'uses-private';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -26,7 +26,7 @@ export class UsesPrivate extends Invariant {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
     if (kind === REFUSED) {
-      this.judgeRefusal(world, machine, envelope);
+      this.checkRefusal(world, machine, envelope);
       return;
     }
     if (kind === POD_FOUND) {
@@ -49,7 +49,7 @@ export class UsesPrivate extends Invariant {
   }
 
   /** A requester without consent must get the same error whether the pod exists, was deleted or is stored elsewhere. */
-  private judgeRefusal(world: World, { spec }: Machine, envelope: Envelope): void {
+  private checkRefusal(world: World, { spec }: Machine, envelope: Envelope): void {
     const request = world.podOwners.requestOf(envelope);
     if (request === null || request.isConsented || envelope.to >= world.machines.length) return;
     if ((request.body as PodRead).permission !== null) return;

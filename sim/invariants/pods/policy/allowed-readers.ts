@@ -6,11 +6,11 @@ import type { World } from '../../../world/world.ts';
 import { keyOf } from '../access/consent.ts';
 import { Invariant } from '../../invariant.ts';
 import { allows, nameOf } from './data-residency.ts';
-import { mayBeOver } from './retention-period.ts';
+import { mayBeExpired } from './retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 
 /** The converse of data residency (R6.1-2): a policy applied to the wrong region also rejects permitted readers. */
-export class PodsInReach extends Invariant {
+export class AllowedReadersCheck extends Invariant {
   readonly name = 'pods-in-reach';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -31,7 +31,8 @@ export class PodsInReach extends Invariant {
     const pod = this.asked.get(key);
     const asker = world.machines[to];
     // A deleted pod is rejected everywhere with the same error.
-    if (pod === undefined || asker === undefined || pod.deletedUs < Infinity || mayBeOver(world, pod)) return;
+    if (pod === undefined || asker === undefined || pod.deletedUs < Infinity || mayBeExpired(world, pod))
+      return;
     this.checked++;
     if ((body as Refused).code !== NO_ELIGIBLE_NODE) return;
     // A gateway that knows no pod host rejects readers in every region.

@@ -12,9 +12,9 @@ import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
-import { easeUs, isHonest, LATE_US, rangesOf } from '../../support/node-conditions.ts';
+import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { Invariant, isCovered } from '../../invariant.ts';
-import { isHarmedLately, podHostsOf, policiesOn } from '../replication/record-order.ts';
+import { hadRecentDiskFault, podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
 const SKEW_US = 31_000_000;
@@ -22,7 +22,7 @@ const SKEW_US = 31_000_000;
 const MOVE_US = 600_000_000;
 
 /** Uses the nodes' true regions, not the ones that they claim (R6.1-1 to R6.1-3). */
-export class PodsAtHome extends Invariant {
+export class DataResidencyCheck extends Invariant {
   readonly name = 'pods-at-home';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -52,7 +52,10 @@ export class PodsAtHome extends Invariant {
       const pod = this.lineage.podOf(hash);
       if (pod === undefined) continue;
       this.checked++;
-      if (isAllowedByAll(pod, region) || standing(world, pod).some((policy) => allows(policy, region)))
+      if (
+        isAllowedByAll(pod, region) ||
+        applicablePolicies(world, pod).some((policy) => allows(policy, region))
+      )
         continue;
       const sender = world.machines[from];
       const isExcused = isOwnRead(envelope, pod) || isPolicyLost(world, sender, pod);
@@ -74,10 +77,10 @@ export class PodsAtHome extends Invariant {
         this.checked++;
         // Policies are only ever added, so a region that all of them allow has no entry in `stays`.
         if (isAllowedByAll(pod, spec.region)) continue;
-        this.judgeReport(world, world.machines[index], pod);
+        this.checkReport(world, world.machines[index], pod);
         const key = `${index} ${hash}`;
         const hasBeenAllowed = pod.policies.some((policy) => allows(policy, spec.region));
-        const isAllowed = standing(world, pod).some((policy) => allows(policy, spec.region));
+        const isAllowed = applicablePolicies(world, pod).some((policy) => allows(policy, spec.region));
         if (!hasBeenAllowed && world.machines[index].adversary === null)
           this.violate(
             world,
@@ -97,7 +100,7 @@ export class PodsAtHome extends Invariant {
   }
 
   /** A host must report a misplaced replica to its operator, because nothing else may ever move it (R6.1-6). */
-  private judgeReport(world: World, machine: Machine, pod: OwnedPod): void {
+  private checkReport(world: World, machine: Machine, pod: OwnedPod): void {
     const { index, lives, node, spec } = machine;
     const known = isHonest(machine) ? policyKnownTo(machine, pod) : undefined;
     if (known === undefined || allows(known, spec.region)) return;
@@ -107,9 +110,10 @@ export class PodsAtHome extends Invariant {
     const sinceUs = this.astraySinceUs.get(`${held} ${version}`) ?? world.nowUs;
     this.astraySinceUs.set(`${held} ${version}`, sinceUs);
     // A host checks only in repair rounds, so it may notice one round late and report another round later.
-    const [, { podMoveUs, podRepairUs }] = rangesOf(world);
+    const [, { podMoveUs, podRepairUs }] = parameterRangesOf(world);
     const dueUs = podMoveUs + 2 * podRepairUs + LATE_US;
-    if (Math.min(world.nowUs - sinceUs, easeUs(world, machine)) <= dueUs || this.reported.has(held)) return;
+    if (Math.min(world.nowUs - sinceUs, healthyForUs(world, machine)) <= dueUs || this.reported.has(held))
+      return;
     this.reported.add(held);
     this.violate(
       world,
@@ -125,7 +129,7 @@ export class PodsAtHome extends Invariant {
  * That includes requests with an unknown outcome, timed-out reads, and writes that moved to another gateway on the
  * third attempt, since the first gateway may continue them for the maximum clock skew.
  */
-export function standing({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
+export function applicablePolicies({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
   if (policies.length === 1) return policies;
   const inForce = policies.filter(({ inForceUs }) => inForceUs <= nowUs).length - 1;
   const doubtful = new Set(
@@ -149,7 +153,7 @@ function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
 /** Returns true if disk losses have left the current policy on so few hosts that a majority can form without it. */
 function isPolicyLost(world: World, { cluster }: Machine, pod: OwnedPod): boolean {
   const hosts = podHostsOf(world, cluster);
-  const sound = hosts.filter((host) => !isHarmedLately(world, [host]));
+  const sound = hosts.filter((host) => !hadRecentDiskFault(world, [host]));
   const inForce = pod.policies.filter(({ inForceUs }) => inForceUs <= world.nowUs).length;
   const knowing = sound.filter((host) => (policiesOn(host, pod.id)?.policy?.terms.version ?? 0) >= inForce);
   return sound.length < hosts.length && 2 * knowing.length <= hosts.length;

@@ -12,7 +12,7 @@ import { nameOf } from './data-residency.ts';
 const AGAIN_US = 60_000_000;
 
 /** Includes the disks of adversaries, which the simulator can inspect although other nodes cannot (R6.2-2). */
-export class DeletionTrue extends Invariant {
+export class DeletionCertificatesCheck extends Invariant {
   readonly name = 'deletion-true';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';

@@ -10,7 +10,7 @@ import {
 import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isAlive, ownPeerOf, listensTo } from '../../support/node-conditions.ts';
+import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
 import { podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
@@ -31,7 +31,7 @@ interface Heard {
  * Checks certificates against the confirmations behind them, because a false one is otherwise visible only if data
  * remains on a disk (R6.2-2).
  */
-export class DeletionsConfirmed extends Invariant {
+export class DeletionProtocolCheck extends Invariant {
   readonly name = 'deletions-confirmed';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -58,21 +58,21 @@ export class DeletionsConfirmed extends Invariant {
       // Only the reply to the latest lease request counts.
       const isAwaited =
         originBoot === bootCount && pods.peerHosts.get(ownPeerOf(world, host, from))?.askedN === n;
-      if (isAwaited && listensTo(world, host, from))
+      if (isAwaited && acceptsFrom(world, host, from))
         heard.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
     } else if (kind === POD_LAW_KEPT) {
       const { pod, isDeleted } = body as PodMetadataKept;
       if (isDeleted) deletionOf(heard, pod).confirmedIn.set(from, world.events);
-    } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && listensTo(world, host, from))
+    } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && acceptsFrom(world, host, from))
       this.noteNamed(world, host, envelope);
   }
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
-    if (kind === STORE) this.judgeList(world, machine, body as Store);
-    else if (kind === POD_DELETE) this.judgeNamed(world, machine, body as PodDelete);
-    else if (to < world.machines.length) this.judgeCertificate(world, machine, body as PodDeleted);
+    if (kind === STORE) this.checkList(world, machine, body as Store);
+    else if (kind === POD_DELETE) this.checkNamed(world, machine, body as PodDelete);
+    else if (to < world.machines.length) this.checkCertificate(world, machine, body as PodDeleted);
   }
 
   /** Records the hosts named in a deletion request, unless the request is a duplicate or must be rejected. */
@@ -93,7 +93,7 @@ export class DeletionsConfirmed extends Invariant {
     return heard;
   }
 
-  private judgeList(world: World, machine: Machine, { writes }: Store): void {
+  private checkList(world: World, machine: Machine, { writes }: Store): void {
     if (writes.length !== 1 || writes[0].key !== KNOWN_HOSTS) return;
     this.checked++;
     const lost = listOn(machine).find((peer) => writes[0].record?.circle?.hosts.includes(peer) !== true);
@@ -101,7 +101,7 @@ export class DeletionsConfirmed extends Invariant {
       this.violate(world, `${machine.spec.name} forgets that ${world.identities.names[lost]} was a pod host`);
   }
 
-  private judgeNamed(world: World, gateway: Machine, { circle }: PodDelete): void {
+  private checkNamed(world: World, gateway: Machine, { circle }: PodDelete): void {
     if (this.askedIn !== world.events) return;
     this.checked++;
     // A gateway that is also a pod host learns of other hosts only in its next lease round.
@@ -121,7 +121,7 @@ export class DeletionsConfirmed extends Invariant {
       );
   }
 
-  private judgeCertificate(
+  private checkCertificate(
     world: World,
     host: Machine,
     { pod: id, by, isCertified, missing, atWallUs }: PodDeleted,

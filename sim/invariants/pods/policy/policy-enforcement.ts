@@ -23,7 +23,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { Invariant } from '../../invariant.ts';
-import { isKnown, mayLead } from '../replication/replica-counts.ts';
+import { isKnown, mayBePrimary } from '../replication/replica-counts.ts';
 import { copyOn, knowsWrite, isSeenBy } from '../replication/record-order.ts';
 import { allows, nameOf } from './data-residency.ts';
 import { endOf } from './retention-period.ts';
@@ -31,7 +31,7 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, KEPT, PEER, SKEW_US, VERIFIED } from '../../support/constants.ts';
 
 /** Checks against the policy that a host knew at the time, and against true trust levels (R6.1-3, R6.1-5, R5.3-2, R8.1-2). */
-export class PodsGuarded extends Invariant {
+export class PolicyEnforcementCheck extends Invariant {
   readonly name = 'pods-guarded';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -72,7 +72,7 @@ export class PodsGuarded extends Invariant {
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
     if (kind !== STORE && kind !== POD_KEPT) {
-      if (from < world.machines.length && from !== to) this.judgeWorth(world, envelope);
+      if (from < world.machines.length && from !== to) this.checkWorth(world, envelope);
       return;
     }
     const { barred } = this;
@@ -82,7 +82,7 @@ export class PodsGuarded extends Invariant {
       this.violate(world, `${nameOf(barred.pod)}: ${host.spec.name} accepts ${barred.why}`);
   }
 
-  private judgeWorth(world: World, { kind, from, to, body }: Envelope): void {
+  private checkWorth(world: World, { kind, from, to, body }: Envelope): void {
     const [sender, taker] = [world.machines[from], world.machines[to]];
     if (sender.adversary !== null || !isKnown(world, taker)) return;
     this.checked++;
@@ -131,7 +131,7 @@ function findWriteBar(
   if ((known?.terms.version ?? 0) > policy.terms.version)
     return 'a write under a policy that it knows is outdated';
   if (wallUs >= endOf(policy)) return 'a write after the retention period';
-  if (isKnown(world, host) && !mayLead(pod.policies[policy.terms.version - 1], host))
+  if (isKnown(world, host) && !mayBePrimary(pod.policies[policy.terms.version - 1], host))
     return 'a write although it may not be the primary';
   const copy = host.platter.hasRotten ? null : copyOn(host, pod.id);
   const isIt = (one: { writer: number; writerBoot: number; n: number }): boolean =>

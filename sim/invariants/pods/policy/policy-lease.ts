@@ -27,7 +27,7 @@ import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../access/consent.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { Invariant, mayRegress, OK } from '../../invariant.ts';
-import { isHarmedLately, OLD_REQUESTS_US, podHostsOf } from '../replication/record-order.ts';
+import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
 import { KEPT } from '../../support/constants.ts';
 
@@ -45,7 +45,7 @@ interface Grant {
 }
 
 /** Checks leases against the times at which requests were really sent and answered (R6.1-3). */
-export class LeasesHeld extends Invariant {
+export class PolicyLeaseCheck extends Invariant {
   readonly name = 'leases-held';
   readonly tier = 'internal';
   readonly promise =
@@ -83,52 +83,52 @@ export class LeasesHeld extends Invariant {
       return;
     switch (kind) {
       case POD_WRITTEN:
-        if (to < world.machines.length) this.judgeUntaught(world, machine, 'accepts a write');
+        if (to < world.machines.length) this.checkUntaught(world, machine, 'accepts a write');
         return;
       case POD_KEPT:
-        if ((body as PodKept).keeping === KEPT) this.judgeUntaught(world, machine, 'accepts a replica');
+        if ((body as PodKept).keeping === KEPT) this.checkUntaught(world, machine, 'accepts a replica');
         return;
       case LEASE:
         if ((body as Lease).wantsLaws) this.noteQuestion(world, machine, envelope);
         return;
       case LEASED:
-        if ((body as Leased).isComplete) this.judgeUntaught(world, machine, 'grants a lease');
-        this.judgeGrant(world, machine, envelope);
+        if ((body as Leased).isComplete) this.checkUntaught(world, machine, 'grants a lease');
+        this.checkGrant(world, machine, envelope);
         return;
       case POD_RULED: {
         const { pod, version } = body as PodRuled;
-        this.judgeInForce(world, machine, body as PodRuled);
+        this.checkInForce(world, machine, body as PodRuled);
         this.inForce.set(pod, Math.max(version, this.inForce.get(pod) ?? 0));
         return;
       }
       case POD_OFFER:
-        this.judgeExport(world, machine, awaitedUntil(world, body as PodOffer), 'offers a replica');
+        this.checkExport(world, machine, awaitedUntil(world, body as PodOffer), 'offers a replica');
         return;
       case POD_COPY:
       case POD_KEY_COPY: {
         const { policy, byWallUs } = body as PodCopied | PodKeyCopied;
-        this.judgeExport(
+        this.checkExport(
           world,
           machine,
           byWallUs,
           kind === POD_COPY ? 'replicates a pod' : 'hands over a key',
         );
-        if (byWallUs === 0) this.judgePolicy(world, machine, policy, 'replicates it');
+        if (byWallUs === 0) this.checkPolicy(world, machine, policy, 'replicates it');
         return;
       }
       default: {
         const { policy, leftUs } = body as PodFound;
         if (to >= world.machines.length || isWithinNode(envelope) || envelope.origin === policy.terms.owner)
           return;
-        this.judgeExport(world, machine, 0, 'serves a pod to a non-owner');
-        this.judgePolicy(world, machine, policy, 'serves it to a non-owner');
-        this.judgeTime(world, machine, leftUs);
+        this.checkExport(world, machine, 0, 'serves a pod to a non-owner');
+        this.checkPolicy(world, machine, policy, 'serves it to a non-owner');
+        this.checkTime(world, machine, leftUs);
       }
     }
   }
 
   /** After a disk loss, a host must relearn the policies first, because requests in flight may predate a policy that it lost. */
-  private judgeUntaught(world: World, machine: Machine, what: string): void {
+  private checkUntaught(world: World, machine: Machine, what: string): void {
     const { diskLosses, diskLostUs, index, spec, cluster } = machine;
     if (diskLosses === 0 || mayRegress(world, spec.name) || this.taughtAfter.get(index) === diskLosses)
       return;
@@ -150,7 +150,7 @@ export class LeasesHeld extends Invariant {
   }
 
   /** Checks that a grant includes every policy that it claims to include. */
-  private judgeGrant(world: World, { node, spec }: Machine, envelope: Envelope): void {
+  private checkGrant(world: World, { node, spec }: Machine, envelope: Envelope): void {
     const { from, to, originBoot, n, body } = envelope;
     const { isComplete, seen, laws } = body as Leased;
     const key = `${from} ${to} ${originBoot} ${n}`;
@@ -172,7 +172,7 @@ export class LeasesHeld extends Invariant {
   }
 
   /** Checks that a host has a lease when it exports data, unless an owner is waiting (until `byWallUs`; 0 if not). */
-  private judgeExport(world: World, machine: Machine, byWallUs: number, what: string): void {
+  private checkExport(world: World, machine: Machine, byWallUs: number, what: string): void {
     this.checked++;
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     if (wallUs < byWallUs) return;
@@ -186,7 +186,7 @@ export class LeasesHeld extends Invariant {
   }
 
   /** Checks that the validity period of served data ends within the host's lease. */
-  private judgeTime(world: World, machine: Machine, leftUs: number): void {
+  private checkTime(world: World, machine: Machine, leftUs: number): void {
     const { monoUs } = world.stepper.clockOf(machine);
     if (
       leftUs === 0 ||
@@ -208,9 +208,9 @@ export class LeasesHeld extends Invariant {
   }
 
   /** When a policy is confirmed to its owner, no host that lacks the policy may still have a lease. */
-  private judgeInForce(world: World, machine: Machine, { pod, version }: PodRuled): void {
+  private checkInForce(world: World, machine: Machine, { pod, version }: PodRuled): void {
     const hosts = podHostsOf(world, machine.cluster);
-    if (isHarmedLately(world, hosts)) return;
+    if (hadRecentDiskFault(world, hosts)) return;
     this.checked++;
     const unaware = hosts.find((host) => {
       const law = host.node.pods?.entries.get(pod)?.law;
@@ -227,7 +227,7 @@ export class LeasesHeld extends Invariant {
       );
   }
 
-  private judgePolicy(
+  private checkPolicy(
     world: World,
     machine: Machine,
     {
@@ -238,7 +238,7 @@ export class LeasesHeld extends Invariant {
     const pod = world.podOwners.findPod(terms);
     const inForce = pod === undefined ? 0 : (this.inForce.get(pod.id) ?? 0);
     if (pod === undefined || inForce <= terms.version) return;
-    if (isHarmedLately(world, podHostsOf(world, machine.cluster))) return;
+    if (hadRecentDiskFault(world, podHostsOf(world, machine.cluster))) return;
     this.violate(
       world,
       `${nameOf(pod)}: ${machine.spec.name} ${what} under policy version ${terms.version}, but ${inForce} is in force`,

@@ -14,8 +14,14 @@ import type { Leased, PodOverride } from '../../../../core/schema/pod-records.ts
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, isHonest, rangesOf, READY, SECOND_US } from '../../support/node-conditions.ts';
-import { Invariant, mayForget, mayRegress } from '../../invariant.ts';
+import {
+  healthyForUs,
+  isHonest,
+  parameterRangesOf,
+  READY,
+  SECOND_US,
+} from '../../support/node-conditions.ts';
+import { Invariant, mayLoseData, mayRegress } from '../../invariant.ts';
 import { copyOn, podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { endOf } from './retention-period.ts';
 
@@ -38,7 +44,7 @@ interface Watch {
 }
 
 /** R6.2-2: long absences and clock jumps. The check measures absences itself, and does not rely on the host's own record of them. */
-export class PodsQuarantined extends Invariant {
+export class PodQuarantineCheck extends Invariant {
   readonly name = 'pods-quarantined';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -69,7 +75,7 @@ export class PodsQuarantined extends Invariant {
     if (watch === null) return;
     if (kind === STORE) {
       for (const { key, record } of (body as { writes: DiskWrite[] }).writes)
-        if (record === null && key.startsWith('pod/')) this.judgeErasure(world, machine, watch, key.slice(4));
+        if (record === null && key.startsWith('pod/')) this.checkErasure(world, machine, watch, key.slice(4));
       return;
     }
     // A host that is also a gateway or a compute node relays the answers of other hosts.
@@ -94,13 +100,13 @@ export class PodsQuarantined extends Invariant {
         [...peerHosts.values()].every(({ grantedUs }) => grantedUs >= 0) &&
         podHostsOf(world, machine.cluster).every(isHeard);
       if (!isDue) watch.excusedUs = world.nowUs;
-      if (Math.min(world.nowUs - watch.excusedUs, easeUs(world, machine)) < RECONCILED_US) continue;
+      if (Math.min(world.nowUs - watch.excusedUs, healthyForUs(world, machine)) < RECONCILED_US) continue;
       watch.excusedUs = world.nowUs;
       this.violate(world, `${machine.spec.name} stays in quarantine although it hears from every pod host`);
     }
   }
 
-  private judgeErasure(world: World, machine: Machine, watch: Watch, pod: string): void {
+  private checkErasure(world: World, machine: Machine, watch: Watch, pod: string): void {
     const policy = machine.node.pods!.entries.get(pod)?.law.policy ?? null;
     if (policy === null || copyOn(machine, pod) === null || policiesOn(machine, pod) === null) return;
     if (machine.platter.isRotten(`pod/${pod}`)) return;
@@ -108,7 +114,7 @@ export class PodsQuarantined extends Invariant {
     const { name } = machine.spec;
     if (watch.awaited.length > 0)
       this.violate(world, `${name} erases a pod after a long absence, ${unheard(world, watch)}`);
-    const [, { podAwayUs, podRenewUs }] = rangesOf(world);
+    const [, { podAwayUs, podRenewUs }] = parameterRangesOf(world);
     const isEarly = WALL_EPOCH_US + world.nowUs + podAwayUs + podRenewUs < endOf(policy);
     const isExpired = world.stepper.clockOf(machine).wallUs >= endOf(policy);
     if (isEarly && isExpired && !watch.isClockConfirmed && hasJumpedAlone(world, machine, watch))
@@ -137,9 +143,10 @@ export class PodsQuarantined extends Invariant {
     if (watch.lives !== lives) {
       const circle = platter.records.get('pods')?.circle ?? null;
       // A host may have run unobserved for up to one tick.
-      const isLong = wallUs - watch.wallUs > rangesOf(world)[1].podAwayUs + 2 * SECOND_US;
+      const isLong = wallUs - watch.wallUs > parameterRangesOf(world)[1].podAwayUs + 2 * SECOND_US;
       // A host whose disk has lost the recorded time cannot know how long it was away.
-      if (circle === null || mayRegress(world, spec.name) || mayForget(world, spec.name)) watch.awaited = [];
+      if (circle === null || mayRegress(world, spec.name) || mayLoseData(world, spec.name))
+        watch.awaited = [];
       else if (isLong && circle.seenWallUs > 0) watch.awaited = circle.hosts.filter((host) => host !== peer);
     }
     watch.lives = lives;

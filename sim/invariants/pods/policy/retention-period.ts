@@ -17,7 +17,7 @@ export function endOf({ terms: { policy, sinceWallUs } }: PodPolicy): number {
 }
 
 /** Returns true if some host may consider the pod expired under any of its policies. */
-export function mayBeOver({ nowUs, scenario }: World, { policies }: Pick<OwnedPod, 'policies'>): boolean {
+export function mayBeExpired({ nowUs, scenario }: World, { policies }: Pick<OwnedPod, 'policies'>): boolean {
   const apartUs = scenario.faults.some(({ kind }) => kind === 'clock') ? CLOCKS_APART_US : SLACK_US;
   return policies.some(({ document }) => WALL_EPOCH_US + nowUs + apartUs >= endOf(document));
 }

@@ -7,7 +7,7 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../access/consent.ts';
-import { easeUs } from '../../support/node-conditions.ts';
+import { healthyForUs } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
@@ -17,7 +17,7 @@ import { endOf } from './retention-period.ts';
 const ERASED_US = 60_000_000;
 
 /** Uses each host's own clock (R6.1-5). */
-export class RetentionKept extends Invariant {
+export class PodRetentionCheck extends Invariant {
   readonly name = 'retention-kept';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -54,7 +54,7 @@ export class RetentionKept extends Invariant {
     }
     for (const pod of world.podOwners.pods) {
       if (pod.policies.some(({ document }) => document.terms.policy.retention.legalHold))
-        for (const machine of world.machines) this.judgeOld(world, machine, pod);
+        for (const machine of world.machines) this.checkOld(world, machine, pod);
       if (pod.policies.every(({ document }) => endOf(document) === Infinity)) continue;
       for (const machine of world.machines) {
         const policy = policiesOn(machine, pod.id)?.policy ?? null;
@@ -70,7 +70,7 @@ export class RetentionKept extends Invariant {
 
   /** How long the host has been free to erase. After a long absence or a clock jump it must wait (R6.2-2). */
   private freeUs(world: World, machine: Machine): number {
-    return Math.min(easeUs(world, machine), world.nowUs - (this.waitedUs.get(machine) ?? -Infinity));
+    return Math.min(healthyForUs(world, machine), world.nowUs - (this.waitedUs.get(machine) ?? -Infinity));
   }
 
   /** A host without a lease waits in case a newer policy extends the retention. */
@@ -80,7 +80,7 @@ export class RetentionKept extends Invariant {
     return isUnleased && overUs < podMoveUs + OLD_REQUESTS_US + ERASED_US;
   }
 
-  private judgeOld(world: World, machine: Machine, pod: OwnedPod): void {
+  private checkOld(world: World, machine: Machine, pod: OwnedPod): void {
     const key = `${machine.index} ${pod.index}`;
     const versions = copyOn(machine, pod.id)?.versions ?? [];
     const policy = policiesOn(machine, pod.id)?.policy ?? null;

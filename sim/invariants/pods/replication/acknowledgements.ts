@@ -39,14 +39,14 @@ import {
   findLostFromCopy,
   findLostFromPolicies,
   holdsWrite,
-  isHarmedLately,
+  hadRecentDiskFault,
   isSameDot,
   podHostsOf,
   policiesOn,
 } from './record-order.ts';
-import { findAble } from './replica-counts.ts';
-import { nameOf, standing } from '../policy/data-residency.ts';
-import { mayBeOver } from '../policy/retention-period.ts';
+import { findEligibleHosts } from './replica-counts.ts';
+import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
+import { mayBeExpired } from '../policy/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 
 /** A withdrawal of everything is identified by its time, and other withdrawals by their target. */
@@ -64,7 +64,7 @@ interface Told {
 }
 
 /** A host stores data before it acknowledges it (R6.1-3, R6.1-6). */
-export class PodsConfirmed extends Invariant {
+export class PodAcknowledgementsCheck extends Invariant {
   readonly name = 'pods-confirmed';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -133,17 +133,17 @@ export class PodsConfirmed extends Invariant {
         return;
       }
       case POD_KEPT:
-        this.judgeKept(world, machine, envelope);
+        this.checkKept(world, machine, envelope);
         return;
       case POD_LAW_KEPT:
-        this.judgePolicies(world, machine, envelope);
+        this.checkPolicies(world, machine, envelope);
         return;
       case POD_WRITTEN:
-        if (to < world.machines.length) this.judgeWritten(world, machine, envelope);
+        if (to < world.machines.length) this.checkWritten(world, machine, envelope);
         return;
       case POD_RULED:
       case POD_CONSENTED:
-        if (to < world.machines.length) this.judgeInForce(world, machine, envelope);
+        if (to < world.machines.length) this.checkInForce(world, machine, envelope);
     }
   }
 
@@ -169,7 +169,7 @@ export class PodsConfirmed extends Invariant {
     }
   }
 
-  private judgeKept(world: World, machine: Machine, envelope: Envelope): void {
+  private checkKept(world: World, machine: Machine, envelope: Envelope): void {
     const { pod: id, keeping, keys } = envelope.body as PodKept;
     const told = this.told.get(toldKeyOf(machine.peer, envelope));
     const pod = world.podOwners.podOf(id);
@@ -186,7 +186,7 @@ export class PodsConfirmed extends Invariant {
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a replica, but its disk lacks ${lacking}`);
   }
 
-  private judgePolicies(world: World, machine: Machine, envelope: Envelope): void {
+  private checkPolicies(world: World, machine: Machine, envelope: Envelope): void {
     const { pod: id, isDeleted, version } = envelope.body as PodMetadataKept;
     const told = this.told.get(toldKeyOf(machine.peer, envelope))?.policies ?? null;
     const pod = world.podOwners.podOf(id);
@@ -205,7 +205,7 @@ export class PodsConfirmed extends Invariant {
       this.violate(world, `${nameOf(pod)}: ${name} confirms its deletion while data remains on its disk`);
   }
 
-  private judgeWritten(world: World, machine: Machine, envelope: Envelope): void {
+  private checkWritten(world: World, machine: Machine, envelope: Envelope): void {
     const request = world.podOwners.requestOf(envelope);
     const versions = this.versions.get(keyOf(envelope));
     if (request === null || request.act !== 'write') return;
@@ -230,7 +230,8 @@ export class PodsConfirmed extends Invariant {
       isAlive(world, machine, host.peer) &&
       machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, host.peer))?.isLeaving === false;
     const mayHaveHad = (host: Machine): boolean =>
-      holders.includes(host) || (host !== machine && (isHarmedLately(world, [host]) || isGoneUnheard(host)));
+      holders.includes(host) ||
+      (host !== machine && (hadRecentDiskFault(world, [host]) || isGoneUnheard(host)));
     // An overwritten version no longer needs to be durable, even if its successor is still being written.
     const own = (machine.node.pods?.entries.get(pod.id)?.wanted ?? copyOn(machine, pod.id))?.versions ?? [];
     const isLast = own.some(({ dot }) => versions.some((version) => isSameDot(version.dot, dot)));
@@ -239,14 +240,14 @@ export class PodsConfirmed extends Invariant {
       !isFragile &&
       hosts.filter((host) => isDurableAt(world, pod, host) && mayHaveHad(host)).length < 2 &&
       pod.deletedUs === Infinity &&
-      !mayBeOver(world, pod)
+      !mayBeExpired(world, pod)
     )
       this.violate(
         world,
         `${nameOf(pod)}: ${name} reports a write as safe with fewer than two durable replicas`,
       );
     const able = isFragile
-      ? findAble(world, machine, pod, others).find((host) => isAlive(world, machine, host.peer))
+      ? findEligibleHosts(world, machine, pod, others).find((host) => isAlive(world, machine, host.peer))
       : undefined;
     if (able !== undefined)
       this.violate(
@@ -256,7 +257,7 @@ export class PodsConfirmed extends Invariant {
   }
 
   /** Checks that a policy or consent change is confirmed only once a majority of pod hosts know it. */
-  private judgeInForce(world: World, machine: Machine, envelope: Envelope): void {
+  private checkInForce(world: World, machine: Machine, envelope: Envelope): void {
     const { pod: id } = envelope.body as PodRuled;
     const pod = world.podOwners.podOf(id);
     const hosts = podHostsOf(world, machine.cluster);
@@ -264,7 +265,7 @@ export class PodsConfirmed extends Invariant {
     const told = asked?.policies ?? null;
     // A query that changes nothing confirms nothing.
     if (envelope.kind === POD_CONSENTED && (told === null || saysNothing(told))) return;
-    if (pod === undefined || isHarmedLately(world, hosts)) return;
+    if (pod === undefined || hadRecentDiskFault(world, hosts)) return;
     this.checked++;
     const { wallUs } = world.stepper.clockOf(machine);
     const knows = (host: Machine): boolean => {
@@ -315,7 +316,7 @@ export class PodsConfirmed extends Invariant {
  * because other hosts cannot verify their region.
  */
 function isDurableAt(world: World, pod: OwnedPod, { spec, adversary }: Machine): boolean {
-  return standing(world, pod).some(({ document }) => {
+  return applicablePolicies(world, pod).some(({ document }) => {
     const { crossBorderAllowed, requiredRegion } = document.terms.policy;
     return (
       adversary !== null ||

@@ -16,11 +16,11 @@ import {
 import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../access/consent.ts';
-import { rangesOf, SECOND_US } from '../../support/node-conditions.ts';
+import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { Invariant, OK } from '../../invariant.ts';
-import { isDue, mayWaitForLeases, type Errand } from './expected-service.ts';
+import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../policy/data-residency.ts';
-import { findSteadyHosts, type SteadyHosts } from './stable-hosts.ts';
+import { findStableHosts, type StableHosts } from './stable-hosts.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
 /** Time for earlier messages to arrive or be lost. */
@@ -41,7 +41,7 @@ const DOES: Readonly<Record<number, string>> = {
 };
 
 /** Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2). */
-export class PodsServed extends Invariant {
+export class PodAvailabilityCheck extends Invariant {
   readonly name = 'pods-served';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -53,13 +53,13 @@ export class PodsServed extends Invariant {
     ticks: true,
   } as const;
   /** Keyed by cluster. */
-  private readonly steady = new Map<number, SteadyHosts>();
+  private readonly steady = new Map<number, StableHosts>();
   /** The last tick at which each cluster was examined. Several owner groups may share a cluster. */
   private readonly lookedUs = new Map<number, number>();
   /** Keyed by request. Null if the request went to several gateways, since a host answers only the last. */
-  private readonly errands = new Map<string, Errand | null>();
+  private readonly errands = new Map<string, PodOperation | null>();
   /** Failures since the last tick. They are reported only if the cluster is still stable at the next one. */
-  private failed: { readonly errand: Errand; readonly what: string }[] = [];
+  private failed: { readonly errand: PodOperation; readonly what: string }[] = [];
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, origin, attempt, body } = envelope;
@@ -73,7 +73,7 @@ export class PodsServed extends Invariant {
       if (known?.gateway === gateway) return;
       this.errands.set(key, null);
       // The first gateway may never get a reply now, but any delay so far is still checked.
-      if (known !== undefined && known !== null) this.judge(world, known, OK);
+      if (known !== undefined && known !== null) this.check(world, known, OK);
       return;
     }
     const named =
@@ -97,10 +97,10 @@ export class PodsServed extends Invariant {
     this.errands.set(key, null);
     const isUncertified = kind === POD_DELETED && !(body as PodDeleted).isCertified;
     const code = kind === REFUSED ? (body as Refused).code : isUncertified ? UNKNOWN_OUTCOME : OK;
-    this.judge(world, errand, code);
+    this.check(world, errand, code);
   }
 
-  private judge(world: World, errand: Errand, code: number): void {
+  private check(world: World, errand: PodOperation, code: number): void {
     this.checked++;
     const tookUs = world.nowUs - errand.atUs;
     const steady = this.steady.get(errand.gateway.cluster);
@@ -120,7 +120,7 @@ export class PodsServed extends Invariant {
       const cluster = world.scenario.clusters.findIndex((one) => one.name === name);
       if (this.lookedUs.get(cluster) === world.nowUs) continue;
       this.lookedUs.set(cluster, world.nowUs);
-      const steady = findSteadyHosts(world, cluster, this.steady.get(cluster) ?? null);
+      const steady = findStableHosts(world, cluster, this.steady.get(cluster) ?? null);
       if (steady === null) this.steady.delete(cluster);
       else this.steady.set(cluster, steady);
     }
@@ -138,9 +138,9 @@ export class PodsServed extends Invariant {
 }
 
 /** Returns true if the run's parameters or network explain the failure or delay. */
-function isExcused(world: World, errand: Errand, steady: SteadyHosts, code: number): boolean {
+function isExcused(world: World, errand: PodOperation, steady: StableHosts, code: number): boolean {
   const { network, pods } = world.scenario;
-  const [{ maxPodRequests }, { podLeaseUs, podSilenceUs }] = rangesOf(world);
+  const [{ maxPodRequests }, { podLeaseUs, podSilenceUs }] = parameterRangesOf(world);
   if (maxPodRequests <= FEW_REQUESTS && (code === OVERLOADED || code === OK)) return true;
   const isSlow = network.lossPpm > 0 || pods![errand.pod.group].sizeBytes > SMALL_BYTES;
   if (code === OK) return isSlow || !steady.isWhole || mayWaitForLeases(world, errand, steady);

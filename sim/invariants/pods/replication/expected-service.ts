@@ -6,13 +6,13 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
-import { CLOCKS_APART_US, rangesOf } from '../../support/node-conditions.ts';
+import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { OK } from '../../invariant.ts';
-import { bytesOf, isDurable, isKnown, isTight, mayLead } from './replica-counts.ts';
+import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from './replica-counts.ts';
 import { copyOn, isSeenBy, policiesOn } from './record-order.ts';
-import { allows, standing } from '../policy/data-residency.ts';
-import { mayBeOver } from '../policy/retention-period.ts';
-import type { SteadyHosts } from './stable-hosts.ts';
+import { allows, applicablePolicies } from '../policy/data-residency.ts';
+import { mayBeExpired } from '../policy/retention-period.ts';
+import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 
 const AGENT_USE = 1;
@@ -24,7 +24,7 @@ const [MOST_MATTERS, MOST_OF_ONE, MOST_WITHDRAWALS] = [15, 3, 30];
 const KEPT_US = 2 * CLOCKS_APART_US + 30_000_000;
 
 /** A pod request accepted by a gateway or a compute node. */
-export interface Errand {
+export interface PodOperation {
   readonly gateway: Machine;
   readonly pod: OwnedPod;
   readonly kind: number;
@@ -34,18 +34,18 @@ export interface Errand {
 }
 
 /** Returns true if the request must succeed unless the hosts have a bug. */
-export function isDue(world: World, errand: Errand, steady: SteadyHosts): boolean {
+export function isDue(world: World, errand: PodOperation, steady: StableHosts): boolean {
   const { pod, kind, atUs } = errand;
   const { policies } = pod;
   if (kind === POD_DELETE) return steady.isWhole && !policies.some(isHold);
   const policy = policies[policies.length - 1];
-  if (pod.deletedUs < Infinity || mayBeOver(world, pod)) return false;
+  if (pod.deletedUs < Infinity || mayBeExpired(world, pod)) return false;
   // An owner encrypts a plaintext pod in several steps, during which it is not replicated.
   if (policies.some((one) => isSealed(one) !== isSealed(policy))) return false;
   if (!steady.up.every((host) => isKnown(world, host))) return false;
   const able = steady.up.filter((host) => mayCount(world, policy, host));
   if (kind === POD_RULE) return able.length > 0;
-  if (policy.inForceUs > atUs || standing(world, pod).length > 1) return false;
+  if (policy.inForceUs > atUs || applicablePolicies(world, pod).length > 1) return false;
   if (kind === POD_WRITE)
     return hasRoom(world, pod, steady.up) && isWriteDue(errand, policy, steady.up, able);
   const isWritten = pod.requests.some(
@@ -54,7 +54,7 @@ export function isDue(world: World, errand: Errand, steady: SteadyHosts): boolea
   // Data that was only on a lost disk reappears only with the next write.
   const mayBeNew = steady.up.some(({ diskLostUs }) => diskLostUs >= 0) && isWrittenSince(pod, atUs);
   if (!isWritten || mayBeNew || !steady.up.some((host) => canGive(host, pod))) return false;
-  if (kind === POD_CONSENT) return isWordDue(world, errand, steady.up);
+  if (kind === POD_CONSENT) return isConsentDue(world, errand, steady.up);
   return kind === POD_READ && isReadDue(world, errand, policy, steady.up);
 }
 
@@ -94,12 +94,12 @@ function hasRoom(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolea
       : versions;
     const isFew =
       last.length < MOST_SIBLINGS && versions.length < MOST_VERSIONS && receipts.length < MOST_RECEIPTS;
-    return isFew && !isTight(world, host) && bytes <= host.spec.podStorage!.maxPodBytes;
+    return isFew && !mayFillUp(world, host) && bytes <= host.spec.podStorage!.maxPodBytes;
   });
 }
 
 function isWriteDue(
-  { gateway }: Errand,
+  { gateway }: PodOperation,
   policy: OwnedPolicy,
   up: readonly Machine[],
   able: readonly Machine[],
@@ -107,10 +107,10 @@ function isWriteDue(
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   if (isSealed(policy) && !allows(policy, gateway.spec.region)) return false;
   const least = crossBorderAllowed && requiredRegion !== null ? 2 : 1;
-  return able.length >= least && up.some((host) => mayLead(policy, host));
+  return able.length >= least && up.some((host) => mayBePrimary(policy, host));
 }
 
-function isReadDue(world: World, errand: Errand, policy: OwnedPolicy, up: readonly Machine[]): boolean {
+function isReadDue(world: World, errand: PodOperation, policy: OwnedPolicy, up: readonly Machine[]): boolean {
   const { gateway, pod, origin, body, atUs } = errand;
   const { permission, use, isResultEncrypted } = body as PodRead;
   const isExposed = use === AGENT_USE && isResultEncrypted !== true;
@@ -163,7 +163,7 @@ function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Ma
 }
 
 /** Only owners and proposers are guaranteed service. A host may not yet know another requester as a delegate. */
-function isWordDue(world: World, { pod, origin, body }: Errand, up: readonly Machine[]): boolean {
+function isConsentDue(world: World, { pod, origin, body }: PodOperation, up: readonly Machine[]): boolean {
   const { matters } = (body as PodConsent).told;
   const isProposing =
     matters.length > 0 && matters.every(({ proposal }) => proposal.terms.proposer === origin);
@@ -181,12 +181,12 @@ function isWordDue(world: World, { pod, origin, body }: Errand, up: readonly Mac
 /** Returns true if a change may have to wait for the leases of hosts that are down, or of models that were served the pod. */
 export function mayWaitForLeases(
   world: World,
-  { pod, kind, atUs }: Errand,
-  { isWhole, up }: SteadyHosts,
+  { pod, kind, atUs }: PodOperation,
+  { isWhole, up }: StableHosts,
 ): boolean {
   if (kind === POD_WRITE || kind === POD_READ) return false;
   // A host that has restarted does not know what it served before.
-  const [, { podLeaseUs }] = rangesOf(world);
+  const [, { podLeaseUs }] = parameterRangesOf(world);
   if (up.some(({ lives, anchorUs }) => lives > 1 && atUs < anchorUs + podLeaseUs)) return true;
   return !isWhole || world.consentFlows.all.some((flow) => flow.pod === pod && flow.wanted.use !== 0);
 }

@@ -1,7 +1,7 @@
 import type { PodEntry, PodHost } from '../../../../core/pods/state.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, isHonest, worldPeerOf } from '../../support/node-conditions.ts';
+import { healthyForUs, isHonest, worldPeerOf } from '../../support/node-conditions.ts';
 import { Invariant, mayRegress } from '../../invariant.ts';
 import {
   copyOn,
@@ -26,7 +26,7 @@ interface Unsaved {
 }
 
 /** Checks a pod host's in-memory state against its own disk and those of other hosts (R6.1-6). */
-export class PodsKnown extends Invariant {
+export class PodHostStateCheck extends Invariant {
   readonly name = 'pods-known';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -45,22 +45,22 @@ export class PodsKnown extends Invariant {
       if (pods === null || !isHonest(machine)) continue;
       // With `isChecking`, the node's state and its disk use different peer numbers.
       if (machine.wire !== null) continue;
-      this.judgeList(world, machine, pods);
+      this.checkList(world, machine, pods);
       for (const entry of pods.entries.values()) {
-        this.judgeUnsaved(world, machine, entry);
+        this.checkUnsaved(world, machine, entry);
         if (entry.storing !== 0) continue;
         this.checked++;
-        this.judgeOwn(world, machine, entry);
+        this.checkOwn(world, machine, entry);
         // A host with a failing disk may not have recorded that the pod is deleted.
         if (entry.copy !== null && machine.pauses === 0 && !machine.isHarmed)
-          this.judgeOthers(world, machine, entry, wrong);
+          this.checkOthers(world, machine, entry, wrong);
       }
     }
     this.wrong = wrong;
   }
 
   /** The host list must be complete, because it decides which hosts must confirm a deletion (R6.2-2). */
-  private judgeList(
+  private checkList(
     world: World,
     { spec, platter }: Machine,
     { circle, peerHosts, isCircleStored }: PodHost,
@@ -76,7 +76,7 @@ export class PodsKnown extends Invariant {
       this.violate(world, `${spec.name} wrongly believes that its list of pod hosts is on disk`);
   }
 
-  private judgeUnsaved(world: World, machine: Machine, entry: PodEntry): void {
+  private checkUnsaved(world: World, machine: Machine, entry: PodEntry): void {
     const { pod, lawSeq, storedLawSeq, wanted, copy } = entry;
     const key = `${machine.index} ${pod}`;
     const known = this.unsaved.get(key);
@@ -87,13 +87,13 @@ export class PodsKnown extends Invariant {
     const isLeft =
       known !== undefined && (known.lawSeq > storedLawSeq || (known.wanted === wanted && wanted !== copy));
     if (!isLeft) this.unsaved.set(key, { lawSeq, wanted, sinceUs: world.nowUs });
-    else if (Math.min(world.nowUs - known.sinceUs, easeUs(world, machine)) >= STORED_US) {
+    else if (Math.min(world.nowUs - known.sinceUs, healthyForUs(world, machine)) >= STORED_US) {
       this.unsaved.delete(key);
       this.violate(world, `${labelOf(world, pod)}: ${machine.spec.name} does not write its state to disk`);
     }
   }
 
-  private judgeOwn(world: World, machine: Machine, entry: PodEntry): void {
+  private checkOwn(world: World, machine: Machine, entry: PodEntry): void {
     const { pod, law, lawSeq, storedLawSeq, copy } = entry;
     const { platter, spec } = machine;
     const say = (what: string): void =>
@@ -111,7 +111,7 @@ export class PodsKnown extends Invariant {
     if (there === null || findLostFromCopy(copy, there) !== null) say('the replica');
   }
 
-  private judgeOthers(world: World, machine: Machine, entry: PodEntry, wrong: Map<string, number>): void {
+  private checkOthers(world: World, machine: Machine, entry: PodEntry, wrong: Map<string, number>): void {
     const { pod, copy, revision, others } = entry;
     for (const [peer, other] of others) {
       if (other.revision !== revision) continue;

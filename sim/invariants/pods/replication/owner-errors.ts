@@ -20,9 +20,16 @@ import type { PodRequest } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../access/consent.ts';
-import { easeUs, isAlive, LATE_US, ownPeerOf, rangesOf, SECOND_US } from '../../support/node-conditions.ts';
+import {
+  healthyForUs,
+  isAlive,
+  LATE_US,
+  ownPeerOf,
+  parameterRangesOf,
+  SECOND_US,
+} from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
-import { isKnown, mayLead } from './replica-counts.ts';
+import { isKnown, mayBePrimary } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
@@ -63,7 +70,7 @@ interface Asking {
 }
 
 /** One host being down or full must not fail a request. A host redirects with NO_CAPABLE_NODE (R5.3-1, R3-4). */
-export class OwnersAdvised extends Invariant {
+export class OwnerErrorsCheck extends Invariant {
   readonly name = 'owners-advised';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -91,7 +98,7 @@ export class OwnersAdvised extends Invariant {
       return;
     }
     this.asking.delete(key);
-    if (kind === REFUSED && asking !== undefined) this.judgeRefusal(world, asking, body as Refused);
+    if (kind === REFUSED && asking !== undefined) this.checkRefusal(world, asking, body as Refused);
   }
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -109,7 +116,7 @@ export class OwnersAdvised extends Invariant {
     Object.assign(last, { isRefused: true, event: world.events });
     asking.answers.push(answer);
     // The gateway ignores a refusal that comes too late, or from a host that it suspects.
-    const [{ podSilenceUs }] = rangesOf(world);
+    const [{ podSilenceUs }] = parameterRangesOf(world);
     const isDoubted = from !== to && !isAlive(world, asking.gateway, from);
     if (isDoubted || world.nowUs - last.atUs >= podSilenceUs) asking.isBlurred = true;
     asking.left = findNext(world, asking, [...asking.before, ...asking.asked]);
@@ -123,11 +130,11 @@ export class OwnersAdvised extends Invariant {
         this.asking.delete(key);
         continue;
       }
-      const [, { podSilenceUs }] = rangesOf(world);
+      const [, { podSilenceUs }] = parameterRangesOf(world);
       const isLate = !last.isRefused && world.nowUs - last.atUs > podSilenceUs + LATE_US;
       const other = isLate ? findNext(world, asking, [last.to]) : undefined;
       asking.idleTicks = other === undefined ? 0 : asking.idleTicks + 1;
-      if (asking.idleTicks < MOST_IDLE || easeUs(world, gateway) < podSilenceUs + LATE_US) continue;
+      if (asking.idleTicks < MOST_IDLE || healthyForUs(world, gateway) < podSilenceUs + LATE_US) continue;
       this.asking.delete(key);
       this.violate(
         world,
@@ -161,7 +168,7 @@ export class OwnersAdvised extends Invariant {
     Object.assign(last, { kind, to, attempt, atUs: world.nowUs, isRefused: false });
   }
 
-  private judgeRefusal(
+  private checkRefusal(
     world: World,
     { gateway, request, said, answers, left, isBlurred }: Asking,
     { code, retryAfterUs }: Refused,
@@ -211,7 +218,7 @@ function findNext(
       return false;
     const isFit =
       act !== 'write' ||
-      (heard.agreement !== '' && isKnown(world, host) && mayLead(pod.policies[policyVersion - 1], host));
+      (heard.agreement !== '' && isKnown(world, host) && mayBePrimary(pod.policies[policyVersion - 1], host));
     return isFit && isAlive(world, gateway, host.peer);
   });
 }

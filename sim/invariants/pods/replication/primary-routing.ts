@@ -6,9 +6,9 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
-import { isKnown, mayLead } from './replica-counts.ts';
+import { isKnown, mayBePrimary } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
-import { nameOf, standing } from '../policy/data-residency.ts';
+import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
 import { NO_CAPABLE_NODE } from '../../support/constants.ts';
 
 /** The hosts that a redirect may point to: those that the host considers alive and that may be the primary. */
@@ -18,7 +18,7 @@ type Referral = readonly Machine[];
  * A live host must stand in for a primary that is down (R3-1). Hosts share one order per pod and redirect only to an
  * earlier host. So if a set of hosts can only have redirected to each other, the earliest of them redirected wrongly.
  */
-export class PrimariesFound extends Invariant {
+export class PrimaryRoutingCheck extends Invariant {
   readonly name = 'primaries-found';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -41,15 +41,15 @@ export class PrimariesFound extends Invariant {
     }
     if ((body as Refused).code !== NO_CAPABLE_NODE || this.sealed.has(request)) return;
     const { pod } = request;
-    const [policy, ...doubtful] = standing(world, pod);
+    const [policy, ...doubtful] = applicablePolicies(world, pod);
     const { membership, affiliation } = host.node;
     const isStaying = membership !== null && (affiliation?.leaving ?? null) === null;
-    if (doubtful.length > 0 || !isStaying || !isKnown(world, host) || !mayLead(policy, host)) return;
+    if (doubtful.length > 0 || !isStaying || !isKnown(world, host) || !mayBePrimary(policy, host)) return;
     const there = podHostsOf(world, host.cluster).filter(
       (other) =>
         other !== host &&
         isAlive(world, host, other.peer) &&
-        (mayLead(policy, other) || !isKnown(world, other)),
+        (mayBePrimary(policy, other) || !isKnown(world, other)),
     );
     // If a policy requires two replicas in one region, a host that believes it is alone there accepts no writes.
     const isCounted = ({ peer }: Machine): boolean => {
@@ -61,10 +61,10 @@ export class PrimariesFound extends Invariant {
     let referrals = this.referrals.get(request);
     if (referrals === undefined) this.referrals.set(request, (referrals = new Map()));
     referrals.set(host, there);
-    this.judge(world, pod, referrals);
+    this.check(world, pod, referrals);
   }
 
-  private judge(world: World, pod: OwnedPod, referrals: Map<Machine, Referral>): void {
+  private check(world: World, pod: OwnedPod, referrals: Map<Machine, Referral>): void {
     const circle = new Set(referrals.keys());
     for (let size = -1; size !== circle.size;) {
       size = circle.size;

@@ -20,13 +20,13 @@ import {
   findLostFromCopy,
   findLostFromPolicies,
   holdsWrite,
-  isHarmedLately,
+  hadRecentDiskFault,
   isSameDot,
   knowsWrite,
   podHostsOf,
   policiesOn,
 } from './record-order.ts';
-import { findAble } from './replica-counts.ts';
+import { findEligibleHosts } from './replica-counts.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { endOf, isErasedEarly } from '../policy/retention-period.ts';
 
@@ -41,7 +41,7 @@ const MOST_SPENT = 60;
 const MOST_RECENT = 16;
 
 /** Checks each change to a pod record against the previous record and the request behind it (R6.1-6, R6.2-2). */
-export class PodsKept extends Invariant {
+export class RecordMergeCheck extends Invariant {
   readonly name = 'pods-kept';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -84,12 +84,12 @@ export class PodsKept extends Invariant {
       return;
     }
     for (const { key, record } of (body as Store).writes) {
-      if (key.startsWith(COPY)) this.judgeCopy(world, machine, key, record, body as Store);
-      else if (key.startsWith(POLICIES)) this.judgePolicies(world, machine, key, record);
+      if (key.startsWith(COPY)) this.checkCopy(world, machine, key, record, body as Store);
+      else if (key.startsWith(POLICIES)) this.checkPolicies(world, machine, key, record);
     }
   }
 
-  private judgePolicies(world: World, machine: Machine, key: string, record: DiskRecord | null): void {
+  private checkPolicies(world: World, machine: Machine, key: string, record: DiskRecord | null): void {
     const id = key.slice(POLICIES.length);
     const before = policiesOn(machine, id);
     if (before === null || machine.platter.isRotten(key)) return;
@@ -101,7 +101,7 @@ export class PodsKept extends Invariant {
       this.violate(world, `${labelOf(world, id)}: ${machine.spec.name} loses metadata: ${lost}`);
   }
 
-  private judgeCopy(
+  private checkCopy(
     world: World,
     machine: Machine,
     key: string,
@@ -122,7 +122,7 @@ export class PodsKept extends Invariant {
         this.counted.set(series, Math.max(n, this.countOf(series)));
       }
     if (after === null) {
-      if (before !== null) this.judgeParting(world, machine, pod, before, policies, writes);
+      if (before !== null) this.checkParting(world, machine, pod, before, policies, writes);
       return;
     }
     this.checked++;
@@ -135,8 +135,8 @@ export class PodsKept extends Invariant {
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${machine.spec.name} loses ${lost}`);
     if (before === null && forgetsUses(machine, id, after))
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} stores it again but forgets its use counts`);
-    this.judgeNumbers(world, machine, pod, after);
-    if (before !== null) this.judgeOld(world, machine, pod, before, after);
+    this.checkNumbers(world, machine, pod, after);
+    if (before !== null) this.checkOld(world, machine, pod, before, after);
     // A host must remember each write's request, because a retry may arrive after the version is overwritten.
     const isForgotten = ({ writer, writerBoot, n }: Version): boolean =>
       !after.recent.some((one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n);
@@ -144,11 +144,11 @@ export class PodsKept extends Invariant {
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} forgets the request id of a stored version`);
     for (const version of after.versions)
       if (version.dot.host === machine.peer && !(before !== null && knowsWrite(before, version.dot)))
-        this.judgeWrite(world, machine, pod, version, after.recent);
+        this.checkWrite(world, machine, pod, version, after.recent);
   }
 
   /** Checks that stored versions keep their numbers, and are not erased under a legal hold. */
-  private judgeOld(world: World, machine: Machine, pod: OwnedPod, before: PodCopy, after: PodCopy): void {
+  private checkOld(world: World, machine: Machine, pod: OwnedPod, before: PodCopy, after: PodCopy): void {
     const { name } = machine.spec;
     const isHeld = [policiesOn(machine, pod.id), machine.node.pods?.entries.get(pod.id)?.law].every(
       (metadata) => metadata?.policy?.terms.policy.retention.legalHold === true,
@@ -164,7 +164,7 @@ export class PodsKept extends Invariant {
   }
 
   /** Checks that a new version matches a write that the owner requested. */
-  private judgeWrite(
+  private checkWrite(
     world: World,
     machine: Machine,
     pod: OwnedPod,
@@ -199,7 +199,7 @@ export class PodsKept extends Invariant {
   }
 
   /** Checks sequence numbers. A reused number would be dropped as already seen, and version vectors cannot represent gaps. */
-  private judgeNumbers(world: World, machine: Machine, pod: OwnedPod, after: PodCopy): void {
+  private checkNumbers(world: World, machine: Machine, pod: OwnedPod, after: PodCopy): void {
     const { peer, spec } = machine;
     const numbers = numbersIn(pod, peer, after);
     for (const { what, number, request, series, n } of numbers) {
@@ -226,7 +226,7 @@ export class PodsKept extends Invariant {
    * Checks that a host's counters outlive its replica. If it gets the pod back, it must not reuse or skip numbers or
    * exceed a grant.
    */
-  private judgePast(
+  private checkPast(
     world: World,
     { peer, spec, node }: Machine,
     pod: OwnedPod,
@@ -263,7 +263,7 @@ export class PodsKept extends Invariant {
   }
 
   /** Checks the removal of a replica from a disk. */
-  private judgeParting(
+  private checkParting(
     world: World,
     machine: Machine,
     pod: OwnedPod,
@@ -273,12 +273,12 @@ export class PodsKept extends Invariant {
   ): void {
     this.checked++;
     if (policies !== null && policies.deletion !== null) return;
-    this.judgePast(world, machine, pod, before, writes);
+    this.checkPast(world, machine, pod, before, writes);
     const others = podHostsOf(world, machine.cluster).filter((other) => other !== machine);
-    if (isHarmedLately(world, others)) return;
+    if (hadRecentDiskFault(world, others)) return;
     const policy = policies?.policy ?? null;
     if (policy !== null && world.stepper.clockOf(machine).wallUs >= endOf(policy)) {
-      if (isErasedEarly(world, machine, pod, policy) && !isHarmedLately(world, [machine]))
+      if (isErasedEarly(world, machine, pod, policy) && !hadRecentDiskFault(world, [machine]))
         this.violate(
           world,
           `${nameOf(pod)}: ${machine.spec.name} erases it although a later policy extends its retention`,
@@ -313,7 +313,10 @@ function forgetsUses({ platter }: Machine, id: string, { spent }: PodCopy): bool
 
 /** Returns the number of other available hosts that may hold a replica, up to the replication factor. */
 function countAble(world: World, machine: Machine, pod: OwnedPod, others: readonly Machine[]): number {
-  return Math.min(machine.node.config.parameters.podCopies, findAble(world, machine, pod, others).length);
+  return Math.min(
+    machine.node.config.parameters.podCopies,
+    findEligibleHosts(world, machine, pod, others).length,
+  );
 }
 
 interface Numbered {

@@ -109,7 +109,7 @@ const HARM_TO_DISKS: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrit
 const NOTICED_US = 60_000_000;
 
 /** Returns true if one of these machines has a current or recent disk fault that loses data. */
-export function isHarmedLately({ faults, nowUs }: World, machines: readonly Machine[]): boolean {
+export function hadRecentDiskFault({ faults, nowUs }: World, machines: readonly Machine[]): boolean {
   return faults.counts.some(({ kind, fault, fired, isActing, endedUs }) => {
     if (fired === 0 || !HARM_TO_DISKS.includes(kind) || !('nodes' in fault)) return false;
     const isLately = isActing || kind === 'lostWrite' || nowUs < endedUs + NOTICED_US;

@@ -13,7 +13,7 @@ const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];
 const WATCHED_US = 60_000_000;
 
 /** An error code tells the owner whether the outcome is definite (R5.3-1). */
-export class RefusalsDefinite extends Invariant {
+export class RejectedWritesCheck extends Invariant {
   readonly name = 'refusals-definite';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -70,12 +70,12 @@ export class RefusalsDefinite extends Invariant {
       const { code, endedUs } = request;
       if (code < 0) return true;
       if (code === 0 || INDEFINITE.includes(code)) return false;
-      this.judge(world, request);
+      this.check(world, request);
       return nowUs < endedUs + WATCHED_US;
     });
   }
 
-  private judge(world: World, { pod, content, code }: PodRequest): void {
+  private check(world: World, { pod, content, code }: PodRequest): void {
     this.checked++;
     const holder = world.machines.find((machine) => hasCopy(world, machine, content!.hash));
     if (holder !== undefined)

@@ -5,12 +5,12 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { isPlain, trustOf } from '../../trust/attested-trust.ts';
-import { listensTo, ownPeerOf, rangesOf } from '../../support/node-conditions.ts';
+import { hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
+import { acceptsFrom, ownPeerOf, parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
 import { canRead } from '../policy/stored-data.ts';
-import { allows, standing } from '../policy/data-residency.ts';
+import { allows, applicablePolicies } from '../policy/data-residency.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
 
@@ -61,7 +61,7 @@ export function countCopies(
   { content, person, n }: PodRequest,
 ): Copies | null {
   const cluster = world.podOwners.clusterOf(pod.owner);
-  const [policy, ...others] = standing(world, pod);
+  const [policy, ...others] = applicablePolicies(world, pod);
   if (others.length > 0) return null;
   const { encryptionRequired } = policy.document.terms.policy;
   const sizeBytes = bytesOf(world, pod);
@@ -86,11 +86,11 @@ export function countCopies(
   const eligible = allowed.filter(
     (host) =>
       asked.includes(host) &&
-      !isTight(world, host) &&
+      !mayFillUp(world, host) &&
       host.spec.podStorage!.maxPodBytes >= sizeBytes &&
       (host.spec.podStorage!.encryption || !hasSealed),
   ).length;
-  const [{ podCopies }] = rangesOf(world);
+  const [{ podCopies }] = parameterRangesOf(world);
   // A `peer` host may hold encrypted data without its key, and still counts as a replica (R8.1-2).
   const keyless = world.machines.filter(
     (host) =>
@@ -103,7 +103,7 @@ export function countCopies(
 }
 
 /** Returns the hosts that this host has recently heard from and that may hold a replica. Returns none during a policy change. */
-export function findAble(
+export function findEligibleHosts(
   world: World,
   machine: Machine,
   pod: OwnedPod,
@@ -111,7 +111,7 @@ export function findAble(
 ): Machine[] {
   const { node } = machine;
   const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * node.config.parameters.podRenewUs;
-  const [policy, ...doubtful] = standing(world, pod);
+  const [policy, ...doubtful] = applicablePolicies(world, pod);
   if (doubtful.length > 0) return [];
   const sizeBytes = bytesOf(world, pod);
   return others.filter((other) => {
@@ -120,7 +120,7 @@ export function findAble(
     const { encryption, maxPodBytes } = spec.podStorage!;
     const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
     const peerHost = node.pods?.peerHosts.get(ownPeerOf(world, machine, peer));
-    const isThere = isUp && pauses === 0 && listensTo(world, machine, peer);
+    const isThere = isUp && pauses === 0 && acceptsFrom(world, machine, peer);
     // An adversary may claim another region, and loses trust once it is detected.
     const isKnown =
       peerHost?.isLeaving === false &&
@@ -128,13 +128,13 @@ export function findAble(
       peerHost.heardUs > sinceUs &&
       allows(policy, peerHost.region) &&
       (adversary === null || peerHost.trust >= COMMUNITY);
-    return isThere && isFit && isKnown && !isTight(world, other);
+    return isThere && isFit && isKnown && !mayFillUp(world, other);
   });
 }
 
 /** Returns true if a host is honest and its trust level cannot change during the run. */
 export function isKnown(world: World, { peer, adversary }: Machine): boolean {
-  return adversary === null && isPlain(world, peer);
+  return adversary === null && hasFixedTrust(world, peer);
 }
 
 /** Returns true if a replica in the host's region counts towards acknowledging a write (R6.1-1). */
@@ -146,14 +146,14 @@ export function isDurable(policy: OwnedPolicy, { spec }: Machine): boolean {
 }
 
 /** Returns true if the host's region, trust level and encryption support allow it to be the primary (R6.1-6). */
-export function mayLead(policy: OwnedPolicy, host: Machine): boolean {
+export function mayBePrimary(policy: OwnedPolicy, host: Machine): boolean {
   const { podStorage, claimedTrust, attestedTrust } = host.spec;
   const isSealing = !policy.document.terms.policy.encryptionRequired || podStorage?.encryption === true;
   return isDurable(policy, host) && isSealing && Math.min(claimedTrust, attestedTrust) >= VERIFIED;
 }
 
 /** Returns true if the host may fill up at any time, because it offers less space than a few versions of every pod. */
-export function isTight({ scenario }: World, { spec }: Machine): boolean {
+export function mayFillUp({ scenario }: World, { spec }: Machine): boolean {
   let bytes = 0;
   for (const { cluster, people, each, sizeBytes } of scenario.pods ?? [])
     if (cluster === spec.cluster) bytes += people * each * sizeBytes;

@@ -5,11 +5,11 @@ import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
-import { ALIVE, easeUs, ownPeerOf, READY } from '../../support/node-conditions.ts';
+import { ALIVE, healthyForUs, ownPeerOf, READY } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
 import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from './record-order.ts';
-import { allows, nameOf, standing } from '../policy/data-residency.ts';
-import { mayBeOver } from '../policy/retention-period.ts';
+import { allows, nameOf, applicablePolicies } from '../policy/data-residency.ts';
+import { mayBeExpired } from '../policy/retention-period.ts';
 import { COMMUNITY, KEPT, PEER } from '../../support/constants.ts';
 
 /** An owner may wait this long for a write, during which the host replicates only that write. */
@@ -26,7 +26,7 @@ interface Heard {
 }
 
 /** Every holder of a pod maintains its replication factor, whichever hosts fail (R6.1-6). */
-export class CopiesSought extends Invariant {
+export class ReplicaRepairCheck extends Invariant {
   readonly name = 'copies-sought';
   readonly tier = 'internal';
   override readonly subject = 'pods';
@@ -52,7 +52,7 @@ export class CopiesSought extends Invariant {
     if (id === undefined) return;
     // Keys go along only with a copy that is pushed for a pending write, not with one that answers another host.
     if (kind === POD_COPY && (body as PodCopied).byWallUs > 0 && world.events !== this.answeredIn)
-      this.judgeKeys(world, world.machines[from], id, world.machines[to]);
+      this.checkKeys(world, world.machines[from], id, world.machines[to]);
     const key = `${from} ${id} ${to}`;
     // Restart the timer if either host restarts, or if the other host was skipped in a round and so was not a target.
     const life = world.machines[from].lives + world.machines[to].lives;
@@ -64,7 +64,7 @@ export class CopiesSought extends Invariant {
   }
 
   /** Checks that a replica is sent with any keys that the receiver lacks. Partitioned hosts may each have created a key. */
-  private judgeKeys(world: World, machine: Machine, id: string, holder: Machine): void {
+  private checkKeys(world: World, machine: Machine, id: string, holder: Machine): void {
     const { pods } = machine.node;
     const peer = ownPeerOf(world, machine, holder.peer);
     const entry = pods?.entries.get(id);
@@ -100,10 +100,10 @@ export class CopiesSought extends Invariant {
         .filter((other) => other !== machine)
         .map((other) => this.hear(world, machine, other));
       const roundsUs = roundsOf(machine);
-      const isAtEase = machine.node.phase === READY && easeUs(world, machine) >= roundsUs;
+      const isAtEase = machine.node.phase === READY && healthyForUs(world, machine) >= roundsUs;
       for (const pod of pods) {
         const sinceUs = this.sinceWhen(world, machine, pod);
-        if (isAtEase && world.nowUs - sinceUs >= roundsUs) this.judge(world, machine, pod, peerHosts);
+        if (isAtEase && world.nowUs - sinceUs >= roundsUs) this.check(world, machine, pod, peerHosts);
       }
     }
   }
@@ -142,10 +142,10 @@ export class CopiesSought extends Invariant {
     return world.nowUs;
   }
 
-  private judge(world: World, machine: Machine, pod: OwnedPod, peerHosts: readonly Heard[]): void {
+  private check(world: World, machine: Machine, pod: OwnedPod, peerHosts: readonly Heard[]): void {
     const { podCopies, podRepairAfterUs } = machine.node.config.parameters;
-    const [policy, ...doubtful] = standing(world, pod);
-    if (doubtful.length > 0 || mayBeOver(world, pod)) return;
+    const [policy, ...doubtful] = applicablePolicies(world, pod);
+    if (doubtful.length > 0 || mayBeExpired(world, pod)) return;
     // A policy that is corrupt on disk counts as unknown.
     if (
       machine.node.pods!.entries.get(pod.id)?.law.policy === null &&

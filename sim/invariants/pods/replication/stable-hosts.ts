@@ -1,6 +1,6 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, isAlive, ownPeerOf, READY } from '../../support/node-conditions.ts';
+import { healthyForUs, isAlive, ownPeerOf, READY } from '../../support/node-conditions.ts';
 
 /** Faults that do not affect pod service. */
 const HARMLESS: readonly string[] = [
@@ -11,7 +11,7 @@ const HARMLESS: readonly string[] = [
 ];
 
 /** The running pod hosts of an otherwise healthy cluster. */
-export interface SteadyHosts {
+export interface StableHosts {
   readonly up: readonly Machine[];
   /** True if no node of the cluster is down or has left. */
   readonly isWhole: boolean;
@@ -22,11 +22,11 @@ export interface SteadyHosts {
  * Returns null unless a majority of pod hosts are healthy, hold each other's leases, and agree with the gateways on
  * which hosts are up. Call it every tick with the previous result.
  */
-export function findSteadyHosts(
+export function findStableHosts(
   world: World,
   cluster: number,
-  before: SteadyHosts | null,
-): SteadyHosts | null {
+  before: StableHosts | null,
+): StableHosts | null {
   let sinceUs = before?.sinceUs ?? world.nowUs;
   for (const { kind, fault, isActing, beganUs, endedUs } of world.faults.counts) {
     if (HARMLESS.includes(kind)) continue;
@@ -56,7 +56,7 @@ function isThere({ isUp, node }: Machine): boolean {
 
 function isInTouch(world: World, machine: Machine, hosts: readonly Machine[]): boolean {
   const { phase, affiliation, pods, config } = machine.node;
-  if (phase !== READY || (affiliation?.leaving ?? null) !== null || easeUs(world, machine) === 0)
+  if (phase !== READY || (affiliation?.leaving ?? null) !== null || healthyForUs(world, machine) === 0)
     return false;
   const { monoUs } = world.stepper.clockOf(machine);
   if (pods !== null && (monoUs < pods.readyUs || pods.isQuarantined)) return false;

@@ -4,7 +4,7 @@ import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
 /** Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
-export class PodsFit extends Invariant {
+export class StorageQuotaCheck extends Invariant {
   readonly name = 'pods-fit';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';

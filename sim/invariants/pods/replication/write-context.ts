@@ -10,7 +10,7 @@ import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
 /** The version vector returned to a writer decides which versions its next write replaces (R6.1-6). */
-export class WritesSeen extends Invariant {
+export class WriteContextCheck extends Invariant {
   readonly name = 'writes-seen';
   readonly tier = 'internal';
   override readonly subject = 'pods';

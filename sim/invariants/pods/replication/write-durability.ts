@@ -4,14 +4,14 @@ import type { PodDelete } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { rangesOf, SECOND_US } from '../../support/node-conditions.ts';
-import { DiskLosses, MADE_GOOD_US } from '../../support/disk-losses.ts';
-import { hasLied, Invariant, OK } from '../../invariant.ts';
+import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
+import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
+import { losesSyncedWrites, Invariant, OK } from '../../invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from './replica-counts.ts';
 import { copyOn, policiesOn } from './record-order.ts';
 import { canRead, isReadable } from '../policy/stored-data.ts';
-import { allows, nameOf, standing } from '../policy/data-residency.ts';
-import { mayBeOver } from '../policy/retention-period.ts';
+import { allows, nameOf, applicablePolicies } from '../policy/data-residency.ts';
+import { mayBeExpired } from '../policy/retention-period.ts';
 
 /** The hosts on which a write was last seen replicated, or the single host that it was handed to. */
 interface Kept {
@@ -24,7 +24,7 @@ interface Kept {
  * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again. It may be
  * lost only if it was acknowledged as fragile, or if all its disks are lost before repair.
  */
-export class WritesSurvive extends Invariant {
+export class WriteDurabilityCheck extends Invariant {
   readonly name = 'writes-survive';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
@@ -55,7 +55,7 @@ export class WritesSurvive extends Invariant {
     this.noteHosts(world);
     for (const pod of world.podOwners.pods) {
       // `pods-kept` checks erasure under an outdated policy.
-      if (mayBeOver(world, pod)) continue;
+      if (mayBeExpired(world, pod)) continue;
       const isDeleted =
         this.unguarded.has(pod) &&
         world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
@@ -71,7 +71,7 @@ export class WritesSurvive extends Invariant {
       const last = lastSafeWrite(pod);
       if (last === null || pod.deletedUs < Infinity) continue;
       this.checked++;
-      this.judge(world, pod, last);
+      this.check(world, pod, last);
     }
   }
 
@@ -93,11 +93,11 @@ export class WritesSurvive extends Invariant {
     this.hosts = hosts;
   }
 
-  private judge(world: World, pod: OwnedPod, last: PodRequest): void {
+  private check(world: World, pod: OwnedPod, last: PodRequest): void {
     const { hash } = last.content!;
     // A host that may no longer hold the pod drops it, even if only one eligible host remains.
     const mayHave = ({ spec }: Machine): boolean =>
-      standing(world, pod).every((policy) => allows(policy, spec.region));
+      applicablePolicies(world, pod).every((policy) => allows(policy, spec.region));
     let kept = this.kept.get(pod);
     const isMoving = kept?.hash === hash && !kept.hosts.some(mayHave);
     if (kept?.hash === hash && !isMoving && kept.hosts.every((host) => hasSound(world, host, pod, hash))) {
@@ -116,7 +116,7 @@ export class WritesSurvive extends Invariant {
         this.violate(world, `${nameOf(pod)}: ${hash} was acknowledged, but no disk has it any more`);
       return;
     }
-    this.judgeCopies(world, pod, last);
+    this.checkCopies(world, pod, last);
   }
 
   /** Returns true if all known holders have since lost data, or any two disks if no holder was observed. */
@@ -129,18 +129,18 @@ export class WritesSurvive extends Invariant {
   }
 
   /** Checks the replica count once there has been time for repair. */
-  private judgeCopies(world: World, pod: OwnedPod, last: PodRequest): void {
+  private checkCopies(world: World, pod: OwnedPod, last: PodRequest): void {
     const changedUs = Math.max(
       last.endedUs,
       this.hostsSinceUs,
       ...pod.policies.map(({ askedUs }) => askedUs),
     );
-    if (!this.losses.isMadeGood || world.nowUs - changedUs < MADE_GOOD_US) return;
+    if (!this.losses.isMadeGood || world.nowUs - changedUs < REPAIR_US) return;
     const copies = countCopies(world, this.hosts, pod, last);
     if (copies === null) return;
     const { holders, least, unfit } = copies;
     // Each host that accepts nothing costs one timeout before the next is tried.
-    if (world.nowUs - changedUs < MADE_GOOD_US + unfit * rangesOf(world)[1].podRepairAfterUs) return;
+    if (world.nowUs - changedUs < REPAIR_US + unfit * parameterRangesOf(world)[1].podRepairAfterUs) return;
     if (holders >= least) this.short.delete(pod);
     else if (!this.short.has(pod)) {
       this.short.add(pod);
@@ -159,7 +159,7 @@ function mayBeMisnumbered(world: World, { id }: OwnedPod, { endedUs }: PodReques
     ({ spec, peer, diskLostUs }) =>
       diskLostUs >= 0 &&
       diskLostUs < endedUs &&
-      hasLied(world, spec.name) &&
+      losesSyncedWrites(world, spec.name) &&
       seen.some(({ host }) => host === peer),
   );
 }

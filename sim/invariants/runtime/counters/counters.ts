@@ -16,7 +16,7 @@ import { checkRequests, checkRetryBudget, type Peaks } from './requests.ts';
 const ROUND = 4;
 
 /** Checks that a node's counters and indexes match its data. Routing, budgets and reports depend on them. */
-export class CountsTrue extends Invariant {
+export class CountersCheck extends Invariant {
   readonly name = 'counts-true';
   readonly tier = 'internal';
   readonly promise =

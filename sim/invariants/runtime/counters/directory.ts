@@ -1,7 +1,7 @@
 import type { Directory } from '../../../../core/directory/directory.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { easeUs, LATE_US } from '../../support/node-conditions.ts';
+import { healthyForUs, LATE_US } from '../../support/node-conditions.ts';
 import type { Findings } from './findings.ts';
 
 /** Checks that each listed node is indexed once under each of its roles and models, and has not timed out. */
@@ -34,7 +34,7 @@ export function checkDirectory(
   const { silentAfterUs, sweepUs } = node.config.parameters;
   const { monoUs } = world.stepper.clockOf(machine);
   const silent = slots.find((slot) => monoUs > directory.heardAt(slot) + silentAfterUs + sweepUs + LATE_US);
-  if (silent !== undefined && easeUs(world, machine) > LATE_US)
+  if (silent !== undefined && healthyForUs(world, machine) > LATE_US)
     findings.violate(world, `${spec.name} still lists a node that has timed out`);
 }
 

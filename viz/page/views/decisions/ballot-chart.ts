@@ -1,5 +1,5 @@
 import { area, curveStepAfter, line, scaleLinear, select, type ScaleLinear } from 'd3';
-import type { ProposalStory, ToldEntry, ToldTally } from '../../../../sim/record/decisions.ts';
+import type { ProposalHistory, EntryRecord, TallyRecord } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
 import { tableOf } from '../../table.ts';
@@ -15,23 +15,23 @@ const TICK_PITCH = 80;
 type Scale = ScaleLinear<number, number>;
 
 /** Draws a proposal's votes over time against its thresholds. The part after the playback position is faded. */
-export function drawBallots(svg: SVGSVGElement, proposal: ProposalStory, atUs: number): void {
+export function drawBallots(svg: SVGSVGElement, proposal: ProposalHistory, atUs: number): void {
   const { width, height } = svg.getBoundingClientRect();
   const [fromUs, untilUs] = spanOf(proposal);
   const known = stepsOf(proposal);
   const steps = known.length === 0 ? [] : [...known, { ...known.at(-1)!, atUs: untilUs }];
   const most = Math.max(1, ...steps.map(({ electorate }) => electorate));
   const x = scaleLinear([fromUs, untilUs], [LEFT, Math.max(LEFT + 1, width - RIGHT)]);
-  const turns = turnsOf(proposal);
+  const turns = milestonesOf(proposal);
   const top = 8 + LINE * turns.length;
   const y = scaleLinear([0, most], [height - BOTTOM, top]);
   const root = select(svg).attr('viewBox', `0 0 ${width} ${height}`).attr('aria-label', describe(proposal));
   root.selectAll('*').remove();
   drawGrid(svg, x, y, most);
   const layers = [
-    ['yes', () => 0, ({ yes }: ToldTally) => yes],
-    ['no', ({ yes }: ToldTally) => yes, ({ yes, no }: ToldTally) => yes + no],
-    ['abstained', ({ yes, no }: ToldTally) => yes + no, votesOf],
+    ['yes', () => 0, ({ yes }: TallyRecord) => yes],
+    ['no', ({ yes }: TallyRecord) => yes, ({ yes, no }: TallyRecord) => yes + no],
+    ['abstained', ({ yes, no }: TallyRecord) => yes + no, votesOf],
   ] as const;
   for (const [name, low, high] of layers)
     root
@@ -39,27 +39,27 @@ export function drawBallots(svg: SVGSVGElement, proposal: ProposalStory, atUs: n
       .attr('class', name)
       .attr(
         'd',
-        area<ToldTally>()
+        area<TallyRecord>()
           .x(({ atUs: stepUs }) => x(stepUs))
           .y0((tally) => y(low(tally)))
           .y1((tally) => y(high(tally)))
           .curve(curveStepAfter)(steps),
       );
   for (const [name, of] of [
-    ['votes-needed', ({ votesNeeded }: ToldTally) => votesNeeded],
-    ['yes-needed', ({ yesNeeded }: ToldTally) => yesNeeded],
+    ['votes-needed', ({ votesNeeded }: TallyRecord) => votesNeeded],
+    ['yes-needed', ({ yesNeeded }: TallyRecord) => yesNeeded],
   ] as const)
     root
       .append('path')
       .attr('class', name)
       .attr(
         'd',
-        line<ToldTally>()
+        line<TallyRecord>()
           .x(({ atUs: stepUs }) => x(stepUs))
           .y((tally) => y(of(tally)))
           .curve(curveStepAfter)(steps),
       );
-  drawTurns(svg, turns, x, height);
+  drawMilestones(svg, turns, x, height);
   const nowX = Math.min(Math.max(x(atUs), LEFT), width - RIGHT);
   root
     .append('rect')
@@ -76,18 +76,18 @@ export function drawBallots(svg: SVGSVGElement, proposal: ProposalStory, atUs: n
 }
 
 /** Returns the chart's time range: from the proposal until shortly after its last event. */
-function spanOf({ proposedUs, opensUs, closesUs, extendedUs, entries }: ProposalStory): [number, number] {
+function spanOf({ proposedUs, opensUs, closesUs, extendedUs, entries }: ProposalHistory): [number, number] {
   const fromUs = Math.min(proposedUs, opensUs);
   const lastUs = Math.max(closesUs, extendedUs ?? 0, ...entries.map(({ atUs }) => atUs));
   return [fromUs, lastUs + 0.06 * (lastUs - fromUs) + 1];
 }
 
 /** Returns a proposal's tallies and log entries in time order. */
-function stepsOf({ tallies, entries }: ProposalStory): (ToldTally | ToldEntry)[] {
+function stepsOf({ tallies, entries }: ProposalHistory): (TallyRecord | EntryRecord)[] {
   return [...tallies, ...entries].sort((left, right) => left.atUs - right.atUs);
 }
 
-function votesOf({ yes, no, abstained }: ToldTally): number {
+function votesOf({ yes, no, abstained }: TallyRecord): number {
   return yes + no + abstained;
 }
 
@@ -116,13 +116,13 @@ function drawGrid(svg: SVGSVGElement, x: Scale, y: Scale, most: number): void {
       .text(formatClock(atUs));
 }
 
-interface Turn {
+interface Milestone {
   readonly atUs: number;
   readonly text: string;
 }
 
 /** Returns markers for the voting deadline, its extension and the decisions. */
-function turnsOf({ closesUs, extendedUs, entries }: ProposalStory): Turn[] {
+function milestonesOf({ closesUs, extendedUs, entries }: ProposalHistory): Milestone[] {
   return [
     { atUs: closesUs, text: 'voting closes' },
     ...(extendedUs === null ? [] : [{ atUs: extendedUs, text: 'extended voting closes' }]),
@@ -131,7 +131,7 @@ function turnsOf({ closesUs, extendedUs, entries }: ProposalStory): Turn[] {
 }
 
 /** Labels are to the left of their markers, with the latest on top, so that no marker crosses a label. */
-function drawTurns(svg: SVGSVGElement, turns: readonly Turn[], x: Scale, height: number): void {
+function drawMilestones(svg: SVGSVGElement, turns: readonly Milestone[], x: Scale, height: number): void {
   const group = select(svg).append('g').attr('class', 'turns');
   turns.forEach(({ atUs, text }, i) => {
     const base = LINE * (turns.length - i);
@@ -145,7 +145,7 @@ function drawTurns(svg: SVGSVGElement, turns: readonly Turn[], x: Scale, height:
 }
 
 /** Returns the chart's text for screen readers. */
-function describe({ title, tallies, entries }: ProposalStory): string {
+function describe({ title, tallies, entries }: ProposalHistory): string {
   const last = entries.at(-1) ?? tallies.at(-1);
   if (last === undefined) return `${title}: no ballots`;
   const { yes, no, electorate, votesNeeded, yesNeeded } = last;
@@ -153,7 +153,7 @@ function describe({ title, tallies, entries }: ProposalStory): string {
 }
 
 /** Returns the chart's data as a table. */
-export function listBallots(proposal: ProposalStory): HTMLTableElement {
+export function listBallots(proposal: ProposalHistory): HTMLTableElement {
   return tableOf(
     'Ballots in order of arrival',
     [

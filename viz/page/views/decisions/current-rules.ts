@@ -1,35 +1,35 @@
 import type {
   Decisions,
-  ProposalStory,
-  RulesStory,
-  ToldSetting,
-  ToldTrack,
+  ProposalHistory,
+  RulesSnapshot,
+  SettingRecord,
+  TrackRecord,
 } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
 import { findRules, isContested, isVotedOn } from '../../proposal-status.ts';
-import { findGuidance } from '../../guidance.ts';
-import { sayDuration, sayShare, sayThing, sayValue } from '../../decision-text.ts';
+import { findCouncilSettings } from '../../guidance.ts';
+import { formatDuration, formatShare, describeTarget, formatValue } from '../../decision-text.ts';
 import { nodesOf } from '../../nodes.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { linkOf, tableOf } from '../../table.ts';
 
 /** Draws a cluster's decided settings, operators and voting rules at the playback position. */
-export function drawInForce(
+export function drawCurrentRules(
   store: Store,
   decisions: Decisions,
   cluster: string,
-  shown: ProposalStory | undefined,
+  shown: ProposalHistory | undefined,
 ): HTMLElement[] {
   const rules = findRules(decisions, cluster, store.positionUs);
   if (rules === null)
     return [messageOf('The operators have not signed a charter yet. Nodes use their configured settings.')];
-  const { held, refused } = findGuidance(decisions, rules, store.positionUs);
+  const { held, refused } = findCouncilSettings(decisions, rules, store.positionUs);
   const selected = store.selection?.kind === 'node' ? store.selection.name : null;
   return [
-    ...tellContested(decisions, cluster, store.positionUs),
-    ...tellUnheard(store, cluster),
-    ...tellRefused(refused),
+    ...drawConflicts(decisions, cluster, store.positionUs),
+    ...drawLaggingNodes(store, cluster),
+    ...drawOverrides(refused),
     rules.settings.length === 0
       ? messageOf('No decisions are in force. Nodes use their configured settings.')
       : drawSettings(rules.settings, held, decisions.proposals),
@@ -46,7 +46,7 @@ function messageOf(text: string): HTMLElement {
 }
 
 /** Warns of conflicting log entries, with links to their proposals. */
-function tellContested({ proposals }: Decisions, cluster: string, atUs: number): HTMLElement[] {
+function drawConflicts({ proposals }: Decisions, cluster: string, atUs: number): HTMLElement[] {
   const contested = proposals
     .filter((one) => one.cluster === cluster)
     .flatMap(({ id, title, entries }) =>
@@ -65,7 +65,7 @@ function tellContested({ proposals }: Decisions, cluster: string, atUs: number):
 }
 
 /** Lists the nodes that have not received the latest decisions. */
-function tellUnheard({ header, frames, index }: Store, cluster: string): HTMLElement[] {
+function drawLaggingNodes({ header, frames, index }: Store, cluster: string): HTMLElement[] {
   const own = nodesOf(header, cluster);
   const late = (frames[index]?.behind ?? []).filter(([node]) => own.includes(node));
   if (late.length === 0) return [];
@@ -79,12 +79,12 @@ function tellUnheard({ header, frames, index }: Store, cluster: string): HTMLEle
 }
 
 /** Lists the council decisions that the cluster overrides. */
-function tellRefused(refused: readonly ToldSetting[]): HTMLElement[] {
+function drawOverrides(refused: readonly SettingRecord[]): HTMLElement[] {
   if (refused.length === 0) return [];
   const message = messageOf('This cluster overrides these council decisions: ');
   message.dataset['test'] = 'refused';
   const links = refused.map((one) =>
-    linkOf('proposal', one.proposal, `${sayThing(one)}: ${sayValue(one, one.value)}`),
+    linkOf('proposal', one.proposal, `${describeTarget(one)}: ${formatValue(one, one.value)}`),
   );
   message.append(...links.flatMap((link, i) => (i === 0 ? [link] : [', ', link])));
   return [message];
@@ -92,9 +92,9 @@ function tellRefused(refused: readonly ToldSetting[]): HTMLElement[] {
 
 /** @param held council decisions that apply to the cluster */
 function drawSettings(
-  own: readonly ToldSetting[],
-  held: readonly ToldSetting[],
-  proposals: readonly ProposalStory[],
+  own: readonly SettingRecord[],
+  held: readonly SettingRecord[],
+  proposals: readonly ProposalHistory[],
 ): HTMLElement {
   const table = tableOf(
     'Decisions in force',
@@ -113,11 +113,11 @@ function drawSettings(
         ? what === 'admit-operator'
           ? 'operator'
           : 'removed'
-        : sayValue(setting, value);
+        : formatValue(setting, value);
       return [
-        sayThing(setting),
+        describeTarget(setting),
         untilUs === null ? is : `${is}, until ${formatClock(untilUs)}`,
-        isOfOperator ? '' : sayValue(setting, before),
+        isOfOperator ? '' : formatValue(setting, before),
         formatClock(fromUs),
         linkOf('proposal', proposal, held.includes(setting) ? `${title} (council)` : title),
       ];
@@ -128,10 +128,10 @@ function drawSettings(
 }
 
 function drawOperators(
-  { operators, threshold, quorum }: RulesStory,
+  { operators, threshold, quorum }: RulesSnapshot,
   atUs: number,
   selected: string | null,
-  proposal: ProposalStory | null,
+  proposal: ProposalHistory | null,
 ): HTMLElement {
   const table = tableOf(
     `Operators (${threshold} needed to admit a node, ${quorum} validators to count ballots)`,
@@ -160,7 +160,7 @@ function drawOperators(
 }
 
 /** How an operator had voted on a proposal by the given time. */
-function describeVote({ said }: ProposalStory, operator: string, atUs: number): string {
+function describeVote({ said }: ProposalHistory, operator: string, atUs: number): string {
   const own = said.filter((one) => one.operator === operator && one.atUs <= atUs);
   const choices = [...new Set(own.map(({ choice }) => choice))].filter((one) => one !== 'delegates');
   if (choices.length > 0) return choices.length > 1 ? 'void: voted twice' : choices[0];
@@ -168,7 +168,7 @@ function describeVote({ said }: ProposalStory, operator: string, atUs: number): 
   return delegate === null ? 'not voted' : `delegated to ${delegate}`;
 }
 
-function drawTracks(tracks: readonly ToldTrack[]): HTMLElement {
+function drawTracks(tracks: readonly TrackRecord[]): HTMLElement {
   return tableOf(
     'Voting rules',
     [
@@ -182,10 +182,12 @@ function drawTracks(tracks: readonly ToldTrack[]): HTMLElement {
     tracks.map(({ name, decides, ballotUs, endsEarly, quorumPpm, passPpm, yesPpm, lastsUs }) => [
       name,
       decides.map((what) => what.replaceAll('-', ' ')).join(', '),
-      `${sayDuration(ballotUs)}${endsEarly ? ' at most' : ''}`,
-      sayShare(quorumPpm),
-      yesPpm > passPpm ? `${sayShare(yesPpm)} of all operators` : `${sayShare(passPpm)} of yes and no votes`,
-      sayDuration(lastsUs),
+      `${formatDuration(ballotUs)}${endsEarly ? ' at most' : ''}`,
+      formatShare(quorumPpm),
+      yesPpm > passPpm
+        ? `${formatShare(yesPpm)} of all operators`
+        : `${formatShare(passPpm)} of yes and no votes`,
+      formatDuration(lastsUs),
     ]),
   );
 }

@@ -1,17 +1,17 @@
-import type { Decisions, ProposalStory } from '../../../../sim/record/decisions.ts';
-import { askAgain } from '../../polling.ts';
-import { drawChoice } from '../../choice.ts';
-import { findStanding, isVotedOn } from '../../proposal-status.ts';
+import type { Decisions, ProposalHistory } from '../../../../sim/record/decisions.ts';
+import { throttleFetch } from '../../polling.ts';
+import { drawDropdown } from '../../choice.ts';
+import { findStatus, isVotedOn } from '../../proposal-status.ts';
 import { openOnClick, redraw } from '../../elements.ts';
 import { loadDecisions } from '../../load-decisions.ts';
 import { clusterOf } from '../../nodes.ts';
-import type { PageView, Place } from '../../page-view.ts';
-import { rove } from '../../roving-focus.ts';
+import type { PageView, ViewContext } from '../../page-view.ts';
+import { rovingFocus } from '../../roving-focus.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
-import { NotHeard } from '../../api.ts';
+import { ServerUnreachable } from '../../api.ts';
 import { drawBallots, listBallots } from './ballot-chart.ts';
 import './decisions.css';
-import { drawInForce } from './current-rules.ts';
+import { drawCurrentRules } from './current-rules.ts';
 import { drawProposals } from './proposal-list.ts';
 
 /** Minimum delay between fetches. */
@@ -50,19 +50,19 @@ export const decisionsView: PageView = {
 };
 
 class DecisionsPage {
-  private readonly place: Place;
+  private readonly place: ViewContext;
   private decisions: Decisions = { proposals: [], rules: [] };
   private readonly markRows: () => void;
   private readonly markLinks: () => void;
-  private tabled: ProposalStory | null = null;
+  private tabled: ProposalHistory | null = null;
 
-  constructor(place: Place) {
+  constructor(place: ViewContext) {
     this.place = place;
     const { store, main, signal } = place;
     openOnClick(main, store);
-    this.markRows = rove(this.find('.proposals'), 'button', ['ArrowUp', 'ArrowDown']);
-    this.markLinks = rove(this.find('.in-force'), 'button', ['ArrowUp', 'ArrowDown']);
-    const refresh = askAgain(() => this.load(), PAUSE_MS, signal);
+    this.markRows = rovingFocus(this.find('.proposals'), 'button', ['ArrowUp', 'ArrowDown']);
+    this.markLinks = rovingFocus(this.find('.in-force'), 'button', ['ArrowUp', 'ArrowDown']);
+    const refresh = throttleFetch(() => this.load(), PAUSE_MS, signal);
     const resizing = new ResizeObserver(() => this.drawChart());
     resizing.observe(this.find('.ballots svg'));
     signal.addEventListener('abort', () => resizing.disconnect());
@@ -95,7 +95,7 @@ class DecisionsPage {
     try {
       this.decisions = await loadDecisions(store);
     } catch (error) {
-      if (!(error instanceof NotHeard)) throw error;
+      if (!(error instanceof ServerUnreachable)) throw error;
     }
     if (this.place.signal.aborted) return;
     if (isFirst) this.followSelection();
@@ -122,14 +122,14 @@ class DecisionsPage {
     if (clusters.length < 2 || !filters.hidden) return;
     filters.hidden = false;
     filters.append(
-      drawChoice(this.place, 'cluster', 'Cluster', () =>
+      drawDropdown(this.place, 'cluster', 'Cluster', () =>
         this.clusters.map((name) => [labelOfCluster(header, name), name] as const),
       ),
     );
   }
 
   /** The cluster's proposals that were open during the timeline's visible range. */
-  private get proposals(): ProposalStory[] {
+  private get proposals(): ProposalHistory[] {
     const { store } = this.place;
     const [fromUs, untilUs] = store.window.range(store.startUs, store.untilUs);
     return this.decisions.proposals
@@ -139,13 +139,13 @@ class DecisionsPage {
   }
 
   /** The proposal to chart: the selected one, or else one that is being voted on, or else the last one voted on. */
-  private get shown(): ProposalStory | undefined {
+  private get shown(): ProposalHistory | undefined {
     const { selection, positionUs } = this.place.store;
     const { proposals } = this;
     const known = proposals.filter(({ proposedUs }) => proposedUs <= positionUs);
     return (
       proposals.find(({ id }) => selection?.kind === 'proposal' && selection.name === id) ??
-      known.find((one) => findStanding(one, positionUs) === 'voting') ??
+      known.find((one) => findStatus(one, positionUs) === 'voting') ??
       known.findLast(isVotedOn) ??
       proposals[0]
     );
@@ -158,7 +158,7 @@ class DecisionsPage {
     const list = drawProposals(decisions, this.proposals, store.positionUs, shown?.id ?? null);
     redraw(this.find('.proposals'), [list]);
     this.markRows();
-    redraw(this.find('.in-force'), drawInForce(store, decisions, cluster, shown));
+    redraw(this.find('.in-force'), drawCurrentRules(store, decisions, cluster, shown));
     this.markLinks();
     this.drawChart();
   }

@@ -1,7 +1,13 @@
-import type { Decisions, ProposalStory } from '../../../../sim/record/decisions.ts';
+import type { Decisions, ProposalHistory } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
-import { endOf, findCount, findStanding, findTally, isVotedOn } from '../../proposal-status.ts';
-import { sayChange, STANDING_LABELS } from '../../decision-text.ts';
+import {
+  votingDeadline,
+  findDecidingEntry,
+  findStatus,
+  findTally,
+  isVotedOn,
+} from '../../proposal-status.ts';
+import { describeChange, STATUS_LABELS } from '../../decision-text.ts';
 import { textOf } from '../../elements.ts';
 import { linkOf, tableOf } from '../../table.ts';
 
@@ -16,7 +22,7 @@ const COLUMNS = [
 /** Draws a table of proposals with their status at `atUs`. Each title links to the inspector. */
 export function drawProposals(
   decisions: Decisions,
-  proposals: readonly ProposalStory[],
+  proposals: readonly ProposalHistory[],
   atUs: number,
   selected: string | null,
 ): HTMLTableElement {
@@ -24,24 +30,24 @@ export function drawProposals(
     'Proposals',
     COLUMNS,
     proposals.map((proposal) => {
-      const standing = findStanding(proposal, atUs);
+      const standing = findStatus(proposal, atUs);
       const isVoted = isVotedOn(proposal);
       const state = textOf(
         'standing',
-        isVoted || standing !== 'passed' ? STANDING_LABELS[standing] : 'recorded',
+        isVoted || standing !== 'passed' ? STATUS_LABELS[standing] : 'recorded',
       );
       state.dataset['standing'] = standing;
       state.dataset['test'] = 'standing';
-      const count = findCount(proposal, atUs);
+      const count = findDecidingEntry(proposal, atUs);
       return [
         linkOf('proposal', proposal.id, proposal.title),
-        proposal.changes.map((change) => sayChange(change, decisions)).join('; '),
+        proposal.changes.map((change) => describeChange(change, decisions)).join('; '),
         state,
         isVoted ? drawBar(proposal, atUs) : '',
         count !== null
           ? formatClock(count.atUs)
           : standing === 'voting'
-            ? `ends ${formatClock(endOf(proposal, atUs))}`
+            ? `ends ${formatClock(votingDeadline(proposal, atUs))}`
             : '',
       ];
     }),
@@ -55,7 +61,7 @@ export function drawProposals(
 }
 
 /** Draws the votes as shares of the electorate, with a mark at the number of yes votes needed. */
-function drawBar(proposal: ProposalStory, atUs: number): HTMLElement | string {
+function drawBar(proposal: ProposalHistory, atUs: number): HTMLElement | string {
   const tally = findTally(proposal, atUs);
   if (tally === null) return '';
   const { yes, no, abstained, electorate, yesNeeded } = tally;

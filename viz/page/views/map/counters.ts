@@ -1,7 +1,7 @@
 import { formatCount } from '../../../words/clock.ts';
 import { colourOf, endOfSeries, labelOf, PLACE_LABELS, PLACES, reasonOf } from '../../../words/outcomes.ts';
 import { drawLatencies } from './latency-table.ts';
-import type { Place } from '../../page-view.ts';
+import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 
 interface Row {
@@ -21,7 +21,7 @@ export class Counters {
   private readonly requests: HTMLTableElement;
   private readonly pods: HTMLTableElement;
 
-  constructor({ store, side, signal }: Place) {
+  constructor({ store, side, signal }: ViewContext) {
     this.store = store;
     const heading = store.isLive ? 'all' : 'whole run';
     this.requests = createTable('Requests', heading);

@@ -1,7 +1,7 @@
 import { formatClock } from '../../../words/clock.ts';
 import { headingOf, messageOf } from '../../elements.ts';
 import { drawEvent, eventOfFault } from '../../event-rows.ts';
-import type { Happening, Store } from '../../store.ts';
+import type { TimelineEvent, Store } from '../../store.ts';
 
 const MOST_ROWS = 200;
 
@@ -22,7 +22,7 @@ export function drawEvents(store: Store): HTMLElement[] {
 }
 
 /** Lists the reasons for a failed verdict. `summary.reasons` starts with the violations, which are shown as events. */
-function drawVerdict({ summary }: Store, violations: readonly Happening[]): HTMLElement[] {
+function drawVerdict({ summary }: Store, violations: readonly TimelineEvent[]): HTMLElement[] {
   const reasons = summary?.reasons?.slice(violations.length) ?? [];
   if (summary === null || reasons.length + violations.length === 0) return [];
   return [

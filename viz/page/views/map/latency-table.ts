@@ -1,7 +1,7 @@
-import { askAgain } from '../../polling.ts';
+import { throttleFetch } from '../../polling.ts';
 import { formatSpan } from '../../../words/clock.ts';
 import type { Store } from '../../store.ts';
-import { fetchLatencies, NotHeard } from '../../api.ts';
+import { fetchLatencies, ServerUnreachable } from '../../api.ts';
 
 const ROWS = [
   ['p50Us', 'p50', 'median latency'],
@@ -25,7 +25,7 @@ export function drawLatencies(store: Store, signal: AbortSignal): HTMLTableEleme
     inAll.textContent = store.isLive ? '' : formatMs(store.summary?.latencyMs?.[name]);
     return soFar;
   });
-  const refresh = askAgain(
+  const refresh = throttleFetch(
     async () => {
       try {
         const latencies = await fetchLatencies(store.positionUs);
@@ -34,7 +34,7 @@ export function drawLatencies(store: Store, signal: AbortSignal): HTMLTableEleme
           cells[i].textContent = spanUs === null ? '–' : formatSpan(spanUs);
         });
       } catch (error) {
-        if (!(error instanceof NotHeard)) throw error;
+        if (!(error instanceof ServerUnreachable)) throw error;
       }
     },
     PAUSE_MS,

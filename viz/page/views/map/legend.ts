@@ -1,4 +1,4 @@
-import { MOST_DRAWN } from './links.ts';
+import { MAX_LINKS } from './links.ts';
 import { MAIN_TYPES, TRUST_LABELS } from '../../nodes.ts';
 import { nameOfType, shapeOf } from './node-marks.ts';
 
@@ -25,7 +25,7 @@ export function drawLegend(parent: HTMLElement, linkCount: number): void {
     item('link" data-silent="both', '<path class="line" d="M-8,0H8"/>', 'no session'),
   ];
   // Say that links are omitted, so that a missing line is not mistaken for a missing peering.
-  if (linkCount > MOST_DRAWN) links.push(`busiest ${MOST_DRAWN} of ${linkCount} shown`);
+  if (linkCount > MAX_LINKS) links.push(`busiest ${MAX_LINKS} of ${linkCount} shown`);
   const row = (name: string, items: string[]): string =>
     `<div class="row"><span class="what">${name}</span>${items.join('')}</div>`;
   const shares = (

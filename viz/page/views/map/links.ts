@@ -3,7 +3,7 @@ import type { Frame, FrameHeader } from '../../../../sim/record/frame.ts';
 import { arcBetween, pathOf, pointOn, type Arc } from './arcs.ts';
 import {
   describeLink,
-  findCuts,
+  markPartitions,
   linkStatesOf,
   measureTraffic,
   nameOfLink,
@@ -21,7 +21,7 @@ export interface Link extends LinkState {
 /** A link is drawn as lossy above this loss rate. */
 const LOSSY_SHARE = 0.02;
 /** Maximum number of links drawn. */
-export const MOST_DRAWN = 150;
+export const MAX_LINKS = 150;
 const LEAST_WIDTH = 0.8;
 const MOST_WIDTH = 5;
 
@@ -58,7 +58,7 @@ export class Links {
     this.links = linksOf(header, layout);
     this.scale = layout.scale;
     this.parent = parent;
-    this.draw(this.links.slice(0, MOST_DRAWN));
+    this.draw(this.links.slice(0, MAX_LINKS));
     for (let i = SMOOTHED_FRAMES - 1; i < frames.length; i += SMOOTHED_FRAMES) this.measure(frames, i);
   }
 
@@ -100,18 +100,18 @@ export class Links {
 
   /** Chooses which links to draw if there are too many: failed links first, then the busiest. */
   private choose(): readonly Link[] {
-    if (this.links.length <= MOST_DRAWN) return this.links;
+    if (this.links.length <= MAX_LINKS) return this.links;
     const isWrong = ({ cut, silence }: Link): number => Number(cut !== 'none' || silence !== 'none');
     return this.links
       .toSorted((one, other) => isWrong(other) - isWrong(one) || other.sentPerSecond - one.sentPerSecond)
-      .slice(0, MOST_DRAWN);
+      .slice(0, MAX_LINKS);
   }
 
   /** Updates the links for a frame. Returns true if the set of drawn links may have changed. */
   update(frames: readonly Frame[], index: number): boolean {
     this.measure(frames, index);
-    findCuts(this.links, index < 0 ? null : frames[index]);
-    if (this.links.length > MOST_DRAWN) this.draw(this.choose());
+    markPartitions(this.links, index < 0 ? null : frames[index]);
+    if (this.links.length > MAX_LINKS) this.draw(this.choose());
     const { scale } = this;
     this.groups
       .attr('data-cut', ({ cut }) => cut)
@@ -122,7 +122,7 @@ export class Links {
       // A minimum range keeps links with similar traffic from looking busy.
       const range = Math.max(this.busiest - this.quietest, this.busiest / 4, 1e-9);
       const share = Math.min(Math.max((link.sentPerSecond - this.quietest) / range, 0), 1);
-      if (this.links.length > MOST_DRAWN) return `${scale * LEAST_WIDTH}px`;
+      if (this.links.length > MAX_LINKS) return `${scale * LEAST_WIDTH}px`;
       return `${(scale * (LEAST_WIDTH + (MOST_WIDTH - LEAST_WIDTH) * share)).toFixed(2)}px`;
     });
     this.groups.select<SVGGElement>('.sign').attr('transform', ({ arc, cut }) => {
@@ -130,7 +130,7 @@ export class Links {
       const { x, y, angle } = pointOn(arc, 0.5);
       return `translate(${x.toFixed(1)},${y.toFixed(1)}) rotate(${(cut === 'back' ? angle + 180 : angle).toFixed(1)})`;
     });
-    return this.links.length > MOST_DRAWN;
+    return this.links.length > MAX_LINKS;
   }
 
   /** The number of links that are not partitioned but lack a session in at least one direction. */

@@ -1,12 +1,12 @@
 import type { StatusView, ModelRow, PodRow, PodState, TrustRow } from '../../../data/status-view.ts';
-import { askAgain } from '../../polling.ts';
+import { throttleFetch } from '../../polling.ts';
 import { headingOf, messageOf, openOnClick, redraw, rowOf, textOf } from '../../elements.ts';
 import { drawLivePods } from '../../inspector/live-pods.ts';
-import type { Place } from '../../page-view.ts';
-import { rove } from '../../roving-focus.ts';
+import type { ViewContext } from '../../page-view.ts';
+import { rovingFocus } from '../../roving-focus.ts';
 import { countOf, labelOfCluster, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
-import { fetchStatus, NotHeard } from '../../api.ts';
+import { fetchStatus, ServerUnreachable } from '../../api.ts';
 import { drawEvents } from './events-list.ts';
 import { RequestList } from './request-list.ts';
 
@@ -45,10 +45,10 @@ export class Lists {
   private readonly markRows: () => void;
   private readonly markTabs: () => void;
 
-  constructor(place: Place) {
+  constructor(place: ViewContext) {
     const { store, side, signal } = place;
     this.store = store;
-    this.refresh = askAgain(() => this.ask(), PAUSE_MS, signal);
+    this.refresh = throttleFetch(() => this.ask(), PAUSE_MS, signal);
     this.offered = tabsFor(store);
     this.requests = side.querySelector('.requests')!;
     this.panel = side.querySelector('.entries')!;
@@ -57,9 +57,9 @@ export class Lists {
     this.list.className = 'rows entry-rows';
     this.list.dataset['test'] = 'entries';
     this.panel.append(this.list);
-    this.markRows = rove(this.list, 'button', ['ArrowUp', 'ArrowDown']);
+    this.markRows = rovingFocus(this.list, 'button', ['ArrowUp', 'ArrowDown']);
     this.drawTabs();
-    this.markTabs = rove(this.tabs, 'button', ['ArrowLeft', 'ArrowRight'], (tab) =>
+    this.markTabs = rovingFocus(this.tabs, 'button', ['ArrowLeft', 'ArrowRight'], (tab) =>
       store.setOptions({ tab: (tab as HTMLElement).dataset['tab']! }),
     );
     this.show();
@@ -112,7 +112,7 @@ export class Lists {
       const view = await fetchStatus(this.store.positionUs);
       if (this.tab === tab) this.draw(view);
     } catch (error) {
-      if (!(error instanceof NotHeard)) this.fill([messageOf((error as Error).message)]);
+      if (!(error instanceof ServerUnreachable)) this.fill([messageOf((error as Error).message)]);
     }
   }
 

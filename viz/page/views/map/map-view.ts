@@ -1,4 +1,4 @@
-import type { PageView, Place } from '../../page-view.ts';
+import type { PageView, ViewContext } from '../../page-view.ts';
 import { Counters } from './counters.ts';
 import { Lists } from './lists.ts';
 import './map.css';
@@ -25,7 +25,7 @@ export const mapView: PageView = {
   id: 'map',
   label: 'Map',
   isFor: () => true,
-  mount: (place: Place) => {
+  mount: (place: ViewContext) => {
     place.main.innerHTML = MAP;
     place.side.innerHTML = SIDE;
     new Counters(place);

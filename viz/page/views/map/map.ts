@@ -4,14 +4,14 @@ import type { GeometryCollection, Topology } from 'topojson-specification';
 import land from 'world-atlas/land-110m.json';
 import type { Frame } from '../../../../sim/record/frame.ts';
 import { nodesOf, MEMBERSHIP_LABELS, membershipIn } from '../../nodes.ts';
-import type { Place } from '../../page-view.ts';
+import type { ViewContext } from '../../page-view.ts';
 import { Links } from './links.ts';
 import { drawLegend } from './legend.ts';
 import { LINE_HEIGHT, placeLabels, type Box } from './map-labels.ts';
 import { layOutMap, type ClusterPlace, type MapLayout, type Mark } from './map-layout.ts';
 import { drawMarks, updateMarks } from './node-marks.ts';
 import { drawRoute } from './route.ts';
-import { rove } from '../../roving-focus.ts';
+import { rovingFocus } from '../../roving-focus.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
 import { drawShares, updateShares } from './shares.ts';
 import type { Store } from '../../store.ts';
@@ -35,14 +35,16 @@ export class WorldMap {
   private route!: Layer;
   private readonly markStops: () => void;
 
-  constructor({ store, main, signal }: Place) {
+  constructor({ store, main, signal }: ViewContext) {
     this.store = store;
     this.section = main.querySelector('.map')!;
     this.svg = select(this.section.querySelector('svg')!);
     this.text = this.section.querySelector('.spoken')!;
     drawLegend(this.section.querySelector('.legend')!, store.header.peerings.length);
     // Listen on the section, because a focus listener would make the SVG element itself focusable.
-    const stops = ['g.link', '.cluster'].map((items) => rove(this.section, items, ['ArrowUp', 'ArrowDown']));
+    const stops = ['g.link', '.cluster'].map((items) =>
+      rovingFocus(this.section, items, ['ArrowUp', 'ArrowDown']),
+    );
     this.markStops = () => stops.forEach((mark) => mark());
     const resizing = new ResizeObserver(() => this.draw());
     resizing.observe(this.svg.node()!);
@@ -131,7 +133,7 @@ export class WorldMap {
       .attr('cy', ({ anchorY }) => anchorY)
       .attr('r', 2.2 * scale);
     this.clusters = parent
-      .selectAll<SVGGElement, Place>('g.cluster')
+      .selectAll<SVGGElement, ViewContext>('g.cluster')
       .data(places)
       .join('g')
       .attr('class', 'cluster')

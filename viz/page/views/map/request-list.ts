@@ -1,14 +1,14 @@
 import type { RequestRow } from '../../../data/view.ts';
-import { askAgain } from '../../polling.ts';
+import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatSpan } from '../../../words/clock.ts';
 import { messageOf, redraw, textOf } from '../../elements.ts';
 import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
-import type { Place } from '../../page-view.ts';
-import { drawHomeChoice, drawOutcomeChoice, openRequest, wayOf } from '../../requests.ts';
-import { rove } from '../../roving-focus.ts';
+import type { ViewContext } from '../../page-view.ts';
+import { drawHomeChoice, drawOutcomeChoice, openRequest, describeRoute } from '../../requests.ts';
+import { rovingFocus } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
-import { fetchRows, NotHeard } from '../../api.ts';
+import { fetchRows, ServerUnreachable } from '../../api.ts';
 
 const MOST_ROWS = 100;
 /** Minimum delay between fetches during playback. */
@@ -22,12 +22,12 @@ export class RequestList {
   private readonly refresh: () => void;
   private readonly markRows: () => void;
 
-  constructor(place: Place) {
+  constructor(place: ViewContext) {
     const { store, side, signal } = place;
     this.store = store;
-    this.refresh = askAgain(() => this.ask(), PAUSE_MS, signal);
+    this.refresh = throttleFetch(() => this.ask(), PAUSE_MS, signal);
     this.rows = side.querySelector('.requests .rows')!;
-    this.markRows = rove(this.rows, 'button', ['ArrowUp', 'ArrowDown']);
+    this.markRows = rovingFocus(this.rows, 'button', ['ArrowUp', 'ArrowDown']);
     side.querySelector('.filters')!.append(drawOutcomeChoice(place), drawHomeChoice(place));
     this.rows.addEventListener('click', (event) => {
       const id = (event.target as Element).closest<HTMLElement>('[data-id]')?.dataset['id'];
@@ -47,7 +47,8 @@ export class RequestList {
       const rows = await fetchRows({ untilUs: positionUs, outcome, from, order: 'last' }, MOST_ROWS);
       this.draw(rows, positionUs);
     } catch (error) {
-      if (!(error instanceof NotHeard)) this.rows.replaceChildren(messageOf((error as Error).message));
+      if (!(error instanceof ServerUnreachable))
+        this.rows.replaceChildren(messageOf((error as Error).message));
     }
   }
 
@@ -77,7 +78,7 @@ export class RequestList {
     const shown = isWaiting ? 'waiting' : labelOf(row.outcome);
     const spanUs = (isWaiting ? positionUs : row.endedUs) - row.askedUs;
     // Do not reveal the serving cluster while the request is still waiting.
-    const way = wayOf(this.store.header, isWaiting ? { ...row, server: null } : row);
+    const way = describeRoute(this.store.header, isWaiting ? { ...row, server: null } : row);
     button.append(
       swatch,
       textOf('outcome', shown),

@@ -20,7 +20,7 @@ export function drawRoute(
   if (story === null) return;
   const points = pointsOf(header, layout);
   const hops = hopsOf(story).filter((hop) => points.has(hop.from) && points.has(hop.to));
-  for (const node of passedOver(story)) {
+  for (const node of skippedNodes(story)) {
     const point = points.get(node);
     if (point !== undefined) drawRing(parent, point, 'struck', layout.scale);
   }
@@ -90,6 +90,6 @@ function pointsOf(header: FrameHeader, layout: MapLayout): Map<string, Point> {
   return points;
 }
 
-function passedOver(story: RequestStory): Set<string> {
+function skippedNodes(story: RequestStory): Set<string> {
   return new Set(story.steps.flatMap(({ struck }) => struck.map(({ node }) => node)));
 }

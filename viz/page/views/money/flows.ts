@@ -1,4 +1,4 @@
-import type { MonthOfMoney } from '../../../data/money.ts';
+import type { BillingMonth } from '../../../data/money.ts';
 
 /** A box in the Sankey diagram: a source of income, an account or a spending category. */
 export interface Place {
@@ -46,11 +46,11 @@ const OUTLAYS = {
 } as const;
 
 /** Returns a month's money flows. Inflow equals outflow at every intermediate box. */
-export function flowsOf(month: MonthOfMoney): Flow[] {
+export function flowsOf(month: BillingMonth): Flow[] {
   const { chargedMicros, fixedMicros, incomeMicros, spentMicros, leakedMicros } = month;
   const { fromOthersMicros = 0, toOthersMicros = 0 } = month;
   const purposes = Object.keys(OUTLAYS) as (keyof typeof OUTLAYS)[];
-  const sumOf = (amounts: MonthOfMoney['spentMicros']): number =>
+  const sumOf = (amounts: BillingMonth['spentMicros']): number =>
     purposes.reduce((sum, purpose) => sum + amounts[purpose], 0);
   // A rebate reduces subscribers' debt and is not paid from cash.
   const unpaid = chargedMicros - incomeMicros - spentMicros.rebate;

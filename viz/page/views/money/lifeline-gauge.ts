@@ -1,4 +1,4 @@
-import type { DayOfLifelines } from '../../../data/money.ts';
+import type { LifelineDay } from '../../../data/money.ts';
 import { formatCount } from '../../../words/clock.ts';
 import { roundPercent } from '../../../words/shares.ts';
 import { textOf } from '../../elements.ts';
@@ -7,7 +7,7 @@ import { textOf } from '../../elements.ts';
 const TARGET = 99;
 
 /** Draws two meters that show whether lifeline requests had priority over other requests on a day. */
-export function drawGauge(day: DayOfLifelines): HTMLElement[] {
+export function drawGauge(day: LifelineDay): HTMLElement[] {
   const { lifelines, begunSoon, others, othersRefused } = day;
   return [
     lifelines === 0

@@ -1,14 +1,14 @@
-import type { FifthTold } from '../../../../sim/checks/money.ts';
-import type { DayOfLifelines, Money, MonthOfMoney } from '../../../data/money.ts';
+import type { QuintileReport } from '../../../../sim/checks/money.ts';
+import type { LifelineDay, Money, BillingMonth } from '../../../data/money.ts';
 import { formatClock, formatCount } from '../../../words/clock.ts';
 import { describePrices, formatMoney } from '../../../words/money.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
-import { askAgain } from '../../polling.ts';
-import { drawChoice } from '../../choice.ts';
+import { throttleFetch } from '../../polling.ts';
+import { drawDropdown } from '../../choice.ts';
 import { clusterOf } from '../../nodes.ts';
-import type { PageView, Place } from '../../page-view.ts';
+import type { PageView, ViewContext } from '../../page-view.ts';
 import { tableOf } from '../../table.ts';
-import { fetchMoney, NotHeard } from '../../api.ts';
+import { fetchMoney, ServerUnreachable } from '../../api.ts';
 import { drawFlows } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
 import { drawGauge } from './lifeline-gauge.ts';
@@ -52,12 +52,12 @@ export const moneyView: PageView = {
 };
 
 class MoneyPage {
-  private readonly place: Place;
+  private readonly place: ViewContext;
   private money: Money = { money: [], lifelines: [] };
-  private month: MonthOfMoney | undefined;
-  private day: DayOfLifelines | undefined;
+  private month: BillingMonth | undefined;
+  private day: LifelineDay | undefined;
 
-  constructor(place: Place) {
+  constructor(place: ViewContext) {
     this.place = place;
     const { store, signal } = place;
     if (!store.isLive) this.money = store.summary as Money;
@@ -65,7 +65,7 @@ class MoneyPage {
     const resizing = new ResizeObserver(() => this.drawChart());
     resizing.observe(this.find('.flows svg'));
     signal.addEventListener('abort', () => resizing.disconnect());
-    const refresh = askAgain(() => this.load(), PAUSE_MS, signal);
+    const refresh = throttleFetch(() => this.load(), PAUSE_MS, signal);
     if (store.isLive) refresh();
     store.onChange((changed) => {
       if (changed.has('frames') && store.isLive) refresh();
@@ -85,7 +85,7 @@ class MoneyPage {
     try {
       this.money = await fetchMoney();
     } catch (error) {
-      if (!(error instanceof NotHeard)) throw error;
+      if (!(error instanceof ServerUnreachable)) throw error;
     }
     if (this.place.signal.aborted) return;
     if (isFirst) this.followSelection();
@@ -103,11 +103,11 @@ class MoneyPage {
 
   private drawFilters(): void {
     const { header } = this.place.store;
-    const cluster = drawChoice(this.place, 'cluster', 'Cluster', () =>
+    const cluster = drawDropdown(this.place, 'cluster', 'Cluster', () =>
       this.clusters.map((name) => [labelOfCluster(header, name), name] as const),
     );
     // A live ledger can include months from before the timeline starts.
-    const month = drawChoice(this.place, 'month', 'Month', () => {
+    const month = drawDropdown(this.place, 'month', 'Month', () => {
       const names = this.ofCluster(this.money.money).flatMap(({ name }) => name ?? []);
       return names.reverse().map((name, i) => [name, i === 0 ? '' : name] as const);
     });
@@ -135,7 +135,7 @@ class MoneyPage {
   }
 
   /** Returns the cluster's month or day that contains the playback position, with its label. */
-  private findSpan<T extends MonthOfMoney | DayOfLifelines>(spans: readonly T[]): [T | undefined, string] {
+  private findSpan<T extends BillingMonth | LifelineDay>(spans: readonly T[]): [T | undefined, string] {
     const { positionUs, endUs } = this.place.store;
     const own = this.ofCluster(spans);
     const i = own.findLastIndex(({ fromUs }) => fromUs <= positionUs);
@@ -160,7 +160,7 @@ class MoneyPage {
   }
 
   /** Shows the tariff at the playback position or the end of the chosen month, and any announced live tariff. */
-  private drawPrices(month: MonthOfMoney): void {
+  private drawPrices(month: BillingMonth): void {
     const { header, isLive, positionUs, endUs } = this.place.store;
     const months = this.ofCluster(this.money.money);
     const endOfMonthUs = months[months.indexOf(month) + 1]?.fromUs ?? Infinity;
@@ -181,13 +181,13 @@ class MoneyPage {
     this.find('.prices').textContent = told.join(' ');
   }
 
-  private drawDay(day: DayOfLifelines, when: string): void {
+  private drawDay(day: LifelineDay, when: string): void {
     const isCut = day.name !== undefined && day.fromUs < 0;
     this.find('.lifelines h2 span').textContent = `for the day ${when}${isCut ? ', since the start' : ''}`;
     this.find('.meters').replaceChildren(...drawGauge(day));
   }
 
-  private drawMonth(month: MonthOfMoney, when: string): void {
+  private drawMonth(month: BillingMonth, when: string): void {
     const label = labelOfCluster(this.place.store.header, month.cluster);
     this.find('.flows figcaption span').textContent =
       `in ${label}, for the month ${when}, in ${month.currency}`;
@@ -195,7 +195,7 @@ class MoneyPage {
     const { fifths } = this.money;
     this.find('.fifths').hidden = fifths === undefined;
     if (fifths !== undefined)
-      this.find('.fifths').replaceChildren(listFifths(this.ofCluster(fifths), month.currency));
+      this.find('.fifths').replaceChildren(listQuintiles(this.ofCluster(fifths), month.currency));
     this.drawChart();
   }
 
@@ -208,7 +208,7 @@ class MoneyPage {
 }
 
 /** Returns a table of the month's flows and closing balances. */
-function listMonth(month: MonthOfMoney): HTMLTableElement {
+function listMonth(month: BillingMonth): HTMLTableElement {
   const flows = flowsOf(month).map(({ means, micros }) => [means, micros] as const);
   const { reserveMicros } = month;
   const others = [
@@ -227,9 +227,9 @@ function listMonth(month: MonthOfMoney): HTMLTableElement {
   );
 }
 
-const FIFTHS = ['lowest', 'second', 'middle', 'fourth', 'highest'];
+const QUINTILES = ['lowest', 'second', 'middle', 'fourth', 'highest'];
 
-function listFifths(fifths: readonly FifthTold[], currency: string): HTMLTableElement {
+function listQuintiles(fifths: readonly QuintileReport[], currency: string): HTMLTableElement {
   return tableOf(
     `Payments and service by income quintile, whole run, in ${currency}`,
     [
@@ -243,7 +243,7 @@ function listFifths(fifths: readonly FifthTold[], currency: string): HTMLTableEl
     fifths
       .filter(({ people }) => people > 0)
       .map(({ fifth, people, incomeMicros, paidMicros, sharePpm, answered, forgone }) => [
-        FIFTHS[fifth - 1],
+        QUINTILES[fifth - 1],
         formatMoney(incomeMicros),
         formatMoney(paidMicros / people),
         `${(sharePpm / 10_000).toFixed(1)} %`,

@@ -8,14 +8,14 @@ import {
   type ScaleLogarithmic,
   type Selection,
 } from 'd3';
-import type { LatencyPart } from '../../../data/latencies.ts';
-import { askAgain } from '../../polling.ts';
+import type { LatencyBucket } from '../../../data/latencies.ts';
+import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
-import type { Place } from '../../page-view.ts';
+import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
-import { fetchLatencyParts, NotHeard } from '../../api.ts';
+import { fetchLatencyParts, ServerUnreachable } from '../../api.ts';
 
 /** The side margins match the timeline's, so that the two time axes line up. */
 const LEFT = 44;
@@ -28,7 +28,7 @@ const TICK_PITCH = 20;
 /** Minimum delay between fetches. */
 const PAUSE_MS = 500;
 
-type Part = LatencyPart & { readonly fromUs: number; readonly untilUs: number };
+type Part = LatencyBucket & { readonly fromUs: number; readonly untilUs: number };
 
 /** Charts latency over the timeline's visible range. A click opens the trace of the bucket's slowest request. */
 export class LatencyChart {
@@ -38,9 +38,9 @@ export class LatencyChart {
   private parts: readonly Part[] = [];
   private x: ScaleLinear<number, number> = scaleLinear();
 
-  constructor({ store, main, signal }: Place) {
+  constructor({ store, main, signal }: ViewContext) {
     this.store = store;
-    this.refresh = askAgain(() => this.ask(), PAUSE_MS, signal);
+    this.refresh = throttleFetch(() => this.ask(), PAUSE_MS, signal);
     this.svg = select(main.querySelector<SVGSVGElement>('.latencies svg')!);
     const resizing = new ResizeObserver(() => this.refresh());
     resizing.observe(this.svg.node()!);
@@ -89,7 +89,7 @@ export class LatencyChart {
       }));
       this.draw([fromUs, untilUs]);
     } catch (error) {
-      if (!(error instanceof NotHeard)) throw error;
+      if (!(error instanceof ServerUnreachable)) throw error;
     }
   }
 

@@ -1,15 +1,15 @@
 import type { RequestRow } from '../../../data/view.ts';
-import { askAgain } from '../../polling.ts';
+import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { redraw, textOf } from '../../elements.ts';
 import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
-import type { Place } from '../../page-view.ts';
-import { openRequest, wayOf } from '../../requests.ts';
-import { rove } from '../../roving-focus.ts';
+import type { ViewContext } from '../../page-view.ts';
+import { openRequest, describeRoute } from '../../requests.ts';
+import { rovingFocus } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { cellOf, type Layout } from '../../table.ts';
-import { fetchRows, NotHeard, WAITING } from '../../api.ts';
+import { fetchRows, ServerUnreachable, WAITING } from '../../api.ts';
 
 const MOST_ROWS = 200;
 /** Minimum delay between fetches during playback. */
@@ -30,7 +30,7 @@ const COLUMNS: readonly Column[] = [
     draw: ({ askedUs, endedUs }) => formatSpan(endedUs - askedUs),
   },
   { heading: nameShares, needs: 'some', isOfRuns: true, draw: drawShares },
-  { heading: 'Origin → serving cluster', draw: (row, { header }) => wayOf(header, row) },
+  { heading: 'Origin → serving cluster', draw: (row, { header }) => describeRoute(header, row) },
   { heading: 'Answered by', needs: 'much', draw: ({ server }) => (server === null ? '' : shortOf(server)) },
   { heading: 'Model', needs: 'some', draw: ({ model }) => shortOf(model) },
   {
@@ -59,9 +59,9 @@ export class RequestTable {
   private readonly markRows: () => void;
   private shown: readonly RequestRow[] = [];
 
-  constructor({ store, main, signal }: Place) {
+  constructor({ store, main, signal }: ViewContext) {
     this.store = store;
-    this.refresh = askAgain(() => this.ask(), PAUSE_MS, signal);
+    this.refresh = throttleFetch(() => this.ask(), PAUSE_MS, signal);
     this.table = main.querySelector('table')!;
     this.columns = COLUMNS.filter(({ isOfRuns }) => isOfRuns === undefined || !store.isLive);
     const head = this.table.createTHead().insertRow();
@@ -72,7 +72,7 @@ export class RequestTable {
       }),
     );
     const body = this.table.createTBody();
-    this.markRows = rove(body, 'button', ['ArrowUp', 'ArrowDown']);
+    this.markRows = rovingFocus(body, 'button', ['ArrowUp', 'ArrowDown']);
     body.addEventListener('click', (event) => {
       const id = (event.target as Element).closest('tr')?.dataset['id'];
       const row = this.shown.find((one) => one.id === id);
@@ -104,7 +104,7 @@ export class RequestTable {
       } as const;
       this.draw(await fetchRows(wanted, MOST_ROWS));
     } catch (error) {
-      if (!(error instanceof NotHeard)) this.say((error as Error).message);
+      if (!(error instanceof ServerUnreachable)) this.say((error as Error).message);
     }
   }
 

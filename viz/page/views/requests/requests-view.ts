@@ -1,4 +1,4 @@
-import { drawChoice } from '../../choice.ts';
+import { drawDropdown } from '../../choice.ts';
 import type { PageView } from '../../page-view.ts';
 import { drawHomeChoice, drawOutcomeChoice } from '../../requests.ts';
 import { shortOf } from '../../../words/sentences.ts';
@@ -29,13 +29,13 @@ export const requestsView: PageView = {
     const { header } = place.store;
     const models = header.models ?? [...new Set(header.nodes.flatMap((node) => node.models))];
     place.main.querySelector('.filters')!.append(
-      drawChoice(place, 'order', 'Order', () => [
+      drawDropdown(place, 'order', 'Order', () => [
         ['slowest first', ''],
         ['newest first', 'last'],
       ]),
       drawOutcomeChoice(place),
       drawHomeChoice(place),
-      drawChoice(place, 'model', 'Model', () => [
+      drawDropdown(place, 'model', 'Model', () => [
         ['All models', ''],
         ...models.map((name) => [shortOf(name), name] as const),
       ]),
