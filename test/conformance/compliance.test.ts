@@ -147,7 +147,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
       const changed = readFileSync(path, 'utf8').replace('"outcome": "passed"', '"outcome": "failed"');
       expect(readSignedReport(changed).fault).to.match(/does not match this report/);
       expect(readSignedReport('{}').fault).to.equal('not a report from `watershed conform`');
-      expect(readSignedReport('{').fault).to.match(/^no JSON/);
+      expect(readSignedReport('{').fault).to.match(/^not valid JSON/);
     } finally {
       rmSync(folder, { recursive: true });
     }
