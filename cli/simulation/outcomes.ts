@@ -8,9 +8,11 @@ const WIDTH = 76;
 
 /** The state of pods, models and trust at the end of a run. Healthy items are counted, and problems are listed by name. */
 export interface FinalState {
+  /** Replication and deletion state of pods. */
   readonly pods: {
     /** Fully replicated pods. */
     readonly kept: number;
+    /** Pods with fewer replicas than they should have. */
     readonly underReplicated: readonly string[];
     /** Pods that were written and not deleted, but have no replica left. */
     readonly lost: readonly string[];
@@ -18,12 +20,14 @@ export interface FinalState {
     readonly deletionsPending: Readonly<Record<string, readonly string[]>>;
     /** Pods erased from every host. */
     readonly deleted: number;
+    /** Number of replicas in each region. */
     readonly copiesByRegion: Readonly<Record<string, number>>;
     /** Replicas in a region that their pod's policy forbids. */
     readonly misplaced: number;
   };
   /** Node counts by model, cluster and version. Version `-` is a preinstalled model. */
   readonly models: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, number>>>>>>;
+  /** Trust levels of the nodes. */
   readonly trust: {
     /** Node counts by trust level. */
     readonly levels: Readonly<Record<string, number>>;
