@@ -96,7 +96,7 @@ export const FEDERATION: readonly NodeSpec[] = [
 ];
 
 /** The models that the federation of a test knows, `c` offered by nobody. */
-export const MODELS = ['a', 'b', 'c'].map((name) => ({ name, requiredMemoryBytes: 8e9 }));
+const MODELS = ['a', 'b', 'c'].map((name) => ({ name, requiredMemoryBytes: 8e9 }));
 
 /** A node, and what its driver keeps for it. */
 export interface Station {

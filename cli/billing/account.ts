@@ -39,7 +39,7 @@ import { ADDRESS_PATTERN, gatewaysAt, identityFor } from '../federation/owner.ts
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';
 
-export interface AccountOptions {
+interface AccountOptions {
   readonly at?: string;
   readonly owner: string;
 }
@@ -139,7 +139,7 @@ class Subscriber {
   }
 }
 
-export interface AskOptions extends AccountOptions {
+interface AskOptions extends AccountOptions {
   readonly model: string;
   readonly region?: readonly string[];
   readonly maxTokens?: number;
@@ -200,7 +200,7 @@ async function showAccount(options: AccountOptions): Promise<number> {
   return 0;
 }
 
-export interface BillOptions extends AccountOptions {
+interface BillOptions extends AccountOptions {
   readonly receipts?: string;
   readonly tariff?: string;
   readonly lines?: boolean;
@@ -311,7 +311,7 @@ function describeCheck({ own, told, differences }: CheckedBill, currency: string
   return REFUSED;
 }
 
-export interface ReceiptsOptions extends AccountOptions {
+interface ReceiptsOptions extends AccountOptions {
   readonly export?: string;
   readonly take?: boolean;
   readonly force?: boolean;

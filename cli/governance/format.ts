@@ -64,7 +64,7 @@ type SaidBallots = readonly Pick<Ballot, 'operator' | 'choice'>[];
 type SaidDelegations = readonly Pick<Delegation, 'operator' | 'to' | 'version'>[];
 
 /** Returns one line per choice, with the operators who made it, and a line for those who have not voted. */
-export function describeVoters(
+function describeVoters(
   { electorate }: Chain,
   ballots: SaidBallots,
   delegations: SaidDelegations,

@@ -44,7 +44,7 @@ import { findUnknownNames } from './unknown-names.ts';
 import { UsageError, USAGE } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
 
-export interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
+interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
   readonly track?: string;
 }

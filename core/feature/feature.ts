@@ -17,7 +17,7 @@ import type { MessageClass } from '../schema/message-classes.ts';
 import { forgetNextWake, type Node } from './node.ts';
 import { reply, send, type ReplyTarget } from '../base/send.ts';
 
-export interface FeatureMessage<State, Body> {
+interface FeatureMessage<State, Body> {
   /** The permanent number from `kindOf`. `npm run kinds` lists the free numbers. */
   readonly kind: number;
   /** A lower-case, hyphenated name, unique within the message type. */

@@ -78,7 +78,7 @@ const queryShape = record({
   /** Hash of the log's charter, or null for the cluster's log. */
   chain: late(documentId),
 });
-export type GovernanceQuery = Readonly<Of<typeof queryShape>>;
+type GovernanceQuery = Readonly<Of<typeof queryShape>>;
 const pageShape = record({ documents: list(shared(documentShape), MAX_PAGE), next: optional(integer) });
 export type Page = Readonly<Of<typeof pageShape>>;
 

@@ -34,7 +34,7 @@ import { isOfCluster } from './rules/scopes.ts';
 import { acceptDocument } from './documents/intake.ts';
 
 /** A node's state for one decision log. It is created when the charter arrives. */
-export const governanceShape = record({
+const governanceShape = record({
   archive: archiveShape,
   inForce: inForceShape,
   /** On a validator, the consensus state for the next height. */

@@ -20,7 +20,7 @@ import { send } from '../base/send.ts';
  */
 
 /** The state of fetching one pod for a job. */
-export const fetchShape = record({
+const fetchShape = record({
   /** The sequence number of the latest read, or 0 before the first. */
   n: integer,
   askedUs: integer,

@@ -10,7 +10,7 @@ import {
 } from '../schema/admission-documents.ts';
 import { manifestShape, manifestVersionShape } from '../schema/manifest.ts';
 
-export const applicationShape = record({
+const applicationShape = record({
   manifest: manifestShape,
   version: manifestVersionShape,
   signature: text(256),

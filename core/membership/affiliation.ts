@@ -23,7 +23,7 @@ import {
 import { replyAddressShape, type ReplyAddress, replyTo } from '../base/reply-address.ts';
 
 /** The state of an applicant while it joins a cluster. */
-export const joiningShape = record({
+const joiningShape = record({
   /** The reply address of the operator's join command. */
   order: replyAddressShape,
   /** The certificate that came with the command, if any. */
@@ -43,7 +43,7 @@ export const joiningShape = record({
 export type Joining = Of<typeof joiningShape>;
 
 /** An open application at a sponsor. There is at most one per applicant. */
-export const candidacyShape = record({
+const candidacyShape = record({
   owed: replyAddressShape,
   /** The applicant's advertised address, and the sequence number of the pending dial-back (0 once it has been reached). */
   address,
@@ -61,7 +61,7 @@ export type Candidacy = Of<typeof candidacyShape>;
 export const DRAINING = 0;
 export const SPREADING = 1;
 export const GONE = 2;
-export const leavingShape = record({
+const leavingShape = record({
   order: optional(replyAddressShape),
   stage: upTo(GONE),
   untilUs: integer,
@@ -117,7 +117,7 @@ export function certificateOf({ affiliation, config }: Node): Certificate | null
 }
 
 /** Returns the certificate that expires later. */
-export function laterOf(left: Certificate | null, right: Certificate | null): Certificate | null {
+function laterOf(left: Certificate | null, right: Certificate | null): Certificate | null {
   if (left === null || right === null) return left ?? right;
   return left.untilWallUs >= right.untilWallUs ? left : right;
 }

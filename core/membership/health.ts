@@ -24,7 +24,7 @@ export function probeIntervalUs(probeUs: number, score: number): number {
 }
 
 /** A period in which a member was down, as seen by this node. */
-export const outageShape = record({
+const outageShape = record({
   peer,
   fromUs: integer,
   /** 0 while the outage continues. */
@@ -67,7 +67,7 @@ export function uptimePpm(outages: readonly Outage[], peer: Peer, sinceUs: numbe
 }
 
 /** A member's observed condition. `one-way` means that it answers only indirect probes, or sends but does not answer. */
-export type Sign = 'well' | 'slow' | 'one-way' | 'silent' | 'unknown';
+type Sign = 'well' | 'slow' | 'one-way' | 'silent' | 'unknown';
 
 /** The speed of light in a vacuum. */
 const LIGHT_KM_PER_US = 0.299792458;

@@ -7,7 +7,7 @@ import { MemberTable } from './member-table.ts';
 import { suspicionShape } from './suspicion.ts';
 
 /** The current probe. */
-export const probeShape = record({
+const probeShape = record({
   /** The target, or NOBODY. */
   peer,
   n: integer,
@@ -22,7 +22,7 @@ export const probeShape = record({
 });
 
 /** An indirect probe that this node performs for another member. */
-export const relayShape = record({
+const relayShape = record({
   origin: peer,
   originBoot: integer,
   n: integer,

@@ -1,5 +1,3 @@
-/** The possible results of a member's last probe. */
-export const PROBES = ['never', 'in time', 'late', 'through others', 'in vain'] as const;
 export const PROBED_NEVER = 0;
 export const PROBED_IN_TIME = 1;
 export const PROBED_LATE = 2;

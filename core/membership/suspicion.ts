@@ -29,7 +29,7 @@ export function suspicionLastsUs(
   return Math.max(leastUs, Math.floor((mostUs - shorterUs) / 1_000) * 1_000);
 }
 
-export const MAX_ACCUSERS = MAX_LN_ARGUMENT;
+const MAX_ACCUSERS = MAX_LN_ARGUMENT;
 
 /** An open suspicion. The member is declared dead at `dueUs`. */
 export const suspicionShape = record({

@@ -74,7 +74,7 @@ function mergeState(
 }
 
 /** Adds an unknown member as alive. Returns its row, or −1 if it is not admitted or the table is full. */
-export function addMember(node: Node, membership: Membership, now: Now, out: Outbox, told: Member): number {
+function addMember(node: Node, membership: Membership, now: Now, out: Outbox, told: Member): number {
   const { table, departed } = membership;
   const { peer, types, certificate } = told;
   const isFull = table.count >= node.config.parameters.maxMembers;

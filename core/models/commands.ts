@@ -161,7 +161,7 @@ function isDone(host: ModelHost, { id, isTrial }: Current, order: number, stable
   return order !== ORDER_UPDATE || (id === stable && !isTrial);
 }
 
-export function stateOf(host: ModelHost, model: string): ModelState {
+function stateOf(host: ModelHost, model: string): ModelState {
   const current = host.currents.get(model);
   const describe = (id: string | null) =>
     id === null || id === '' || entryOf(host, id) === null

@@ -27,7 +27,7 @@ import {
 } from '../schema/model-documents.ts';
 
 /** The signed documents about models. Each table holds at most MAX_TOLD; further documents are rejected and counted. */
-export const registryShape = record({
+const registryShape = record({
   entries: table(versionId, shared(entryShape)),
   /** The pointer of each model's stable channel. */
   channels: table(name, shared(channelShape)),
@@ -43,7 +43,7 @@ const heldPageShape = record({
   count: integer,
 });
 /** A complete or partial local copy of a version. */
-export const heldShape = record({
+const heldShape = record({
   pages: list(optional(heldPageShape), MAX_PAGES),
   /** True once every chunk is on disk. An incomplete copy is never served. */
   isWhole: flag,
@@ -53,7 +53,7 @@ export type Held = Of<typeof heldShape>;
 /** The maximum number of nodes polled in a canary election. */
 export const MAX_POLLED = 64;
 
-export const currentShape = record({
+const currentShape = record({
   /** The running version, or '' if there is none. */
   id: versionId,
   /** The previous version, kept for rollback until the new one has passed its trial. */
@@ -76,7 +76,7 @@ export const currentShape = record({
 export type Current = Of<typeof currentShape>;
 
 /** The job statistics of one version on this node. */
-export const tallyShape = record({
+const tallyShape = record({
   jobs: integer,
   failures: integer,
   us: integer,
@@ -92,13 +92,12 @@ export function createTally(): ModelTally {
 export const LOADING = 0;
 export const LOADED = 1;
 export const LEAVING = 2;
-export const loadStateShape = record({
+const loadStateShape = record({
   id: versionId,
   memoryBytes: integer,
   state: upTo(LEAVING),
   lastUsedUs: integer,
 });
-export type LoadState = Of<typeof loadStateShape>;
 const MAX_LOADS = 64;
 
 /** The backoff state after failed loads: the number of consecutive failures, and the time of the next attempt. */
@@ -117,7 +116,7 @@ const wantedShape = record({
   storing: integer,
 });
 export type Wanted = Of<typeof wantedShape>;
-export const pullShape = record({
+const pullShape = record({
   id: versionId,
   holders: list(record({ peer, busy: integer, given: integer }), MAX_HOLDERS),
   wanted: list(wantedShape, 16),
@@ -129,7 +128,7 @@ export const pullShape = record({
 export type Pull = Of<typeof pullShape>;
 
 /** A pending removal. It proceeds once every region that is guaranteed a copy has another one. */
-export const removalShape = record({
+const removalShape = record({
   owed: replyAddressShape,
   name,
   id: versionId,

@@ -180,7 +180,7 @@ function mayStoreCopy(node: Node, host: ModelHost, id: string, now: Now): boolea
 }
 
 /** Returns true from the withdrawal time that the publisher set. No node serves the version after that (R7.2-2). */
-export function isWithdrawn({ registry }: ModelHost, id: string, { wallUs }: Now): boolean {
+function isWithdrawn({ registry }: ModelHost, id: string, { wallUs }: Now): boolean {
   const withdrawal = registry.withdrawals.get(id);
   return withdrawal !== undefined && wallUs >= withdrawal.untilWallUs;
 }

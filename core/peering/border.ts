@@ -144,7 +144,7 @@ export function onFindClusters(node: Node, border: Border, now: Now, out: Outbox
 }
 
 /** Returns the gossip targets for cluster records: the other local bridges, the peered bridges and the seed bridges. */
-export function receiversOf(node: Node, { directory, agreements, sessions }: Border): Peer[] {
+function receiversOf(node: Node, { directory, agreements, sessions }: Border): Peer[] {
   const receivers = new Set<Peer>();
   for (const { peer } of recordOf(directory, agreements.own)?.bridges ?? []) receivers.add(peer);
   for (const { peer } of sessions.sessions) receivers.add(peer);

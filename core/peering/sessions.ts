@@ -46,7 +46,7 @@ const sessionShape = record({
 export type SessionState = Of<typeof sessionShape>;
 
 /** The maximum number of sessions. Further remote bridges are ignored. */
-export const MAX_SESSIONS = 256;
+const MAX_SESSIONS = 256;
 
 export const sessionsShape = record({
   /** One session per bridge of each cluster with a peering in force, in a deterministic order. */

@@ -77,7 +77,7 @@ const spreadShape = record({ said: text(128), sinceUs: integer });
 const MAX_SPREAD = 8;
 
 /** A host's state for one pod: its metadata (`law`) and its replica (`copy`), if any. */
-export const podEntryShape = record({
+const podEntryShape = record({
   pod: podId,
   law: shared(podMetadataShape),
   /** This host's sequence number for the last metadata change; see lease.ts. */

@@ -4,9 +4,9 @@ import type { RequestSpec } from '../schema/request-spec.ts';
 /** Upper bounds on the token counts that an answer may claim. Gateways and bridges bill the bounded counts (R2-7). */
 
 /** The tokens that a chat template may add to a prompt. */
-export const TEMPLATE_TOKENS = 4_096;
+const TEMPLATE_TOKENS = 4_096;
 /** The assumed longest context of a model. It bounds the tokens of one pod, and of an output without a limit. */
-export const LONGEST_CONTEXT_TOKENS = 1 << 20;
+const LONGEST_CONTEXT_TOKENS = 1 << 20;
 
 /** Caps the prompt tokens. A token covers at least one byte, and the caller's own estimate is always accepted. */
 export function boundPromptTokens({ prompt, pods, contextTokens }: RequestSpec, answer: Answer): number {

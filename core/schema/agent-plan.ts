@@ -25,7 +25,7 @@ import { MAX_PODS_OF_REQUEST } from './request-spec.ts';
 
 export const MAX_STEPS = 32;
 /** The maximum number of permissions attached to a plan. */
-export const MAX_PERMISSIONS = 16;
+const MAX_PERMISSIONS = 16;
 /** An agent may run for at most one day. */
 export const MAX_BUDGET_US = 24 * 3_600 * 1_000_000;
 

@@ -4,7 +4,7 @@ import { manifestVersionShape, MAX_MODELS, name } from './manifest.ts';
 
 /** The signed documents that clusters exchange. `core/peering/` verifies them. */
 
-export const MAX_CLUSTER_BRIDGES = 64;
+const MAX_CLUSTER_BRIDGES = 64;
 
 const signatures = list(operatorSignatureShape, MAX_OPERATORS);
 
@@ -38,7 +38,7 @@ export type PeeringSide = Readonly<Of<typeof sideShape>>;
 /** The bound keeps the price of a million tokens an exact integer. */
 const micros = upTo(1_000_000_000_000);
 /** Each side's price per thousand tokens that it computes for the other, in millionths of the currency. */
-export const priceShape = record({ currency: text(8), leftMicros: micros, rightMicros: micros });
+const priceShape = record({ currency: text(8), leftMicros: micros, rightMicros: micros });
 
 const termFields = {
   /** Between the same two clusters, the peering with the highest version applies. */

@@ -24,7 +24,7 @@ export interface Upstream {
   readonly mayReceivePods: boolean;
 }
 
-export interface SeedBridge {
+interface SeedBridge {
   readonly peer: Peer;
   readonly address: string;
 }
@@ -42,7 +42,7 @@ export interface DecidedTariffs {
 }
 
 /** The governance decisions, other than parameters, made since the node was configured (R8.2-3). */
-export interface Decided {
+interface Decided {
   /** The models that are never exported, and the names of the clusters whose peerings are suspended. */
   readonly withheldModels: readonly string[];
   readonly suspendedClusters: readonly string[];

@@ -56,11 +56,11 @@ export const proposedShape = record({
   answer: words,
 });
 export type Proposed = Readonly<Of<typeof proposedShape>>;
-export const proposalShape = record({ terms: proposedShape, signature });
+const proposalShape = record({ terms: proposedShape, signature });
 export type Proposal = Readonly<Of<typeof proposalShape>>;
 
 /** A signed reply at one of the two locks. */
-export const wordShape = record({
+const wordShape = record({
   by: peer,
   /** Starts at 1 and rises with each later reply. */
   version: integer,
@@ -77,7 +77,7 @@ export const wordShape = record({
 export type Word = Readonly<Of<typeof wordShape>>;
 
 /** A proposal with the replies of one pod's owner. */
-export const consentRequestShape = record({
+const consentRequestShape = record({
   proposal: proposalShape,
   understood: optional(wordShape),
   decided: optional(wordShape),
@@ -110,7 +110,7 @@ export const patternShape = record({
 export type Pattern = Readonly<Of<typeof patternShape>>;
 
 /** Withdraws consent. The target is a proposal or pattern hash, EVERYTHING, or '' for all that was signed by `wallUs`. */
-export const withdrawalShape = record({ target: hash, wallUs: integer, signature });
+const withdrawalShape = record({ target: hash, wallUs: integer, signature });
 export type Withdrawal = Readonly<Of<typeof withdrawalShape>>;
 
 /**

@@ -11,30 +11,29 @@ import {
 } from './pod-records.ts';
 
 /** A node's disk is a key-value store. Keys are strings such as `node` or `agent/…`, ordered by code unit. */
-export const MAX_DISK_KEY_BYTES = 160;
+const MAX_DISK_KEY_BYTES = 160;
 export const diskKey = text(MAX_DISK_KEY_BYTES);
 
 /** The counters that keep a node's manifest versions increasing across restarts. */
-export const nodeRecordShape = record({ epoch: integer, manifestVersion: integer });
+const nodeRecordShape = record({ epoch: integer, manifestVersion: integer });
 export type NodeRecord = Readonly<Of<typeof nodeRecordShape>>;
 export const NODE_KEY = 'node';
 
 /** The maximum number of members that a node remembers on disk. */
 export const MAX_KNOWN = 16;
 /** The first incarnation reserved for the latest boot, and the members to contact after a restart (R5.1-1). */
-export const membershipRecordShape = record({ incarnation: integer, known: list(seedShape, MAX_KNOWN) });
-export type MembershipRecord = Readonly<Of<typeof membershipRecordShape>>;
+const membershipRecordShape = record({ incarnation: integer, known: list(seedShape, MAX_KNOWN) });
 export const MEMBERSHIP_KEY = 'membership';
 
 /** The certificate that the node obtained at run time, and whether it has left its cluster. */
-export const affiliationRecordShape = record({ certificate: optional(certificateShape), hasLeft: flag });
+const affiliationRecordShape = record({ certificate: optional(certificateShape), hasLeft: flag });
 export type AffiliationRecord = Readonly<Of<typeof affiliationRecordShape>>;
 export const AFFILIATION_KEY = 'affiliation';
 
 /** A record that a feature encodes and decodes itself; see `core/feature/feature.ts`. */
 export const featureName = text(32);
 export const featureDocument = text(1 << 16);
-export const featureRecordShape = record({ feature: featureName, document: featureDocument });
+const featureRecordShape = record({ feature: featureName, document: featureDocument });
 
 /** A union of all record types: exactly one field is not null. */
 export const diskRecordShape = record({
@@ -83,7 +82,7 @@ export const diskEntryShape = record({ key: diskKey, record: diskRecordShape });
 export type DiskEntry = Readonly<Of<typeof diskEntryShape>>;
 
 /** Replaces the record under a key, or deletes it if `record` is null. */
-export const diskWriteShape = record({ key: diskKey, record: optional(diskRecordShape) });
+const diskWriteShape = record({ key: diskKey, record: optional(diskRecordShape) });
 export type DiskWrite = Readonly<Of<typeof diskWriteShape>>;
 
 /** The maximum number of writes in one STORE, which is atomic. */

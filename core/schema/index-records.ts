@@ -1,5 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
-import { integer, list, peer, record, type Of } from '../kernel/shape.ts';
+import { integer, list, peer, record } from '../kernel/shape.ts';
 import { evidenceShape } from './registry-bodies.ts';
 
 /** The disk records of an index node. The directory is not stored, because nodes announce themselves again. */
@@ -13,7 +13,6 @@ export const conductRecordShape = record({
   atWallUs: integer,
   subjects: list(record({ subject: peer, observedUs: integer, awayUs: integer }), MAX_CONDUCT_PAGE),
 });
-export type ConductRecord = Readonly<Of<typeof conductRecordShape>>;
 
 export function conductKey(page: number): string {
   return `conduct/${page}`;

@@ -2,7 +2,7 @@ import { name } from './manifest.ts';
 import { flag, integer, list, optional, record, type Of } from '../kernel/shape.ts';
 import { coversRegion, isRegionAllowed } from './regions.ts';
 
-export const MAX_POLICY_REGIONS = 32;
+const MAX_POLICY_REGIONS = 32;
 /** The maximum retention, about a thousand years. */
 const MAX_RETENTION_DAYS = 365_000;
 const DAY_US = 86_400_000_000;

@@ -11,7 +11,7 @@ import {
 } from './model-documents.ts';
 
 /** A page of chunk hashes, and the chunks stored locally. The disk retains a chunk only while a record refers to it. */
-export const heldRecordShape = record({
+const heldRecordShape = record({
   id: versionId,
   page: integer,
   hashes: pageShape,
@@ -20,7 +20,7 @@ export const heldRecordShape = record({
 export type HeldRecord = Readonly<Of<typeof heldRecordShape>>;
 
 /** A model's running and previous version, and whether the node should have the model at all. */
-export const currentRecordShape = record({
+const currentRecordShape = record({
   name,
   id: versionId,
   previous: versionId,

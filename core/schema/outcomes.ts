@@ -100,7 +100,6 @@ export const REJECTED_SILENT = 7;
 export const REJECTED_REFUSED = 8;
 export const REJECTED_UNREACHABLE = 9;
 export const REJECTED_ACCELERATOR = 10;
-export const REJECTED_TYPE = 11;
 export const REJECTED_EJECTED = 12;
 export const REJECTED_UPSTREAM = 13;
 export const REJECTED_DEBT = 14;

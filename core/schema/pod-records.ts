@@ -217,7 +217,6 @@ export const podWrittenBody = record({
 });
 /** A pod key, wrapped for one KEYS device. */
 export const wrappedKeyShape = record({ keyId: integer, wrapped: ref });
-export type WrappedKey = Readonly<Of<typeof wrappedKeyShape>>;
 export const podFoundBody = record({
   policy: podPolicyShape,
   copy: podCopyShape,

@@ -22,7 +22,7 @@ export const evidenceShape = record({ first: announcementShape, second: announce
 export type Evidence = Readonly<Of<typeof evidenceShape>>;
 
 /** The bound on hop counts. The `maxHops` parameter cannot exceed it. */
-export const MAX_PASSES = 8;
+const MAX_PASSES = 8;
 export const evidenceBody = record({ evidence: evidenceShape, hopsLeft: upTo(MAX_PASSES) });
 export type EvidenceFound = Readonly<Of<typeof evidenceBody>>;
 

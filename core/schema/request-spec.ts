@@ -32,7 +32,7 @@ export const WALL_SKEW_BOUND_US = 30_000_000;
 
 export const MAX_PODS_OF_REQUEST = 4;
 /** A pod that the model receives, with the permission to use it (R6.2-4). */
-export const podOfRequestShape = record({
+const podOfRequestShape = record({
   owner: peer,
   number: integer,
   /** The plan to which the owner consented; see `Proposed`. */

@@ -36,7 +36,7 @@ export const MAX_AUDITS = 4;
 const MAX_PASSES = 8;
 
 /** All the trust documents of one node: its attestations, its vouches for others, and its audits. */
-export const testimonyShape = record({
+const testimonyShape = record({
   speaker: peer,
   attestations: list(attestationShape, MAX_ATTESTATIONS),
   vouches: list(vouchShape, MAX_SUBJECTS),

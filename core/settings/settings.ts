@@ -17,7 +17,7 @@ export type Settings = Of<typeof settingsShape>;
 
 /** A null value restores the configured one. */
 const setBody = record({ wanted: list(record({ name, value: optional(integer) }), MAX_SETTINGS) });
-export type Wanted = Of<typeof setBody>;
+type Wanted = Of<typeof setBody>;
 
 /** The settings feature. Parameter overrides are stored on disk and included in the node's digest (R8.2-3). */
 export const settings: Feature<Settings, Settings> = {

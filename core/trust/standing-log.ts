@@ -25,7 +25,6 @@ type Issued = Of<typeof issuedShape>;
 
 /** This node's own uptime observations of a vouched-for node. */
 const conductShape = record({ observedUs: integer, awayUs: integer });
-export type Uptime = Of<typeof conductShape>;
 
 /** An index node's CRDT of trust documents. Expired ones are kept, or an older version could be replayed. */
 export const standingLogShape = record({

@@ -27,7 +27,7 @@ const HELLO_DOMAIN = Buffer.from('watershed hello\0');
 const REQUEST_DOMAIN = Buffer.from('watershed request\0');
 /** Size limit of a node's id table, and the part of it that unauthorised peers may fill. */
 export const MAX_PEERS = 65_536;
-export const MAX_STRANGERS = 16_384;
+const MAX_STRANGERS = 16_384;
 /** Size of the LRU cache of parsed public keys. */
 const MAX_CACHED_KEYS = 4_096;
 /** Separates a signature (base64) from its public key (base64url). */

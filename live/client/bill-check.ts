@@ -18,14 +18,14 @@ import { readReceipt } from './receipts.ts';
 import { NO_LEDGER_DOCUMENT, readBillingInfo, type BillingInfo } from './ledger-client.ts';
 
 /** The cluster's charge for one usage record. */
-export interface ReportedLine {
+interface ReportedLine {
   readonly id: string;
   readonly wallUs: number;
   readonly tokens: number;
   readonly micros: number;
 }
 
-export interface ReportedBill {
+interface ReportedBill {
   readonly month: number;
   readonly fixedMicros: number;
   readonly micros: number;

@@ -23,7 +23,7 @@ export interface AgentStatus {
 }
 
 /** A pod that one of the agent's steps read. */
-export interface AgentUse {
+interface AgentUse {
   /** 1-based. */
   readonly step: number;
   readonly pod: { readonly owner: string; readonly number: number };

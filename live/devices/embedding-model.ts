@@ -11,7 +11,7 @@ export const FEATURE_COUNT = 512;
 export const EMBEDDING_LENGTH = 64;
 /** The model's one input, float32 [batch, FEATURE_COUNT], and one output, float32 [batch, EMBEDDING_LENGTH]. */
 export const INPUT_NAME = 'features';
-export const OUTPUT_NAME = 'embedding';
+const OUTPUT_NAME = 'embedding';
 
 const HIDDEN_COUNT = 256;
 const GRAM_LENGTH = 3;

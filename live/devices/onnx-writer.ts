@@ -1,23 +1,23 @@
 /** A minimal, deterministic ONNX encoder for feed-forward graphs. Field numbers are those of onnx.proto. */
 
 /** A dimension of a tensor: a size ≥ 0, or the name of a size known only when the model runs. */
-export type Dimension = number | string;
+type Dimension = number | string;
 
 /** An input or output of a graph: float32, with one entry in `shape` for each dimension. */
-export interface FloatValue {
+interface FloatValue {
   readonly name: string;
   readonly shape: readonly Dimension[];
 }
 
 /** A constant of a graph, row-major; `data.length` is the product of `shape` (an empty shape is a scalar). */
-export interface FloatInitializer {
+interface FloatInitializer {
   readonly name: string;
   readonly shape: readonly number[];
   readonly data: Float32Array;
 }
 
 /** A node attribute. The type is explicit because 1 could be an int or a float. */
-export type Attribute =
+type Attribute =
   | { readonly type: 'int'; readonly value: number }
   | { readonly type: 'float'; readonly value: number }
   | { readonly type: 'ints'; readonly value: readonly number[] };
@@ -48,9 +48,9 @@ const OPERATOR_SET_VERSION = 17;
 const ELEMENT_TYPE_FLOAT = 1;
 const ATTRIBUTE_TYPE = { float: 1, int: 2, ints: 7 } as const;
 
-export const WIRE_VARINT = 0;
-export const WIRE_BYTES = 2;
-export const WIRE_FIXED32 = 5;
+const WIRE_VARINT = 0;
+const WIRE_BYTES = 2;
+const WIRE_FIXED32 = 5;
 
 /** Encodes a model. Throws RangeError for an invalid dimension, or data that does not match its shape. */
 export function encodeModel(graph: ModelGraph): Uint8Array {
@@ -174,7 +174,7 @@ export function encodeTag(field: number, wireType: number): Uint8Array {
 }
 
 /** Encodes a protobuf varint. A negative value is written as its 64-bit two's complement. */
-export function encodeVarint(value: number): Uint8Array {
+function encodeVarint(value: number): Uint8Array {
   let rest = BigInt.asUintN(64, BigInt(value));
   const bytes: number[] = [];
   while (rest >= 0x80n) {

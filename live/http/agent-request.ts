@@ -15,7 +15,7 @@ import {
   type PlacementTerms,
 } from './ask-request.ts';
 
-export interface RequestedStep {
+interface RequestedStep {
   readonly model: string;
   /** Null if the step continues from the previous step's result. */
   readonly text: string | null;

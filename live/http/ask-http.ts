@@ -144,6 +144,6 @@ function writeLine(response: Response, value: object): void {
 }
 
 /** Converts a receipt to the JSON form that files also use. */
-export function receiptToJson(live: LiveNode, use: Use): unknown {
+function receiptToJson(live: LiveNode, use: Use): unknown {
   return toJson(useShape, use, (peer) => live.ids.idOf(peer));
 }

@@ -13,7 +13,7 @@ import { toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
-export interface DecisionsResponse {
+interface DecisionsResponse {
   readonly format: 1;
   /** The responding node and its wall clock. */
   readonly node: string;
@@ -28,7 +28,7 @@ export interface DecisionsResponse {
 }
 
 /** The node's own settings. */
-export interface SettingsResponse {
+interface SettingsResponse {
   readonly configured: Parameters;
   readonly inForce: Parameters;
   /** Settings on which the cluster overrides the council that it follows. */

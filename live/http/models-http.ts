@@ -25,7 +25,7 @@ export interface ListedVersion {
   readonly verdict: 'good' | 'bad' | null;
 }
 
-export interface StablePointer {
+interface StablePointer {
   readonly id: string;
   readonly sequence: number;
   /** The previous stable version, or ''. */

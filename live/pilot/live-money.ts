@@ -128,7 +128,7 @@ interface Sums {
 }
 
 /** Returns the totals of recent months with activity, and of the current month. */
-export function summarizeMonths(
+function summarizeMonths(
   ids: LiveIds,
   ledger: Pick<LedgerReport, 'cluster' | 'billing' | 'wallUs' | 'tariffs' | 'bills'>,
   records: Records,

@@ -19,7 +19,7 @@ import { readTreeFiles, writeTreeFiles, type ManifestEntry } from './tree-files.
 import { createTree, hashOfTree, type ResourceTree } from './tree.ts';
 
 /** A pod's contents: a resource tree, opaque bytes, or nothing if it was deleted. */
-export type PodContents =
+type PodContents =
   | { readonly kind: 'tree'; readonly tree: ResourceTree }
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
   | { readonly kind: 'none' };

@@ -19,7 +19,7 @@ export interface ConsentedReader {
 }
 
 /** A reader with a WebID, which a Solid server needs because it does not know our keys. */
-export interface Reader {
+interface Reader {
   readonly id: string;
   readonly webId: string;
   /** The consent's expiry, which the server does not enforce. */
@@ -27,7 +27,7 @@ export interface Reader {
 }
 
 /** A consent that is not transferred to the Solid server, and the reason. */
-export interface SkippedConsent {
+interface SkippedConsent {
   readonly id: string;
   readonly reason: string;
 }

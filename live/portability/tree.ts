@@ -8,7 +8,7 @@ import { checkMediaType } from './rdf-formats.ts';
 import { MAX_CONTAINERS, MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { checkContainer, checkPath, containersAbove, POD_CONTAINERS } from './resource-path.ts';
 
-export interface GraphResource {
+interface GraphResource {
   readonly kind: 'graph';
   readonly path: string;
   /** Canonical N-Quads (see `graph.ts`). The pod's own IRIs start with POD_ROOT. */

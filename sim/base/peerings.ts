@@ -16,7 +16,7 @@ export interface SignedPeering extends ResolvedPeering {
 }
 
 /** Returns the scenario's initial peerings and those that orders create later, in time order. */
-export function signedPeerings({ peerings, orders = [] }: ResolvedScenario): SignedPeering[] {
+function signedPeerings({ peerings, orders = [] }: ResolvedScenario): SignedPeering[] {
   const unbroken = { withdrawnUs: Infinity, withdrawnBy: '' };
   const signed = peerings.map((one): SignedPeering =>
     Object.assign({}, one, { version: 1, signedUs: 0 }, unbroken),

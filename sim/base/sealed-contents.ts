@@ -2,7 +2,7 @@ import type { Open, Seal, Wrap } from '../../core/schema/key-kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 
 /** Encryption overhead: a 96-bit nonce and a 128-bit tag. */
-export const SEALING_BYTES = 28;
+const SEALING_BYTES = 28;
 /** Size of a wrapped key: the encrypted 32-byte key plus a 32-byte public key. */
 const WRAPPED_BYTES = 32 + 32 + SEALING_BYTES;
 

@@ -3,9 +3,7 @@ import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** Returns the graph of clusters and their peerings. */
-export function createPeeringGraph(
-  scenario: ResolvedScenario,
-): InstanceType<typeof graphology.UndirectedGraph> {
+function createPeeringGraph(scenario: ResolvedScenario): InstanceType<typeof graphology.UndirectedGraph> {
   const graph = new graphology.UndirectedGraph();
   for (const { name, region } of scenario.clusters) graph.addNode(name, { region });
   for (const { between } of scenario.peerings) graph.mergeEdge(...between);

@@ -36,7 +36,7 @@ function convergenceUs({ syncUs }: Parameters): number {
 }
 
 /** The goals that the core nodes must reach during recovery, apart from answering requests. */
-export const RECOVERY_GOALS: readonly RecoveryGoal[] = [
+const RECOVERY_GOALS: readonly RecoveryGoal[] = [
   { find: FIND_UNMET['nodes-ready'], withinUs: () => 2 * SLACK_US },
   { find: FIND_UNMET['requests-ended'], withinUs: () => SLACK_US },
   { find: FIND_UNMET['live-nodes-listed'], withinUs: convergenceUs },

@@ -67,7 +67,7 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
 const CLIENT_GRACE_US = 9_000_000;
 
 /** Returns true if a request is still open long after its timeout. A stream may last ten minutes after its first piece. */
-export function isOverdue(world: World, { code, askedUs, want, firstTokenUs }: UserRequest): boolean {
+function isOverdue(world: World, { code, askedUs, want, firstTokenUs }: UserRequest): boolean {
   const dueUs = firstTokenUs === null ? askedUs + want.timeLeftUs : firstTokenUs + MAX_STREAM_US;
   return code < 0 && world.nowUs > dueUs + CLIENT_GRACE_US;
 }

@@ -25,7 +25,7 @@ export const OVERLONG = 'overlong';
 const FAILURE_US = 1_000;
 
 /** Derives the simulated answer's hash from its inputs, so that invariants can verify its provenance. */
-export function hashOfAnswer(promptHash: string, model: string, contexts: readonly Ref[] = []): string {
+function hashOfAnswer(promptHash: string, model: string, contexts: readonly Ref[] = []): string {
   let word = mixWord(keyOfName(promptHash), keyOfName(model));
   for (const { hash } of contexts) word = mixWord(word, keyOfName(hash));
   return `answer-${hexWord(word)}`;

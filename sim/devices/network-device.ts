@@ -7,7 +7,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 
-export const DIAL_TIMEOUT_US = 3_000_000;
+const DIAL_TIMEOUT_US = 3_000_000;
 
 /** Simulates a dial. A reply or refusal takes one round trip. A partition or an unreachable node causes a timeout. */
 export function dial(world: World, from: Machine, envelope: Envelope): DeviceAnswer {

@@ -2,7 +2,7 @@ import type { FaultKind, ResolvedFault } from '../scenario/faults/resolved-fault
 import type { World } from '../world/world.ts';
 
 /** Statistics of a fault: how often it was scheduled (armed) and started (fired), and what it affected. */
-export interface FaultCount {
+interface FaultCount {
   readonly label: string;
   readonly kind: FaultKind;
   /** If true, the verdict is `vacuous` unless the fault fires and affects something. */

@@ -219,7 +219,7 @@ function isJoined(effects: readonly Effect[], { name, charter }: Scope, wallUs: 
   return last?.value === 1 && last.name === `${scope}@${charter!.name}`;
 }
 
-export function isOn(
+function isOn(
   { fromWallUs, untilWallUs }: Pick<Effect, 'fromWallUs' | 'untilWallUs'>,
   wallUs: number,
 ): boolean {

@@ -86,7 +86,7 @@ export interface BallotRecord {
 }
 
 /** An operator's comment on a proposal. It does not affect the vote. */
-export interface CommentRecord {
+interface CommentRecord {
   /** When the comment was made. */
   readonly atUs: number;
   /** The comment's author. */
@@ -154,7 +154,7 @@ export interface RulesSnapshot {
 }
 
 /** An operator and its validator. */
-export interface OperatorRecord {
+interface OperatorRecord {
   /** The operator's name in the cluster. */
   readonly name: string;
   /** The operator's validator node. */

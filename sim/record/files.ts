@@ -258,7 +258,7 @@ class TraceFile implements Watcher {
 const DEVICE_NAMES = ['', 'DISK', 'ACCELERATOR', 'OBSERVER', 'KEYS', 'NETWORK'];
 
 /** One line of trace.jsonl. */
-export interface EnvelopeLine {
+interface EnvelopeLine {
   /** The event that handled the envelope. Null if it was dropped. */
   readonly event: number | null;
   /** The event that sent the envelope or, if it was dropped, the event that dropped it. */

@@ -33,7 +33,7 @@ const CONSENT_WITNESSES = [
 ];
 
 /** Witnesses are the observable events that `expect.sometimes` can name. */
-export const WITNESSES: readonly string[] = [
+const WITNESSES: readonly string[] = [
   ...ERROR_CODES,
   ...STAGES.map((stage) => `served-${stage}`),
   ...NOTES.map((note) => `noted-${note}`),

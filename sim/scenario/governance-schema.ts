@@ -303,7 +303,6 @@ export const governanceSchema = mapField(
   "The voting rules, behaviour and proposals of a cluster's operators.",
   clusterFields,
 );
-export type Governance = z.output<typeof governanceSchema>;
 
 /** Regions and the council share this schema, so that the JSON Schema defines it only once. */
 const scopeSchema = mapField(

@@ -4,7 +4,7 @@ import type { InvariantName } from '../invariants/all.ts';
 /** The expected results of a scenario, and the names that `expect` accepts. */
 
 /** Liveness goals that must be reached after the last fault. See sim/checks/unmet.ts. */
-export const GOALS = {
+const GOALS = {
   'nodes-ready': 'every node that is up and not frozen is ready',
   'live-nodes-listed': 'every index node lists all members of its cluster that are up',
   'directories-converge':
@@ -24,7 +24,7 @@ export type GoalName = keyof typeof GOALS;
 export const GOAL_NAMES = Object.keys(GOALS) as GoalName[];
 
 export const LEVEL_PHASES = ['before', 'during', 'after', 'always'] as const;
-export type LevelPhase = (typeof LEVEL_PHASES)[number];
+type LevelPhase = (typeof LEVEL_PHASES)[number];
 
 /** The actual state of a member when another node declared it dead. See sim/checks/detector-accuracy.ts. */
 export const TRUTHS = ['rightly', 'cut-off', 'falsely'] as const;

@@ -16,7 +16,7 @@ export function wrapResolved(scenario: ResolvedScenario): ResolvedFile {
 }
 
 /** Parses a JSON object. Returns null for any other text. */
-export function jsonFieldsOf(text: string): Readonly<Record<string, unknown>> | null {
+function jsonFieldsOf(text: string): Readonly<Record<string, unknown>> | null {
   if (!/^\s*\{/.test(text)) return null;
   try {
     return JSON.parse(text) as Record<string, unknown>;

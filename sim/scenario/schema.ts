@@ -368,7 +368,6 @@ export const scenarioSchema = mapField(
   },
 );
 
-export type ScenarioSection = keyof typeof scenarioSchema.shape;
 export const LIBRARY_SECTIONS = Object.keys(shared) as (keyof typeof shared)[];
 export type Region = z.output<typeof regionSchema>;
 export type Model = z.output<typeof modelSchema>;

@@ -21,7 +21,7 @@ export interface Seeds {
 }
 
 /** A list of scenarios that may be resolved on demand. An array is one. */
-export interface ScenarioList {
+interface ScenarioList {
   readonly length: number;
   at(i: number): ResolvedScenario | undefined;
 }

@@ -28,7 +28,7 @@ export type AppliedFaults = readonly (readonly [link: Link, harm: LinkFaultState
 /** Results of `pass` for an envelope that is dropped or held. */
 export const LOST = -1;
 export const CUT = -2;
-export const OVERFLOWED = -3;
+const OVERFLOWED = -3;
 export const HELD = -4;
 
 const HEALTHY_LINK: Link = { harms: [] };

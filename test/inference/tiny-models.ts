@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import type { Backend, ChatMessage, InferenceJob, Sampling, Task } from '../../live/inference/task.ts';
 
-export const TINY_MODELS = fileURLToPath(new URL('../tiny-models', import.meta.url));
+const TINY_MODELS = fileURLToPath(new URL('../tiny-models', import.meta.url));
 export const TINY_CHAT = join(TINY_MODELS, 'tiny-chat');
 export const TINY_EMBED = join(TINY_MODELS, 'tiny-embed');
 export const LONG_PROMPT = 'Tell me a long story.';

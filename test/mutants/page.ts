@@ -9,7 +9,7 @@ export interface Result {
 }
 
 /** Extracts the name of the failed invariant or goal from a failure message. */
-export function noticedBy(failure: string): string {
+function noticedBy(failure: string): string {
   const [, verdict, rest] = /^(\w+): (.*)$/s.exec(failure) ?? [null, 'other', failure];
   if (verdict === 'violated') return /^([\w-]+):/.exec(rest!)?.[1] ?? 'expectations';
   if (verdict === 'assertion') return 'core assertions';

@@ -20,7 +20,7 @@ const SOURCES = [
   'cli/simulation/outcomes.ts',
 ];
 
-export interface Field {
+interface Field {
   readonly name: string;
   /** The type, or the unit of a number. */
   readonly type: string;

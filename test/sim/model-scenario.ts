@@ -2,7 +2,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { MODEL } from '../conformance/model-sync.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 
-export const NEVER_US = 1e15;
+const NEVER_US = 1e15;
 
 /**
  * France of three compute nodes, of which the first two run the first version of a model; the first has the second, which does well,

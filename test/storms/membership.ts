@@ -16,7 +16,7 @@ const UNTIL_US = 75 * SECOND_US;
  * Tables agree so long after the last harm: two comparisons of tables, as R5.2-2 has it at a heal, and a suspicion that began
  * with the last harm, at its longest for so few (4 × 6 s), with a probe's time to begin it.
  */
-export const AGREES_WITHIN_US = 2 * DEFAULT_PARAMETERS.syncUs + 30 * SECOND_US;
+const AGREES_WITHIN_US = 2 * DEFAULT_PARAMETERS.syncUs + 30 * SECOND_US;
 
 const LINK_HARM: readonly FaultKind[] = ['cut', 'hold', 'loss', 'duplicate', 'delay', 'slow', 'reorder'];
 const NODE_HARM: readonly FaultKind[] = [
@@ -66,7 +66,7 @@ export interface MembershipReport {
   restarts: number;
 }
 
-export function createReport(): MembershipReport {
+function createReport(): MembershipReport {
   return { runs: 0, harmed: 0, deaths: 0, restarts: 0 };
 }
 

@@ -16,7 +16,7 @@ export function readRules(): Rule[] {
 }
 
 /** The files of tests, relative to the root. */
-export function testFiles(folder = 'test'): string[] {
+function testFiles(folder = 'test'): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = `${folder}/${entry.name}`;
     if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : testFiles(path);

@@ -11,7 +11,7 @@ export interface RunResult {
   readonly trouble: string | null;
 }
 
-export interface RanTest {
+interface RanTest {
   readonly title: string;
   readonly file: string;
 }

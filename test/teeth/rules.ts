@@ -1,7 +1,7 @@
 /** Reads test/spec/RULES.md: the rules, their tests, and the mutations that those tests must notice. */
 
 /** A place where a text starts: a file of the repository and a title in it, `…` standing for whatever is drawn. */
-export interface NamedTest {
+interface NamedTest {
   readonly file: string;
   readonly title: string;
 }
@@ -38,7 +38,7 @@ export class RulesError extends Error {
   }
 }
 
-export const MAX_CHANGED_LINES = 10;
+const MAX_CHANGED_LINES = 10;
 /** Where rules are kept: by every node, and by whoever carries a pod away, whom no node helps with it. */
 const BREAKABLE = ['core/', 'live/portability/'];
 

@@ -276,7 +276,7 @@ export function describeVoters(decisions: Decisions, proposal: ProposalHistory, 
   return [...lines].map(([label, names]) => `${label}: ${names.join(', ')}`);
 }
 
-export const VOTE_LABELS = {
+const VOTE_LABELS = {
   yes: 'yes',
   no: 'no',
   abstains: 'abstains',

@@ -23,7 +23,7 @@ export function niceSpanAbove(spanUs: number): number {
 }
 
 /** Groups frames into bins of equal length. A shorter final bin is not scaled up. */
-export function binFrames(store: Store, spanUs: number, fromUs: number, lastUs: number): Bin[] {
+function binFrames(store: Store, spanUs: number, fromUs: number, lastUs: number): Bin[] {
   const { frames, series, startUs } = store;
   const bins: Bin[] = [];
   // Align to a bin boundary, even if the first bin is only partly visible.

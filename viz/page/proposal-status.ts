@@ -74,7 +74,7 @@ export function findRules({ rules }: Decisions, cluster: string, atUs: number): 
 }
 
 /** An operator's vote. `twice` means that the operator cast conflicting ballots, which are void. */
-export type Vote = BallotRecord['choice'] | 'twice' | 'nothing';
+type Vote = BallotRecord['choice'] | 'twice' | 'nothing';
 
 export interface Voter {
   readonly name: string;

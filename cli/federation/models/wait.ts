@@ -15,7 +15,7 @@ export interface WaitLimits {
 }
 
 /** The stall timeout exceeds a trial (30 s) and the few seconds between a node's searches for chunk holders. */
-export const WAIT_LIMITS: WaitLimits = { lookMs: 2_000, stallMs: 60_000 };
+const WAIT_LIMITS: WaitLimits = { lookMs: 2_000, stallMs: 60_000 };
 
 const STILL = Symbol('still waiting');
 

@@ -7,7 +7,7 @@ import { nameOf } from '../ledger/names.ts';
 import type { Records } from '../ledger/records.ts';
 
 /** A posting to an account. As in plain-text accounting, liabilities and income are negative. */
-export interface Entry {
+interface Entry {
   readonly account: string;
   readonly micros: number;
 }

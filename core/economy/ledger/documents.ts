@@ -124,7 +124,6 @@ export type Spending = Readonly<Of<typeof spendingShape>>;
 
 /** The kinds of ledger entry, which a reversal names by index. */
 export const ENTRY_KINDS = ['tariff', 'subscription', 'payment', 'spending'] as const;
-export type EntryKind = (typeof ENTRY_KINDS)[number];
 
 const reversalTerms = {
   genesis: documentId,
@@ -141,7 +140,7 @@ const reversalTerms = {
 };
 export const reversalTermsShape = record(reversalTerms);
 /** A counter-entry. Both documents stay in the ledger, and the entry no longer counts. It needs as many signatures as the entry did. */
-export const reversalShape = record({ ...reversalTerms, signatures });
+const reversalShape = record({ ...reversalTerms, signatures });
 export type Reversal = Readonly<Of<typeof reversalShape>>;
 
 /** A ledger document. Exactly one field is set. */

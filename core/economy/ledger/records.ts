@@ -27,7 +27,7 @@ export interface Records {
 }
 
 /** An entry that no longer counts, and the earliest of its reversals. */
-export interface Reversed {
+interface Reversed {
   readonly document: LedgerDocument;
   readonly reversal: Reversal;
 }

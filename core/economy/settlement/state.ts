@@ -30,7 +30,7 @@ import {
 } from './documents.ts';
 
 /** A bridge's own record of a crossing (an answer served between clusters). */
-export const entryShape = record({
+const entryShape = record({
   id: crossingId,
   isLeft: flag,
   micros: integer,
@@ -70,7 +70,7 @@ const readingShape = record({
 export type Reading = Of<typeof readingShape>;
 
 /** A bridge's state for one account. */
-export const accountStateShape = record({
+const accountStateShape = record({
   account: shared(accountShape),
   /** Buffered entries, which are written at `writeUs`. */
   unwritten: list(shared(entryShape), MAX_BATCH),

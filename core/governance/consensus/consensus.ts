@@ -32,7 +32,7 @@ import { NONE, VoteGroups, type OfferTerms } from './vote-groups.ts';
  */
 
 export const OFFER = 0;
-export const PREVOTE = 1;
+const PREVOTE = 1;
 export const PRECOMMIT = 2;
 
 const answerShape = record({ operator: peer, round: integer });

@@ -16,7 +16,7 @@ import { isOfCouncil } from '../rules/scopes.ts';
 const LEAST_IMPLEMENTATIONS = 2;
 const READY_PPM = 800_000;
 
-export interface Implementation {
+interface Implementation {
   readonly maker: Peer;
   readonly program: string;
   /** The operator that declared it. */

@@ -7,7 +7,7 @@ export const PLURALITY = 1;
 export const LOT = 2;
 
 /** Election rules (R8.2-9). */
-export const electionShape = record({
+const electionShape = record({
   method: upTo(METHODS.length - 1),
   seats: upTo(MAX_OPTIONS),
   /** Maximum seats for candidates with the same controller. */

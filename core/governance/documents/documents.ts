@@ -63,7 +63,7 @@ const proposalTerms = {
   wallUs: integer,
 };
 export const proposalTermsShape = record(proposalTerms);
-export const proposalShape = record({ ...proposalTerms, signature });
+const proposalShape = record({ ...proposalTerms, signature });
 export type Proposal = Readonly<Of<typeof proposalShape>>;
 
 export const NO = 0;
@@ -73,7 +73,7 @@ const choice = list(upTo(MAX_OPTIONS - 1), MAX_OPTIONS);
 const ballotTerms = { proposal: documentId, operator: peer, choice };
 export const ballotTermsShape = record(ballotTerms);
 /** A ballot has no date and is final. Two different ballots from one operator cancel each other (R8.2-2). */
-export const ballotShape = record({ ...ballotTerms, signature });
+const ballotShape = record({ ...ballotTerms, signature });
 export type Ballot = Readonly<Of<typeof ballotShape>>;
 
 const delegationTerms = {
@@ -85,7 +85,7 @@ const delegationTerms = {
   version: integer,
 };
 export const delegationTermsShape = record(delegationTerms);
-export const delegationShape = record({ ...delegationTerms, signature });
+const delegationShape = record({ ...delegationTerms, signature });
 export type Delegation = Readonly<Of<typeof delegationShape>>;
 
 const appointmentTerms = {
@@ -98,7 +98,7 @@ const appointmentTerms = {
 };
 export const appointmentTermsShape = record(appointmentTerms);
 /** Appoints an operator's new validator, effective once it is recorded in the log. */
-export const appointmentShape = record({ ...appointmentTerms, signature });
+const appointmentShape = record({ ...appointmentTerms, signature });
 export type Appointment = Readonly<Of<typeof appointmentShape>>;
 
 const pollTerms = {
@@ -115,7 +115,7 @@ const pollTerms = {
 };
 export const pollTermsShape = record(pollTerms);
 /** A validator's signed list of the ballots and delegations that it had when a vote ended. */
-export const pollShape = record({ ...pollTerms, signature });
+const pollShape = record({ ...pollTerms, signature });
 export type Poll = Readonly<Of<typeof pollShape>>;
 
 export const OUTCOMES = ['passed', 'rejected', 'no quorum', 'extended'] as const;
@@ -124,7 +124,7 @@ export const REJECTED = 1;
 export const NO_QUORUM = 2;
 export const EXTENDED = 3;
 
-export const countShape = record({
+const countShape = record({
   outcome: upTo(OUTCOMES.length - 1),
   /** Vote counts, including delegated votes. */
   yes: integer,
@@ -165,7 +165,7 @@ const offerTerms = {
 };
 export const offerTermsShape = record(offerTerms);
 /** `content` is the entry whose hash is `entry`. */
-export const offerShape = record({ ...offerTerms, content: entryShape, signature });
+const offerShape = record({ ...offerTerms, content: entryShape, signature });
 export type Offer = Readonly<Of<typeof offerShape>>;
 
 const voteTerms = {
@@ -178,7 +178,7 @@ const voteTerms = {
   entry: text(128),
 };
 export const voteTermsShape = record(voteTerms);
-export const voteShape = record({ ...voteTerms, signature });
+const voteShape = record({ ...voteTerms, signature });
 export type Vote = Readonly<Of<typeof voteShape>>;
 
 /** An entry with a quorum of precommits from one round. Anyone with the preceding log can verify it. */
@@ -188,7 +188,7 @@ export type Decision = Readonly<Of<typeof decisionShape>>;
 const resolutionTerms = { chain: documentId, height: integer, entry: documentId, operator: peer };
 export const resolutionTermsShape = record(resolutionTerms);
 /** An operator's choice between two conflicting entries at one height (R8.2-5). */
-export const resolutionShape = record({ ...resolutionTerms, signature });
+const resolutionShape = record({ ...resolutionTerms, signature });
 export type Resolution = Readonly<Of<typeof resolutionShape>>;
 
 /** Maximum offers and votes that a position can list. */
@@ -210,14 +210,14 @@ const positionTerms = {
 };
 export const positionTermsShape = record(positionTerms);
 /** A recovery question or answer; see recovery.ts. */
-export const positionShape = record({ ...positionTerms, signature });
+const positionShape = record({ ...positionTerms, signature });
 export type Position = Readonly<Of<typeof positionShape>>;
 
 export const MAX_COMMENT_BYTES = 1_000;
 const commentTerms = { proposal: documentId, operator: peer, wallUs: integer, text: text(MAX_COMMENT_BYTES) };
 export const commentTermsShape = record(commentTerms);
 /** A discussion comment, before or after the vote. It does not affect the outcome. */
-export const commentShape = record({ ...commentTerms, signature });
+const commentShape = record({ ...commentTerms, signature });
 export type Comment = Readonly<Of<typeof commentShape>>;
 
 /** A governance document. Exactly one field is set. */

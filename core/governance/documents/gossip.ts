@@ -83,11 +83,7 @@ function drawPeerBridges(step: GovernanceStep, isOwn: boolean): readonly Peer[] 
   return isOwn ? [] : step.drawPeeredBridges();
 }
 
-export function sendDocuments(
-  step: GovernanceStep,
-  to: Peer,
-  documents: readonly GovernanceDocument[],
-): void {
+function sendDocuments(step: GovernanceStep, to: Peer, documents: readonly GovernanceDocument[]): void {
   if (documents.length > 0) step.send(GOVERNANCE_GOSSIP, to, { documents });
 }
 

@@ -8,7 +8,7 @@ import { isCertainToPass } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
 
 /** Upper bound on the clock skew between correct nodes. */
-export const SKEW_US = 30_000_000;
+const SKEW_US = 30_000_000;
 export const FORGED = 'it is not signed by whom it names, or that one has no say';
 
 /** Validates a document against the current head of the log. Returns the error, or null. */

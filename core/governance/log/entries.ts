@@ -52,7 +52,7 @@ function isGenuine(pure: Pure, chain: Chain, proposal: Proposal): boolean {
 }
 
 /** Returns true if the author is an operator, a newly elected member, or a cluster's node making a declaration. */
-export function mayPropose(chain: Chain, proposal: Proposal): boolean {
+function mayPropose(chain: Chain, proposal: Proposal): boolean {
   const { author, changes } = proposal;
   if (chain.rules.seats.some(({ operator }) => operator === author)) return true;
   if (isDeclaration(chain, proposal)) return clusterOf(chain.rules, author) !== undefined;

@@ -75,7 +75,7 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
 }
 
 /** The generator of each kind of fault. */
-export const FAULT_GENERATORS: Readonly<Record<FaultKind, FaultGenerator>> = {
+const FAULT_GENERATORS: Readonly<Record<FaultKind, FaultGenerator>> = {
   ...LINK_FAULT_GENERATORS,
   ...NODE_FAULT_GENERATORS,
 };

@@ -22,7 +22,6 @@ export const REJECTED = 1;
 export const NO_QUORUM = 2;
 export const EXTENDED = 3;
 export const CHANGED_PARAMETER = 3;
-export const CHANGED_TRACK = 4;
 export const EXPORTED = 5;
 export const PEERED = 6;
 export const APPROVED = 7;

@@ -29,7 +29,7 @@ const everywhere = (about: string) =>
     .union([z.literal('all'), placesField(about)], { error: '"all", or clusters and regions' })
     .meta({ description: about });
 
-export const onLinks = {
+const onLinks = {
   between: listField('Selects the links between two sides, in both directions.', sideField('A side.'), 2)
     .max(2, { error: 'a list of two sides' })
     .optional(),

@@ -21,7 +21,7 @@ export interface Sides {
 }
 
 /** A constant, or evenly spaced quantiles of a piecewise linear distribution that is sampled for each envelope. */
-export type FixedOrDrawn = number | readonly number[];
+type FixedOrDrawn = number | readonly number[];
 
 export type ResolvedLinkFault =
   /** Drops all envelopes. */

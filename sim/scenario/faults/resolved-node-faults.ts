@@ -6,7 +6,7 @@ interface OnNodes extends Lasting {
 
 /** Points in a write at which a node can crash: before the sync, or after it but before the acknowledgement. */
 export const CRASH_POINTS = ['before-sync', 'before-ack'] as const;
-export type CrashPoint = (typeof CRASH_POINTS)[number];
+type CrashPoint = (typeof CRASH_POINTS)[number];
 
 /** A fault on nodes. When it ends, its effect is undone and stopped nodes boot, unless another fault keeps them down. */
 export type ResolvedNodeFault =

@@ -52,7 +52,7 @@ interface Timed {
   readonly atUs: number;
 }
 
-export interface PeeringTerms {
+interface PeeringTerms {
   readonly between: readonly [string, string];
   /** The models that each side exports, in the order of `between`. `*` means all models. */
   readonly exports: readonly [readonly string[], readonly string[]];

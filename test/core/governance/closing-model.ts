@@ -50,19 +50,9 @@ interface Answer {
   readonly known: readonly Said[];
 }
 
-export const ACTIONS = [
-  'hear',
-  'catch up',
-  'wait',
-  'ask',
-  'answer',
-  'crash',
-  'wipe',
-  'save',
-  'restore',
-] as const;
+const ACTIONS = ['hear', 'catch up', 'wait', 'ask', 'answer', 'crash', 'wipe', 'save', 'restore'] as const;
 /** What happens, to whom, and a number that says how: see `isIn`. */
-export type Action = readonly [(typeof ACTIONS)[number], number, number];
+type Action = readonly [(typeof ACTIONS)[number], number, number];
 
 export interface Play {
   readonly operators: number;
@@ -107,7 +97,7 @@ export function playsOf(sizes: readonly number[], length: number): fc.Arbitrary<
 }
 
 /** Operators 0, 1, … Each has a teller that keeps the rules, but the last few, who say whatever they like to whom they like. */
-export class Model {
+class Model {
   readonly tellers: Teller[];
   private readonly operators: number[];
   private readonly liars: number[];

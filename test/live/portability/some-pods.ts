@@ -30,7 +30,7 @@ import {
   type ResourceTree,
 } from '../../../live/portability/tree.ts';
 
-export const MADE_AT = '2026-01-31T12:00:00.000Z';
+const MADE_AT = '2026-01-31T12:00:00.000Z';
 export const POD_NUMBER = 7;
 
 /** Owners with keys, in a folder of their own. */
@@ -187,7 +187,7 @@ const segments = fc.oneof(
   fc.constantFrom('card', 'a', 'b.ttl', 'c.jsonld', 'd.nq', '__proto__', '1', 'manifest.json'),
   names.filter((name) => !['', '.', '..', 'watershed'].includes(name) && !/\.(acl|acr|meta)$/i.test(name)),
 );
-export const paths = fc.array(segments, { minLength: 1, maxLength: 4 }).map((parts) => parts.join('/'));
+const paths = fc.array(segments, { minLength: 1, maxLength: 4 }).map((parts) => parts.join('/'));
 
 /** IRIs elsewhere and in the pod, with whatever an IRI may have in it. */
 const iris = fc.oneof(
@@ -265,7 +265,7 @@ export async function treeOf(drawn: DrawnTree): Promise<ResourceTree> {
   return createTree(resources, containers);
 }
 
-export function canonicalOf(path: string, said: readonly BaseQuad[]): Promise<string> {
+function canonicalOf(path: string, said: readonly BaseQuad[]): Promise<string> {
   const graph = new GraphReader(path, iriOfPath(path));
   for (const triple of said) graph.add(triple);
   return graph.canonical();

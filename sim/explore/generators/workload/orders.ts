@@ -251,7 +251,7 @@ const hasAgents = ({ agents = [] }: ResolvedScenario, name: string): boolean =>
 const hasGateway = ({ nodes }: ResolvedScenario, name: string): boolean =>
   nodes.some(({ cluster, types }) => cluster === name && types.includes('gateway'));
 
-export const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
+const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   ...{ join, leave, set, peer, unpeer, remove, release, recall, setPolicy, withdrawConsents },
   pull: onModel('pull'),
   check: onModel('check'),

@@ -170,7 +170,7 @@ function hasSound(world: World, host: Machine, { id }: OwnedPod, hash: string): 
 }
 
 /** Returns the safe writes that were overwritten under a legal hold that is still in force (R6.1-5). */
-export function heldWrites({ policies, requests }: OwnedPod): PodRequest[] {
+function heldWrites({ policies, requests }: OwnedPod): PodRequest[] {
   const isHold = ({ document }: OwnedPolicy): boolean => document.terms.policy.retention.legalHold;
   const free = policies.findLastIndex((policy) => !isHold(policy));
   const sinceUs = policies[free + 1]?.inForceUs ?? Infinity;

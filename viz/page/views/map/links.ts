@@ -25,7 +25,7 @@ export const MAX_LINKS = 150;
 const LEAST_WIDTH = 0.8;
 const MOST_WIDTH = 5;
 
-export function linksOf(header: FrameHeader, layout: MapLayout): Link[] {
+function linksOf(header: FrameHeader, layout: MapLayout): Link[] {
   return linkStatesOf(header).map((state) => {
     const [a, b] = [layout.places[state.left], layout.places[state.right]];
     return { ...state, arc: arcBetween(a.x, a.y, b.x, b.y) };
