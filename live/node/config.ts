@@ -43,7 +43,7 @@ export interface LiveConfig {
   readonly journals?: JournalLimits;
 }
 
-const parametersShape = record(
+export const parametersShape = record(
   Object.fromEntries(Object.keys(PARAMETERS).map((key) => [key, integer])),
 ) as Shape<Parameters>;
 
