@@ -3,6 +3,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import type { Subscription, Tariff } from './documents.ts';
 import type { Ledger } from './state.ts';
 import { collectRecords, subscriptionAt, type Records } from './records.ts';
+import { isOperatorInOffice } from '../../trust/authority.ts';
 import { findTariff } from '../billing/tariffs.ts';
 
 const NO_RECORDS: Records = {
@@ -19,9 +20,9 @@ export function recordsOf({ features, config, pure }: Pick<Node, 'features' | 'c
   return ledger.records.records;
 }
 
-/** Returns true if the peer operates the cluster or this node, and so may read other people's records. */
-export function isOperator({ config, given }: Pick<Node, 'config' | 'given'>, peer: Peer): boolean {
-  return config.genesis.operators.includes(peer) || given.orderedBy.includes(peer);
+/** Returns true if the peer may read other people's records. Only the operators in office may. */
+export function isOperator({ config }: Pick<Node, 'config'>, peer: Peer): boolean {
+  return isOperatorInOffice(config, peer);
 }
 
 /** Returns the current tariff, or null if the cluster does not charge. */
