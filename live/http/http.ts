@@ -23,6 +23,7 @@ import { sendError, sendRefused } from './http-replies.ts';
 import { describeBodyError, jsonReader } from './json-body.ts';
 import { OPENAI_PATH, openAiRouter } from './openai/router.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { readinessOf } from '../node/readiness.ts';
 import { Metrics } from './metrics.ts';
 import { routePods } from './pods-http.ts';
 import type { PodRequests } from './pod-requests.ts';
@@ -107,10 +108,11 @@ export function createHttp(
 }
 
 function sendHealth(live: LiveNode, response: Response): void {
-  const phase = phaseOf(live.driver.node);
+  const { isReady, phase, reason } = readinessOf(live);
   // A node with a full disk still counts as ready, because it can serve reads.
   const disk = live.room.isFull ? { disk: 'full' } : {};
-  response.status(phase === 'ready' ? 200 : 503).json({ name: live.config.name, phase, ...disk });
+  const why = phase === 'isolated' ? { reason } : {};
+  response.status(isReady ? 200 : 503).json({ name: live.config.name, phase, ...why, ...disk });
 }
 
 /** A node is `outside`, and serves no requests, if it is not yet admitted, has left, or its admission has expired. */

@@ -84,6 +84,8 @@ export class LiveNode {
   /** The in-process operator console. */
   console: LocalUser | null = null;
   visitors: SignedClients | null = null;
+  /** True once the node refuses new work because it is about to stop. */
+  isDraining = false;
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;

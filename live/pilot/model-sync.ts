@@ -1,6 +1,6 @@
 /** Returns the model synchronisation API of a node in this process. */
 import { NodeModels } from '../../sim/conform/model-sync.ts';
-import type { LiveConsole } from './cluster-discovery.ts';
+import type { LiveConsole } from '../node/console.ts';
 
 export function modelSyncOf(console: LiveConsole): NodeModels {
   return new NodeModels(console);

@@ -108,7 +108,13 @@ export class NodeChild {
   }
 
   private stderrTail(): string {
-    const text = readFileSync(join(this.folder, 'stderr.log'), 'utf8').trim();
+    let text: string;
+    try {
+      text = readFileSync(join(this.folder, 'stderr.log'), 'utf8').trim();
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      return `its process ended, and its folder ${this.folder} is missing or unreadable (${code})`;
+    }
     return text === '' ? 'its process ended' : text.split('\n').slice(-12).join('\n');
   }
 }

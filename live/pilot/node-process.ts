@@ -4,41 +4,32 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  NOTE_EXPIRED,
-  NOTE_OUTCOME,
-  NOTE_POD_ABSENCE,
-  NOTE_POD_OVERRIDE,
-  NOTE_READY,
-  NOTES,
-  type Noted,
-} from '../../core/schema/kinds.ts';
+import { NOTE_OUTCOME, NOTE_READY, NOTES, type Noted } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
-import { certificateOf } from '../../core/membership/affiliation.ts';
-import { hasType } from '../../core/schema/manifest.ts';
 import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
 import type { StoryStep } from '../../sim/record/frame.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
 import { CONFIG_FILE, type LiveConfig } from '../node/config.ts';
-import { GatewayUser, type RequestOutcome } from '../http/gateway-user.ts';
-import { createHttp } from '../http/http.ts';
-import { nameOf, requestIdOf } from '../http/http-replies.ts';
-import { openUser } from '../base/identity.ts';
-import { LiveNode } from '../node/live-node.ts';
+import { createAdminApp } from '../host/admin-routes.ts';
+import { AdminError, listenAdmin } from '../host/admin-socket.ts';
+import { NodeRuntime } from '../host/runtime.ts';
+import type { RequestOutcome } from '../http/gateway-user.ts';
+import { nameOf } from '../http/http-replies.ts';
+import type { LiveNode } from '../node/live-node.ts';
 import { openLog } from '../base/log.ts';
 import { viewOf } from '../node/node-view.ts';
-import { PodRequests } from '../http/pod-requests.ts';
+import { readinessOf } from '../node/readiness.ts';
 import { DecisionReports } from './decision-reports.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 
 const REPORT_MS = 1_000;
 /** Messages about requests wait this long, so that the launcher wakes up once for many of them. */
 const BATCH_MS = 50;
-const DAY_MS = 24 * 3_600_000;
-/** A node warns daily when its admission expires within this many days. */
-const WARN_DAYS = 60;
+/** A booted node waits this long for another member, so that its health check passes once the launcher has started. */
+const JOIN_MS = 3_000;
 /** Exit codes from sysexits: EX_SOFTWARE and EX_CONFIG. */
 const EXIT_FAILED = 70;
 const EXIT_NOT_STARTED = 78;
@@ -49,7 +40,8 @@ if (folder === undefined || process.send === undefined)
 const config = JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')) as LiveConfig;
 const log = openLog(join(folder, 'node.log'), { pid: process.pid, node: config.name });
 let live: LiveNode | null = null;
-let user: GatewayUser | null = null;
+let runtime: NodeRuntime | null = null;
+let closeAdmin = (): void => undefined;
 let decided: DecisionReports | null = null;
 let isStopping = false;
 const batch: FromNode[] = [];
@@ -68,7 +60,7 @@ process.on('message', (message: ToNode) => {
   if (message.type === 'stop') void stop('stop requested', 0);
   else if (live !== null) {
     decided = new DecisionReports(live, message.startedWallUs);
-    live.start(message.addresses);
+    runtime?.start(message.addresses);
   }
 });
 process.on('uncaughtException', (error) => fail(error));
@@ -82,58 +74,35 @@ try {
 }
 
 async function open(path: string): Promise<void> {
-  let visitors: PodRequests | null = null;
-  live = await LiveNode.open(path, config, {
-    onNoted,
-    onFailed: fail,
-    onUnwritten: ({ message: reason }) => log.warn({ reason }, 'cannot write the journal; retrying later'),
-    onUnloadable: (model, reason) => log.warn({ model, reason }, 'cannot load a model; retrying'),
-    onPutBack: () => log.warn('the folder is a restored backup or a copy; rejoining as after an absence'),
-  });
-  if (hasType(live.driver.node.config.manifest, 'gateway')) {
-    const asking = (user = new GatewayUser(live, openUser(path), onEnded));
-    live.user = asking;
-    const { calls } = asking.owner;
-    const pending = (visitors = new PodRequests(live));
-    live.visitors = {
-      receive: (envelope) => pending.receive(envelope) || asking.hear(envelope) || calls.receive(envelope),
-      close: () => pending.close(),
-    };
+  runtime = await NodeRuntime.open(path, config, log, { onNoted, onEnded, onFailed: fail });
+  ({ live } = runtime);
+  const reopen = (): Promise<void> =>
+    Promise.reject(new AdminError('`watershed live` manages this node; change its scenario instead'));
+  try {
+    closeAdmin = await listenAdmin(
+      path,
+      createAdminApp({ folder: path, identity: live.identity, log, runtime, reopen }),
+    );
+  } catch (error) {
+    log.warn({ reason: (error as Error).message }, 'the node runs without an admin socket');
   }
-  live.handler = createHttp(live, user, visitors, (error) =>
-    log.error({ error: String((error as Error).stack) }, 'a request over HTTP failed'),
-  );
-  const { port } = live;
-  log.info({ port, bootCount: live.bootCount, provider: config.provider }, 'listening');
-  send({ type: 'listening', port });
+  send({ type: 'listening', port: live.port });
   setInterval(report, REPORT_MS).unref();
-  setInterval(warnOfExpiry, DAY_MS).unref();
 }
 
-function warnOfExpiry(): void {
-  const certificate = live === null ? null : certificateOf(live.driver.node);
-  if (certificate === null) return;
-  const days = Math.floor((certificate.untilWallUs / 1_000 - Date.now()) / DAY_MS);
-  if (days >= 0 && days < WARN_DAYS)
-    log.warn({ days }, 'the admission expires soon; the operators must renew it');
+async function reportReady(node: LiveNode): Promise<void> {
+  const endMs = performance.now() + JOIN_MS;
+  while (readinessOf(node).phase === 'isolated' && performance.now() < endMs) await sleep(BATCH_MS);
+  send({ type: 'ready' });
+  report();
 }
 
 function onNoted(envelope: Envelope, wallUs: number): void {
   const noted = envelope.body as Noted;
-  if (noted.note === NOTE_READY) {
-    log.info('ready');
-    warnOfExpiry();
-    send({ type: 'ready' });
-    report();
-  }
-  const liar = live?.liarIn(envelope) ?? null;
-  if (liar !== null) log.warn({ liar }, 'a peer sent invalid model data and will not be asked again');
-  if (noted.note === NOTE_EXPIRED && noted.chosen === envelope.from)
-    log.error('the admission has expired; the node is outside its cluster until the operators renew it');
-  if (noted.note === NOTE_POD_ABSENCE) log.warn({ status: 'watershed pod hosts' }, noted.why);
-  if (noted.note === NOTE_POD_OVERRIDE) log.warn({ operator: live?.ids.idOf(noted.chosen) }, noted.why);
-  if (live === null || noted.note > NOTE_OUTCOME) return;
+  if (live === null) return;
   const node = live;
+  if (noted.note === NOTE_READY) void reportReady(node);
+  if (noted.note > NOTE_OUTCOME) return;
   sendLater({
     type: 'note',
     request: `${node.ids.idOf(envelope.origin)}/${envelope.originBoot}/${envelope.n}`,
@@ -165,7 +134,6 @@ function onEnded(ending: RequestOutcome): void {
   const computedUs = answer?.computedUs ?? null;
   const story = { request, askedWallUs, endedWallUs, model, outcome, servedBy, server, detail };
   sendLater({ type: 'ended', story, priority, computedUs });
-  log.info({ request: requestIdOf(live, ending), model, outcome, servedBy, server }, 'request ended');
 }
 
 function report(): void {
@@ -178,12 +146,11 @@ function report(): void {
     lastSent.set(id, [sent, dropped]);
   }
   const { node } = live.driver;
-  live.room.look();
   send({
     type: 'report',
     state: node.phase === READY ? 'up' : 'starting',
     load: node.compute?.jobs.length ?? 0,
-    open: user?.openCount ?? 0,
+    open: runtime?.user?.openCount ?? 0,
     isDiskFull: live.room.isFull,
     view: viewOf(node, live.names),
     decisions: decided?.height ?? null,
@@ -220,7 +187,8 @@ async function stop(reason: string, exitCode: number): Promise<void> {
   setTimeout(() => process.exit(exitCode), 3_000).unref();
   log.info({ reason, steps: live?.driver.steps ?? 0 }, 'stopping');
   try {
-    await live?.stop();
+    closeAdmin();
+    await runtime?.stop();
     log.info('stopped');
   } finally {
     sendBatch();

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { READY } from '../../core/node/node-state.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { Caller } from '../../live/client/caller.ts';
-import { LiveConsole } from '../../live/pilot/cluster-discovery.ts';
+import { LiveConsole } from '../../live/node/console.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../../live/devices/embedding-model.ts';
 import { packModel } from '../../live/models/model-files.ts';
 import { layOut, PUBLISHER_FOLDER, type PreparedNode } from '../../live/pilot/layout.ts';

@@ -1,0 +1,21 @@
+import type { Logger } from 'pino';
+import type { Identity } from '../base/identity.ts';
+import { AdminError } from './admin-socket.ts';
+import type { NodeRuntime } from './runtime.ts';
+
+/** The process that runs a node, as the routes of the admin socket see it. */
+export interface AdminHost {
+  readonly folder: string;
+  readonly identity: Identity;
+  readonly log: Logger;
+  /** Null while the node has no signed documents. */
+  readonly runtime: NodeRuntime | null;
+  /** Reads node.yaml and documents.json again, and boots the core anew in the same process. */
+  reopen(): Promise<void>;
+}
+
+/** Returns the running node. Throws AdminError if the node has no cluster yet. */
+export function runtimeOf({ runtime, folder }: AdminHost): NodeRuntime {
+  if (runtime !== null) return runtime;
+  throw new AdminError(`the node belongs to no cluster yet; run: watershed node join ${folder} INVITATION`);
+}

@@ -1,0 +1,23 @@
+/** The routes of the admin socket. Only the owner of the node's folder can reach them, so they need no further authentication. */
+import express, { type ErrorRequestHandler, type Express } from 'express';
+import { AdminError } from './admin-socket.ts';
+import type { AdminHost } from './admin-host.ts';
+
+export function createAdminApp(host: AdminHost): Express {
+  const app = express();
+  app.use(express.json({ limit: '4mb' }));
+  app.use(({ method, path }) => {
+    throw new AdminError(`the running node does not know ${method} ${path}; restart it with this release`);
+  });
+  app.use(handleError(host));
+  return app;
+}
+
+function handleError({ log }: AdminHost): ErrorRequestHandler {
+  return (error: Error & { status?: number }, _request, response, next) => {
+    const status = error instanceof AdminError ? 409 : (error.status ?? 500);
+    if (status >= 500) log.error({ error: String(error.stack) }, 'a command on the admin socket failed');
+    if (response.headersSent) next(error);
+    else response.status(status).json({ error: error.message });
+  };
+}

@@ -1,0 +1,103 @@
+/**
+ * The admin socket: HTTP over a Unix socket in the node's folder, which only the folder's owner can open. On Windows the file
+ * holds the random name of a named pipe instead.
+ */
+import { randomBytes } from 'node:crypto';
+import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { createServer, request, type IncomingMessage, type RequestListener } from 'node:http';
+import { join, relative, resolve } from 'node:path';
+import { json } from 'node:stream/consumers';
+
+export const ADMIN_SOCKET = 'admin.sock';
+/** The longest socket path that Linux, macOS and the BSDs all accept. Node silently truncates longer ones. */
+const MAX_PATH_BYTES = 103;
+const CALL_MS = 30_000;
+const IS_WINDOWS = process.platform === 'win32';
+
+/** A command to a node failed. The message names the cause and the remedy. */
+export class AdminError extends Error {
+  override readonly name: string = 'AdminError';
+}
+
+export class NodeNotRunning extends AdminError {
+  override readonly name = 'NodeNotRunning';
+
+  constructor(folder: string) {
+    super(`no node is running in ${folder}; start it with: watershed node start ${folder}`);
+  }
+}
+
+/** Serves `handler` on the folder's admin socket, and returns a function that closes it. The caller must hold the folder's lock. */
+export async function listenAdmin(folder: string, handler: RequestListener): Promise<() => void> {
+  const file = join(folder, ADMIN_SOCKET);
+  rmSync(file, { force: true });
+  if (IS_WINDOWS) writeFileSync(file, `\\\\.\\pipe\\watershed-${randomBytes(16).toString('hex')}`);
+  const { path, release } = locate(folder);
+  const server = createServer(handler);
+  // `listen` creates the socket synchronously, so there is no moment at which others could open it.
+  const mask = process.umask(0o077);
+  try {
+    server.listen(path);
+  } finally {
+    process.umask(mask);
+  }
+  await once(server, 'listening').catch((error: unknown) => {
+    release();
+    throw error;
+  });
+  return () => {
+    server.close();
+    server.closeAllConnections();
+    release();
+    rmSync(file, { force: true });
+  };
+}
+
+/** Sends a JSON request to the node in a folder and returns its JSON reply. Throws NodeNotRunning or another AdminError. */
+export async function callAdmin<T>(
+  folder: string,
+  method: 'GET' | 'POST',
+  route: string,
+  body?: unknown,
+  waitMs = CALL_MS,
+): Promise<T> {
+  const signal = AbortSignal.timeout(waitMs);
+  let release = (): void => undefined;
+  try {
+    const socket = locate(folder);
+    ({ release } = socket);
+    const headers = { 'content-type': 'application/json' };
+    const sent = request({ socketPath: socket.path, method, path: route, headers, signal, agent: false });
+    sent.end(body === undefined ? undefined : JSON.stringify(body));
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    const reply = await json(response);
+    if (response.statusCode! >= 400) throw new AdminError((reply as { error: string }).error);
+    return reply as T;
+  } catch (error) {
+    if (error instanceof AdminError) throw error;
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ECONNREFUSED') throw new NodeNotRunning(folder);
+    if (code === 'EACCES')
+      throw new AdminError(`${folder} belongs to another user; run this command as the node's user`);
+    const cause = signal.aborted ? `did not reply within ${waitMs / 1_000} s` : `did not reply (${message})`;
+    throw new AdminError(`the node in ${folder} ${cause}; check its log`);
+  } finally {
+    release();
+  }
+}
+
+/** Returns a name of the socket that is short enough for the system. It is valid until `release` is called. */
+function locate(folder: string): { path: string; release: () => void } {
+  const file = resolve(folder, ADMIN_SOCKET);
+  const release = (): void => undefined;
+  if (IS_WINDOWS) return { path: readFileSync(file, 'utf8'), release };
+  if (Buffer.byteLength(file) <= MAX_PATH_BYTES) return { path: file, release };
+  if (process.platform === 'linux') {
+    const handle = openSync(folder, 'r');
+    return { path: `/proc/self/fd/${handle}/${ADMIN_SOCKET}`, release: () => closeSync(handle) };
+  }
+  const path = `./${relative('.', file)}`;
+  if (Buffer.byteLength(path) <= MAX_PATH_BYTES) return { path, release };
+  throw new AdminError(`the path of ${folder} is too long for a socket; run the command inside that folder`);
+}

@@ -1,0 +1,58 @@
+/** Logs changes of a node's readiness, and warns daily about documents that expire soon. */
+import type { Logger } from 'pino';
+import type { LiveNode } from '../node/live-node.ts';
+import { describeReach, readinessOf } from '../node/readiness.ts';
+import { DAY_MS, daysLeft, expiriesOf, WARN_DAYS } from './expiry.ts';
+
+const CHECK_MS = 1_000;
+/** Every node is alone for a moment after it boots, which deserves no warning. */
+const JOIN_MS = 3_000;
+
+export class HealthLog {
+  private readonly live: LiveNode;
+  private readonly log: Logger;
+  private timer: NodeJS.Timeout | undefined;
+  private startedMs = 0;
+  private warnedMs = -Infinity;
+  private last = '';
+
+  constructor(live: LiveNode, log: Logger) {
+    this.live = live;
+    this.log = log;
+  }
+
+  start(): void {
+    this.startedMs = performance.now();
+    this.timer ??= setInterval(() => this.check(), CHECK_MS).unref();
+    this.check();
+  }
+
+  close(): void {
+    clearInterval(this.timer);
+  }
+
+  private check(): void {
+    this.live.room.look();
+    this.logReadiness();
+    if (performance.now() - this.warnedMs < DAY_MS) return;
+    this.warnedMs = performance.now();
+    for (const expiry of expiriesOf(this.live.driver.node)) {
+      const days = daysLeft(expiry);
+      if (days >= 0 && days < WARN_DAYS)
+        this.log.warn({ days }, `${expiry.what} expires soon; ${expiry.remedy}`);
+    }
+  }
+
+  private logReadiness(): void {
+    const readiness = readinessOf(this.live);
+    const { phase, reason, unreached } = readiness;
+    if (phase === 'draining') return;
+    if (phase === 'isolated' && performance.now() - this.startedMs < JOIN_MS) return;
+    const state = reason ?? describeReach(readiness);
+    if (state === this.last) return;
+    this.last = state;
+    if (reason !== null) this.log.warn(`not ready: ${reason}`);
+    else if (unreached.length > 0) this.log.warn(`ready, with ${state}`);
+    else this.log.info({ members: readiness.members.alive }, 'ready');
+  }
+}

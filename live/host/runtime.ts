@@ -1,0 +1,175 @@
+/**
+ * A running node with everything around its core: the gateway's user, the HTTP routes, the console and the log. Both
+ * `watershed node start` and the processes of `watershed live` run a node through this class.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import {
+  NOTE_EXPIRED,
+  NOTE_POD_ABSENCE,
+  NOTE_POD_OVERRIDE,
+  NOTE_READY,
+  type Noted,
+} from '../../core/schema/kinds.ts';
+import { hasType } from '../../core/schema/manifest.ts';
+import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
+import { openUser } from '../base/identity.ts';
+import { GatewayUser, type RequestOutcome } from '../http/gateway-user.ts';
+import { nameOf, requestIdOf } from '../http/http-replies.ts';
+import { createHttp } from '../http/http.ts';
+import { PodRequests } from '../http/pod-requests.ts';
+import type { LiveConfig } from '../node/config.ts';
+import { LiveConsole } from '../node/console.ts';
+import { LiveNode } from '../node/live-node.ts';
+import { HealthLog } from './health-log.ts';
+
+const DRAIN_POLL_MS = 50;
+
+export interface RuntimeEvents {
+  /** Called when the node has stopped on an error. The process should exit. */
+  onFailed(error: Error): void;
+  onNoted?(envelope: Envelope, wallUs: number): void;
+  /** Called when a request through this gateway has ended. */
+  onEnded?(outcome: RequestOutcome): void;
+}
+
+/** A further port of the node, which lives as long as the runtime. */
+export interface Listener {
+  close(): void | Promise<void>;
+  /** Called on SIGHUP with the configuration as it now stands in node.yaml. If it throws, the error is logged. */
+  reload?(config: LiveConfig): void | Promise<void>;
+}
+
+export class NodeRuntime {
+  readonly live: LiveNode;
+  readonly log: Logger;
+  readonly console: LiveConsole;
+  /** Null except on a gateway. */
+  readonly user: GatewayUser | null = null;
+  readonly visitors: PodRequests | null = null;
+  /** Resolves when the core has booted and accepts commands. */
+  readonly booted: Promise<void>;
+  private readonly events: RuntimeEvents;
+  private readonly listeners: Listener[] = [];
+  private readonly health: HealthLog;
+  private onBooted = (): void => undefined;
+
+  /** Opens the node's devices and ports without booting it. Rejects as `LiveNode.open` does. */
+  static async open(
+    folder: string,
+    config: LiveConfig,
+    log: Logger,
+    events: RuntimeEvents,
+  ): Promise<NodeRuntime> {
+    const live = await LiveNode.open(folder, config, {
+      // The core notes nothing before `start`, when `runtime` exists.
+      onNoted: (envelope, wallUs) => runtime.onNoted(envelope, wallUs),
+      onFailed: (error) => events.onFailed(error),
+      onUnwritten: ({ message: reason }) => log.warn({ reason }, 'cannot write the journal; retrying later'),
+      onUnloadable: (model, reason) => log.warn({ model, reason }, 'cannot load a model; retrying'),
+      onPutBack: () => log.warn('the folder is a restored backup or a copy; rejoining as after an absence'),
+    });
+    const runtime: NodeRuntime = new NodeRuntime(live, log, events);
+    try {
+      await runtime.listen();
+    } catch (error) {
+      await runtime.stop();
+      throw error;
+    }
+    return runtime;
+  }
+
+  private constructor(live: LiveNode, log: Logger, events: RuntimeEvents) {
+    this.live = live;
+    this.log = log;
+    this.events = events;
+    this.console = new LiveConsole(live);
+    this.health = new HealthLog(live, log);
+    this.booted = new Promise((resolve) => (this.onBooted = resolve));
+    if (!hasType(live.driver.node.config.manifest, 'gateway')) return;
+    const user = new GatewayUser(live, openUser(live.folder), (outcome) => this.onEnded(outcome));
+    const visitors = new PodRequests(live);
+    this.user = live.user = user;
+    this.visitors = visitors;
+    live.visitors = {
+      receive: (envelope) =>
+        visitors.receive(envelope) || user.hear(envelope) || user.owner.calls.receive(envelope),
+      close: () => visitors.close(),
+    };
+  }
+
+  /** Installs the HTTP routes and opens the further listeners. */
+  private async listen(): Promise<void> {
+    const { live, log } = this;
+    const onFault = (error: unknown): void =>
+      log.error({ error: String((error as Error).stack) }, 'a request over HTTP failed');
+    live.handler = createHttp(live, this.user, this.visitors, onFault);
+    log.info({ port: live.port, bootCount: live.bootCount, provider: live.config.provider }, 'listening');
+  }
+
+  addListener(listener: Listener): void {
+    this.listeners.push(listener);
+  }
+
+  /** Boots the node. `addresses` gives URLs by node id, in addition to those of the configured seeds. */
+  start(addresses: Readonly<Record<string, string>> = {}): void {
+    this.live.start(addresses);
+  }
+
+  async reload(config: LiveConfig): Promise<void> {
+    for (const listener of this.listeners) {
+      try {
+        await listener.reload?.(config);
+      } catch (error) {
+        this.log.error({ reason: (error as Error).message }, 'a listener keeps its previous settings');
+      }
+    }
+  }
+
+  /** Refuses new work and waits for the open work. Resolves to the number of requests that were still open at the deadline. */
+  async drain(withinMs: number, signal?: AbortSignal): Promise<number> {
+    this.live.isDraining = true;
+    const endMs = performance.now() + withinMs;
+    while (this.openCount > 0 && performance.now() < endMs && signal?.aborted !== true)
+      await sleep(DRAIN_POLL_MS);
+    return this.openCount;
+  }
+
+  async stop(): Promise<void> {
+    this.health.close();
+    await this.live.stop();
+    for (const listener of this.listeners.splice(0)) await listener.close();
+  }
+
+  private get openCount(): number {
+    return (this.user?.openCount ?? 0) + (this.live.driver.node.compute?.jobs.length ?? 0);
+  }
+
+  private onNoted(envelope: Envelope, wallUs: number): void {
+    const { live, log } = this;
+    const noted = envelope.body as Noted;
+    if (noted.note === NOTE_READY) {
+      this.health.start();
+      this.onBooted();
+    }
+    const liar = live.liarIn(envelope);
+    if (liar !== null) log.warn({ liar }, 'a peer sent invalid model data and will not be asked again');
+    if (noted.note === NOTE_EXPIRED && noted.chosen === envelope.from)
+      log.error('the admission has expired; the node is outside its cluster until the operators renew it');
+    if (noted.note === NOTE_POD_ABSENCE) log.warn({ status: 'watershed pod hosts' }, noted.why);
+    if (noted.note === NOTE_POD_OVERRIDE) log.warn({ operator: live.ids.idOf(noted.chosen) }, noted.why);
+    this.events.onNoted?.(envelope, wallUs);
+  }
+
+  private onEnded(ending: RequestOutcome): void {
+    const { live } = this;
+    const { question, answer, code } = ending;
+    const servedBy = answer === null ? null : STAGES[answer.stage]!;
+    const server = answer === null ? null : nameOf(live, answer.servedBy);
+    const request = requestIdOf(live, ending);
+    const outcome = ERROR_CODES[code]!;
+    this.log.info({ request, model: question.model, outcome, servedBy, server }, 'request ended');
+    this.events.onEnded?.(ending);
+  }
+}
