@@ -1,19 +1,56 @@
+/** Checks of a request's origin, which HTTP routes and WebSockets share. */
 import type { IncomingMessage } from 'node:http';
+
+type Arrival = Pick<IncomingMessage, 'headers' | 'socket'>;
+
+/** The names under which a listener is reached. */
+export interface Site {
+  /** Null accepts any Host header. That is safe on the peer port, to which browsers cannot connect. */
+  readonly names: readonly string[] | null;
+  /** True behind a declared reverse proxy, which may rewrite the Host header. */
+  readonly isProxied?: boolean;
+  /** The setting that lists the names, for error messages. */
+  readonly setting?: string;
+}
+
+const FORWARDING_HEADER = /^(forwarded|via|x-real-ip|x-forwarded-.*)$/;
 
 export function isLoopback(address: string | undefined): boolean {
   return address !== undefined && /^(::1$|(::ffff:)?127\.)/.test(address);
 }
 
+/** Returns true if the request comes from this machine, and no proxy says that it has forwarded it. */
+export function isDirectlyLocal({ headers, socket }: Arrival): boolean {
+  return isLoopback(socket.remoteAddress) && !Object.keys(headers).some((name) => FORWARDING_HEADER.test(name));
+}
+
+/** Like the Host check of `findSiteFault`, but clients on other machines may use any name. */
+export function isHostAllowed({ headers: { host }, socket }: Arrival, known: readonly string[]): boolean {
+  return !isLoopback(socket.remoteAddress) || isOwnHost(host, known);
+}
+
+/** Returns the reason for refusing a cross-site or DNS-rebinding request from a browser, or null. */
+export function findSiteFault(
+  { headers: { origin, host } }: Pick<Arrival, 'headers'>,
+  { names, isProxied = false, setting }: Site,
+): string | null {
+  if (origin !== undefined) {
+    const from = URL.canParse(origin) ? new URL(origin) : null;
+    const isPublicName = isProxied && from?.protocol === 'https:' && names?.includes(from.host) === true;
+    if (from === null || (from.host !== host && !isPublicName)) return 'cross-origin requests are not allowed';
+  }
+  if (names === null || isOwnHost(host, names)) return null;
+  const remedy = setting === undefined ? '' : `, or add the name to ${setting}`;
+  return `the Host header ${String(host)} is not allowed; use the address of the node${remedy}`;
+}
+
 /**
- * Guards against DNS rebinding: a local client's Host header must be an IP address, `localhost` or a known name.
- * Otherwise any website could point its name at this machine and send same-origin requests from a local browser.
+ * Guards against DNS rebinding: the Host header must be an IP address, `localhost` or a known name. Otherwise any website
+ * could point its name at this machine and send same-origin requests from a browser.
  */
-export function isHostAllowed(
-  { headers: { host }, socket }: Pick<IncomingMessage, 'headers' | 'socket'>,
-  known: readonly string[],
-): boolean {
-  // Remote clients may use any name for this machine. Browsers always send a Host header.
-  if (!isLoopback(socket.remoteAddress) || host === undefined || host === '') return true;
+function isOwnHost(host: string | undefined, known: readonly string[]): boolean {
+  // Browsers always send a Host header.
+  if (host === undefined || host === '') return true;
   if (!URL.canParse(`http://${host}`)) return false;
   const { hostname } = new URL(`http://${host}`);
   const isAddress = hostname.startsWith('[') || /^\d+(\.\d+){3}$/.test(hostname);

@@ -19,6 +19,7 @@ import { GatewayUser, type RequestOutcome } from '../http/gateway-user.ts';
 import { nameOf, requestIdOf } from '../http/http-replies.ts';
 import { createHttp } from '../http/http.ts';
 import { PodRequests } from '../http/pod-requests.ts';
+import { UserListener } from '../http/user-listener.ts';
 import type { LiveConfig } from '../node/config.ts';
 import { LiveConsole } from '../node/console.ts';
 import { LiveNode } from '../node/live-node.ts';
@@ -48,6 +49,8 @@ export class NodeRuntime {
   /** Null except on a gateway. */
   readonly user: GatewayUser | null = null;
   readonly visitors: PodRequests | null = null;
+  /** The user port, if the node has one. */
+  users: UserListener | null = null;
   /** Resolves when the core has booted and accepts commands. */
   readonly booted: Promise<void>;
   private readonly events: RuntimeEvents;
@@ -106,6 +109,9 @@ export class NodeRuntime {
       log.error({ error: String((error as Error).stack) }, 'a request over HTTP failed');
     live.handler = createHttp(live, this.user, this.visitors, onFault);
     log.info({ port: live.port, bootCount: live.bootCount, provider: live.config.provider }, 'listening');
+    if (live.config.users === undefined) return;
+    this.users = await UserListener.open(live, live.config.users, log);
+    this.addListener(this.users);
   }
 
   addListener(listener: Listener): void {

@@ -7,7 +7,7 @@ import type { AgentOwner } from './agent-owner.ts';
 import { readAgentRequest } from './agent-request.ts';
 import type { SignedAgents } from './signed-agents.ts';
 import { nameOf, readKey, sendError, sendKeyReused, sendRefused } from './http-replies.ts';
-import { isLoopback } from '../base/host-check.ts';
+import { isDirectlyLocal } from '../base/host-check.ts';
 import { decodeResult, payloadType } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readDocument, sendUnsigned, sendRequestError, type Authenticator } from './authenticator.ts';
@@ -74,11 +74,11 @@ function isSigned(request: Request): boolean {
 }
 
 /** Unsigned requests act as the gateway's own user, so they must be local. Otherwise anyone could control its agents. */
-function mayActUnsigned({ socket }: Request, response: Response): boolean {
-  if (isLoopback(socket.remoteAddress)) return true;
+function mayActUnsigned(request: Request, response: Response): boolean {
+  if (isDirectlyLocal(request)) return true;
   sendUnsigned(
     response,
-    'agent requests from another machine must be signed: Authorization: Watershed key=…',
+    'agent requests from another machine or through a proxy must be signed: Authorization: Watershed key=…',
   );
   return false;
 }

@@ -27,6 +27,11 @@ export interface SignedPodCall extends SignedCall {
   readonly pod: string;
 }
 
+/** A valid signature and the text that it covers. */
+interface VerifiedText extends Authorization {
+  readonly text: string;
+}
+
 export const BODY_MISMATCH = 'the body does not match the signed hash';
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 60_000;
@@ -34,6 +39,9 @@ const MAX_WAIT_MS = 60_000;
 export class Authenticator {
   private readonly live: LiveNode;
   private heard: ReplayGuard | null = null;
+  /** The guard and a route both authenticate a request. These caches keep the second time from counting as a replay. */
+  private readonly verified = new WeakMap<Request, VerifiedText>();
+  private readonly admitted = new WeakMap<Request, SignedCall>();
 
   constructor(live: LiveNode) {
     this.live = live;
@@ -53,20 +61,25 @@ export class Authenticator {
 
   /** Authenticates a request. Returns null after sending an error response. */
   admitPerson(request: Request, response: Response): SignedCall | null {
-    const authorization = readAuthorization(request.get('Authorization'));
-    if (authorization === null) {
-      sendUnsigned(response, 'this request must be signed: Authorization: Watershed key=…');
-      return null;
-    }
+    const known = this.admitted.get(request);
+    if (known !== undefined) return known;
     const key = readKey(request, response);
     if (key === undefined) return null;
     try {
-      this.check(request, authorization, key);
-      return this.signedCallOf(request, authorization, key);
+      const verified = this.verify(request);
+      this.checkReplay(request, verified, key);
+      const call = this.signedCallOf(request, verified, key);
+      this.admitted.set(request, call);
+      return call;
     } catch (error) {
       sendRequestError(this.live, response, null, error);
       return null;
     }
+  }
+
+  /** Returns the id of the key that signed the request, without recording anything about it. Throws SignatureError. */
+  signerOf(request: Request): string {
+    return idOfPublicKey(this.verify(request).publicKey);
   }
 
   private podOf(request: Request): Pick<SignedPodCall, 'owner' | 'number' | 'pod'> {
@@ -91,24 +104,32 @@ export class Authenticator {
     return { person, key, waitMs, bodyHash };
   }
 
-  /** Throws Unsigned or Refusal unless the signature is valid, current and not a replay. */
-  private check(
-    request: Request,
-    { publicKey, untilMs, bodyHash, signature }: Authorization,
-    key: string | null,
-  ): void {
-    const nowMs = Date.now();
-    const late = findTimeFault(untilMs, nowMs);
+  /** Throws SignatureError unless the signature is valid and current. */
+  private verify(request: Request): VerifiedText {
+    const known = this.verified.get(request);
+    if (known !== undefined) return known;
+    const authorization = readAuthorization(request.get('Authorization'));
+    if (authorization === null)
+      throw new SignatureError('this request must be signed: Authorization: Watershed key=…');
+    const { publicKey, untilMs, bodyHash, signature } = authorization;
+    const late = findTimeFault(untilMs, Date.now());
     if (late !== null) throw new SignatureError(late);
     const { method, originalUrl: target } = request;
     const gateway = this.live.identity.id;
-    const text = textOf({ method, target, gateway, key: key ?? '', untilMs, bodyHash });
+    const text = textOf({ method, target, gateway, key: request.get('Idempotency-Key') ?? '', untilMs, bodyHash });
     if (!this.live.ids.verifyRequest(publicKey, text, Buffer.from(signature, 'base64url')))
       throw new SignatureError(`the signature does not match this request to ${this.live.config.name}`);
+    const verified = { ...authorization, text };
+    this.verified.set(request, verified);
+    return verified;
+  }
+
+  /** Throws SignatureError or Refusal unless the request is new. */
+  private checkReplay({ method }: Request, { publicKey, text, untilMs }: VerifiedText, key: string | null): void {
     // A write with an idempotency key is safe to replay.
     if (key !== null && method !== 'GET' && method !== 'HEAD') return;
     this.heard ??= new ReplayGuard(this.live.folder);
-    const hearing = this.heard.take(hashBytes(`${publicKey}\n${text}`), untilMs, nowMs);
+    const hearing = this.heard.take(hashBytes(`${publicKey}\n${text}`), untilMs, Date.now());
     if (hearing === 'heard') throw new SignatureError('this request is a replay: sign it again');
     if (hearing === 'full')
       throw new Refusal(OVERLOADED, 'too many signed requests: sign it again and retry later');

@@ -1,17 +1,15 @@
 /**
- * A live node's HTTP API. This file installs the site and overload guards, and mounts the routes from the `*-http.ts`
+ * A live node's HTTP API. This file installs the access and overload guards, and mounts the routes from the `*-http.ts`
  * files and `openai/`. Routes validate a request, authenticate it with `Authenticator`, and pass it to the core as an
  * envelope.
  */
-import { hostname } from 'node:os';
-import express, { type ErrorRequestHandler, type Express, type Request, type Response } from 'express';
+import express, { type ErrorRequestHandler, type Express, type Response } from 'express';
 import { isStarted } from '../../core/membership/members.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
 import { loadOf } from '../../core/inference/load.ts';
 import { OVERLOADED } from '../../core/schema/outcomes.ts';
 import { effectiveTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { isHostAllowed } from '../base/host-check.ts';
 import { routeAccounts } from './accounts-http.ts';
 import { SignedAgents } from './signed-agents.ts';
 import { routeAgents } from './agents-http.ts';
@@ -19,6 +17,7 @@ import { Bookkeeper } from './bookkeeper.ts';
 import { routeContents } from './contents-http.ts';
 import { routeDecisions } from './decisions-http.ts';
 import type { GatewayUser } from './gateway-user.ts';
+import { callerOf, createGuard, isGuarded } from './guard.ts';
 import { sendError, sendRefused } from './http-replies.ts';
 import { describeBodyError, jsonReader } from './json-body.ts';
 import { OPENAI_PATH, openAiRouter } from './openai/router.ts';
@@ -61,26 +60,26 @@ export function createHttp(
   live.http.once('close', () => open.close());
   const bookkeeper = new Bookkeeper(live);
   const metrics = new Metrics(live, user, visitors, open, bookkeeper);
-  const findSiteFault = siteCheck([hostname(), ...ownNameOf(live)]);
-  app.use(OPENAI_PATH, openAiRouter(live, { user, metrics, open, findSiteFault, onFault }));
-  app.use((request, response, next) => {
-    const fault = findSiteFault(request);
-    if (fault === null) next();
-    else sendError(response, 403, 'OTHER_SITE', fault);
-  });
+  const authenticator = new Authenticator(live);
+  app.use(createGuard(live, authenticator));
+  app.use(OPENAI_PATH, openAiRouter(live, { user, metrics, open, onFault }));
   app.use(
     ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods'],
     open.guard((response) => sendRefused(live, response, OVERLOADED, BUSY, {})),
   );
-  app.get('/v1/health', (_request, response) => sendHealth(live, response));
-  app.get('/v1/node', (_request, response) => void response.json(describeNode(live)));
+  app.get('/v1/health', (request, response) =>
+    sendHealth(live, response, !isGuarded(live, request) || callerOf(request) !== undefined),
+  );
+  app.get('/v1/node', (request, response) => {
+    const isStranger = isGuarded(live, request) && callerOf(request) === undefined;
+    response.json(isStranger ? describeIdentity(live) : describeNode(live));
+  });
   app.get('/metrics', async (_request, response) => {
     response.type(metrics.contentType).send(await metrics.read());
   });
   routeContents(app, live);
   routeModels(app, live);
   routeDecisions(app, live);
-  const authenticator = new Authenticator(live);
   routeSettlements(app, live, authenticator);
   if (user !== null) {
     routeAsk(app, live, { user, metrics, authenticator, readBody: readJson });
@@ -107,17 +106,25 @@ export function createHttp(
   return app;
 }
 
-function sendHealth(live: LiveNode, response: Response): void {
+/** @param mayExplain false for strangers, because the reason lists the addresses of members */
+function sendHealth(live: LiveNode, response: Response, mayExplain: boolean): void {
   const { isReady, phase, reason } = readinessOf(live);
   // A node with a full disk still counts as ready, because it can serve reads.
   const disk = live.room.isFull ? { disk: 'full' } : {};
-  const why = phase === 'isolated' ? { reason } : {};
+  const why = phase === 'isolated' && mayExplain ? { reason } : {};
   response.status(isReady ? 200 : 503).json({ name: live.config.name, phase, ...why, ...disk });
 }
 
 /** A node is `outside`, and serves no requests, if it is not yet admitted, has left, or its admission has expired. */
 function phaseOf(node: Node): (typeof PHASES)[number] | 'outside' {
   return node.phase === READY && !isStarted(node) ? 'outside' : PHASES[node.phase]!;
+}
+
+/** Returns as much of the description as a client needs to sign a request. */
+function describeIdentity({ config, driver: { node }, identity, bootNumber }: LiveNode): unknown {
+  const { cluster, region, types } = node.config.manifest;
+  const manifest = { id: identity.id, cluster, region, types };
+  return { name: config.name, phase: phaseOf(node), bootNumber, manifest };
 }
 
 function describeNode(live: LiveNode): unknown {
@@ -137,24 +144,6 @@ function describeNode(live: LiveNode): unknown {
     load: loadOf(node, now),
     pods: countPods(node, live.names),
   };
-}
-
-/** Rejects cross-site and DNS-rebinding requests from a browser. */
-function siteCheck(names: readonly string[]): (request: Request) => string | null {
-  return (request) => {
-    const { origin, host } = request.headers;
-    const isOfSite = origin === undefined || (URL.canParse(origin) && new URL(origin).host === host);
-    if (!isOfSite) return 'cross-origin requests are not allowed';
-    return isHostAllowed(request, names)
-      ? null
-      : `the Host header ${String(host)} is not allowed; use the address of the node`;
-  };
-}
-
-/** Returns the host name in the node's configured address. */
-function ownNameOf({ driver }: LiveNode): string[] {
-  const { address } = driver.node.config;
-  return URL.canParse(address) ? [new URL(address).hostname] : [];
 }
 
 /** Handles body parser errors. Internal errors go to `onFault`, and their details are hidden from the client. */

@@ -23,6 +23,7 @@ import {
   type FramePosition,
   type OutgoingFrame,
 } from '../base/frames.ts';
+import { findSiteFault, type Site } from '../base/host-check.ts';
 import {
   idOfPublicKey,
   PeerTableFull,
@@ -52,6 +53,8 @@ export interface SentCount {
 
 export interface TransportOptions {
   readonly http: HttpServer;
+  /** The names that a WebSocket request may use. By default only addresses and `localhost`. */
+  readonly site?: Site;
   readonly identity: Identity;
   readonly ids: LiveIds;
   readonly contents: Contents;
@@ -104,6 +107,10 @@ export class Transport {
     this.carrier = new ContentTransfer(options.contents);
     this.server = new Server(options.http, {
       serveClient: false,
+      allowRequest: (request, decide) => {
+        const fault = findSiteFault(request, options.site ?? { names: [] });
+        decide(fault, fault === null);
+      },
       transports: ['websocket'],
       maxHttpBufferSize: MAX_FRAME_BYTES,
       perMessageDeflate: false,

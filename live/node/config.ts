@@ -18,6 +18,7 @@ import type { RosterEntry } from '../base/identity.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
 import type { JournalLimits } from '../devices/journal-ring.ts';
 import { fieldsOf, fromJson, JsonError, toJson } from '../base/json-shape.ts';
+import type { UsersConfig } from './users-config.ts';
 
 export const CONFIG_FILE = 'config.json';
 
@@ -28,6 +29,8 @@ export interface LiveConfig {
   readonly host: string;
   /** 0 selects any free port. */
   readonly port: number;
+  /** Makes `host` and `port` a listener for other nodes only, with mutual TLS. */
+  readonly tls?: true;
   readonly provider: Provider;
   /** The files of the models that this node runs. */
   readonly models: readonly ModelFile[];
@@ -39,6 +42,8 @@ export interface LiveConfig {
   readonly roster: readonly RosterEntry[];
   /** NodeConfig with ids in place of peers. */
   readonly node: unknown;
+  /** The port for people and operators. */
+  readonly users?: UsersConfig;
   /** Defaults to `JOURNAL_LIMITS`. */
   readonly journals?: JournalLimits;
 }

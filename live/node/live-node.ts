@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type RequestListener, type Server as HttpServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addressOf } from '../../core/membership/members.ts';
@@ -19,6 +20,7 @@ import type { Device } from '../devices/device.ts';
 import { Disk, recordBoot } from '../devices/disk.ts';
 import { Driver } from './driver.ts';
 import { LiveIds, namesOf, openIdentity, signHash, type Identity } from '../base/identity.ts';
+import type { Site } from '../base/host-check.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 import { JOURNAL_FORMAT } from '../devices/journal.ts';
 import { JOURNAL_LIMITS, JournalRing } from '../devices/journal-ring.ts';
@@ -77,6 +79,8 @@ export class LiveNode {
   readonly bootNumber: number;
   readonly journal: JournalRing;
   readonly room: DiskSpace;
+  /** The names under which `http` is reached. */
+  readonly site: Site;
   /** Counts of invalid model data received, by sender name. */
   readonly lies = new Map<string, number>();
   /** The gateway's default user. Set it before `start`. */
@@ -137,6 +141,8 @@ export class LiveNode {
     this.upstreams = new Map(upstreams.map((upstream) => [upstream.model, new Upstream(upstream)]));
     const nodeJson = withUpstreams(withAddress(config, this.port), upstreams);
     const nodeConfig = readNodeConfig(nodeJson, this.ids);
+    const ownName = URL.canParse(nodeConfig.address) ? [new URL(nodeConfig.address).hostname] : [];
+    this.site = { names: config.tls === true ? null : [hostname(), ...ownName] };
     const self = this.ids.peerOf(this.identity.id);
     if (nodeConfig.manifest.id !== self)
       throw new Error(`${config.name}: its manifest belongs to another node`);
@@ -205,6 +211,7 @@ export class LiveNode {
     this.podContexts = new PodContexts(this.driver.node, this.contents);
     this.transport = new Transport({
       http: this.http,
+      site: this.site,
       identity: this.identity,
       ids: this.ids,
       contents: this.contents,

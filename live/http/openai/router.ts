@@ -1,4 +1,4 @@
-/** The OpenAI-compatible API of a gateway. Requests are anonymous: they are made in the name of the gateway's own user. */
+/** The OpenAI-compatible API of a gateway. A request is made for the authenticated caller, or else for the gateway's own user. */
 import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
 import { memoryOf } from '../../../core/models/registry.ts';
 import type { Answer } from '../../../core/schema/kinds.ts';
@@ -7,7 +7,8 @@ import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
 import { COMMUNITY } from '../../../core/trust/attestation.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { disconnectSignal, readOutput } from '../answers.ts';
-import type { GatewayUser } from '../gateway-user.ts';
+import type { Client, GatewayUser } from '../gateway-user.ts';
+import { callerOf } from '../guard.ts';
 import { nameOf, requestIdOf } from '../http-replies.ts';
 import { describeBodyError, jsonReader } from '../json-body.ts';
 import type { Metrics } from '../metrics.ts';
@@ -33,19 +34,15 @@ export interface OpenAiOptions {
   readonly user: GatewayUser | null;
   readonly metrics: Metrics;
   readonly open: OpenRequests;
-  /** The node's Origin and Host check. Returns the reason for a refusal, or null. */
-  readonly findSiteFault: (request: Request) => string | null;
   readonly onFault: (error: unknown) => void;
 }
 
 export function openAiRouter(
   live: LiveNode,
-  { user, metrics, open, findSiteFault, onFault }: OpenAiOptions,
+  { user, metrics, open, onFault }: OpenAiOptions,
 ): Router {
   const router = Router();
-  router.use((request, _response, next) => {
-    const fault = findSiteFault(request);
-    if (fault !== null) throw new ApiError(403, 'other_site', fault);
+  router.use((_request, _response, next) => {
     if (user === null)
       throw new ApiError(404, 'not_found', 'This node is not a gateway. Use the address of a gateway.');
     next();
@@ -92,7 +89,7 @@ function serve(
     const terms = readHeaders(request, live.driver.node.config.manifest.region);
     const reply = new ApiResponse(response, asked);
     const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: MAX_DEADLINE_US / 1_000 };
-    const ending = await user.ask(question, null, {
+    const client: Client = {
       waitedMs: performance.now() - beganMsOf(response),
       signal: disconnectSignal(response),
       onPiece: (text, { source, provider }) => {
@@ -100,7 +97,11 @@ function serve(
           setSource(live, response, { ...source, provider: provider ?? '' });
         reply.write(text);
       },
-    });
+    };
+    const caller = callerOf(request);
+    const ending = await (caller === undefined
+      ? user.ask(question, null, client)
+      : user.askFor(caller.peer, question, null, client));
     metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
     const hasStreamed = response.headersSent;
     const output = readOutput(live, ending, reply.streamed);

@@ -1,0 +1,151 @@
+/**
+ * The guard that every HTTP request passes before it reaches a route. It checks Origin and Host on every listener. On the
+ * user port and the peer port it also authenticates the caller and applies the route policy. The plain loopback listener
+ * of `watershed live` has anonymous routes.
+ */
+import { Router, type Request, type RequestHandler, type Response } from 'express';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { findSiteFault } from '../base/host-check.ts';
+import { isSigned } from '../base/signed-request.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { SignatureError, type Authenticator } from './authenticator.ts';
+import { sendError } from './http-replies.ts';
+import { ApiError, sendApiError } from './openai/errors.ts';
+import { rolesOf, type Role } from './roles.ts';
+import { ROUTES, type RouteRule } from './route-policy.ts';
+import { userPortOf } from './user-listener.ts';
+
+/** An authenticated caller. */
+export interface Principal {
+  readonly peer: Peer;
+  readonly roles: readonly Role[];
+}
+
+/** The reason why a request is refused. */
+export class Denied extends Error {
+  override readonly name = 'Denied';
+  readonly status: number;
+  readonly code: string;
+
+  constructor(status: number, code: string, message: string) {
+    super(message);
+    this.status = status;
+    this.code = code;
+  }
+}
+
+const callers = new WeakMap<Request, Principal>();
+
+/** Returns the caller that the guard has authenticated. Anonymous callers have none. */
+export function callerOf(request: Request): Principal | undefined {
+  return callers.get(request);
+}
+
+/** Returns true if the request arrived on a listener that applies the route policy. */
+export function isGuarded(live: LiveNode, request: Request): boolean {
+  return live.config.tls === true || userPortOf(request) !== undefined;
+}
+
+export function createGuard(live: LiveNode, authenticator: Authenticator): RequestHandler {
+  // Express matches the rules, so the guard and the routes agree on case, encoding and trailing slashes.
+  const matcher = Router();
+  const matches = new WeakMap<Request, RouteRule[]>();
+  for (const rule of ROUTES)
+    matcher[rule.method](rule.path, (request, _response, next) => {
+      matches.get(request)!.push(rule);
+      next();
+    });
+
+  return (request, response, next) => {
+    const userPort = userPortOf(request);
+    const fault = findSiteFault(request, userPort?.site ?? live.site);
+    if (fault !== null) return deny(request, response, new Denied(403, 'OTHER_SITE', fault));
+    if (!isGuarded(live, request)) return next();
+    const rules: RouteRule[] = [];
+    matches.set(request, rules);
+    const decide = (): void => {
+      try {
+        if (admit(live, authenticator, rules, request, response)) next();
+      } catch (error) {
+        if (error instanceof Denied) deny(request, response, error);
+        else next(error);
+      }
+    };
+    // Express would answer OPTIONS by itself.
+    if (request.method === 'OPTIONS') decide();
+    else matcher(request, response, (error?: unknown) => (error ? next(error) : decide()));
+  };
+}
+
+/** Throws Denied unless the caller satisfies every matching rule. Returns false if a response has already been sent. */
+function admit(
+  live: LiveNode,
+  authenticator: Authenticator,
+  rules: readonly RouteRule[],
+  request: Request,
+  response: Response,
+): boolean {
+  if (rules.length === 0)
+    throw new Denied(404, 'NOT_FOUND', 'there is no such route on this port; check the method and the path');
+  const needs = rules.flatMap(({ allow }) => (allow === 'public' ? [] : [allow]));
+  let caller: Principal;
+  try {
+    caller = identify(live, authenticator, request);
+  } catch (error) {
+    if (error instanceof Denied && needs.length === 0) return true;
+    throw error;
+  }
+  const unmet = needs.find((allowed) => !caller.roles.some((role) => allowed.includes(role)));
+  if (unmet !== undefined) throw new Denied(403, 'NOT_ADMITTED', describeNeed(caller, unmet));
+  // The replay check comes last, so that strangers cannot fill its table.
+  if (isSigned(request.get('Authorization')) && authenticator.admitPerson(request, response) === null)
+    return false;
+  callers.set(request, caller);
+  return true;
+}
+
+/** Throws Denied unless the caller has at least one role. */
+function identify(live: LiveNode, authenticator: Authenticator, request: Request): Principal {
+  const { node } = live.driver;
+  if (!isSigned(request.get('Authorization')))
+    throw new Denied(
+      401,
+      'NOT_SIGNED',
+      'this request needs a signature (Authorization: Watershed key=…) or, for inference, an API key from `watershed key create`',
+    );
+  let id: string;
+  try {
+    id = authenticator.signerOf(request);
+  } catch (error) {
+    throw error instanceof SignatureError ? new Denied(401, 'NOT_SIGNED', error.message) : error;
+  }
+  const peer = live.ids.find(id);
+  const roles = peer === null ? [] : rolesOf(node, peer);
+  if (peer !== null && roles.length > 0) return { peer, roles };
+  const detail = `this key has no account in ${node.config.genesis.cluster} and is not an operator; ask an operator to run: watershed ledger subscribe ${id}`;
+  throw new Denied(403, 'NOT_ADMITTED', detail);
+}
+
+const ROLE_NAMES: Readonly<Record<Role, string>> = {
+  user: 'users with an account',
+  former: 'former users',
+  key: 'API keys',
+  operator: 'operators in office',
+  publisher: 'model publishers',
+  member: 'nodes of this cluster',
+  bridge: 'bridges of peered clusters',
+};
+
+function describeNeed({ roles }: Principal, allowed: readonly Role[]): string {
+  if (roles.includes('key')) return "an API key allows only inference; sign this request with the owner's key";
+  if (roles.includes('former') && allowed.includes('user'))
+    return 'your account has ended; ask an operator to renew it';
+  return `this route is only for ${allowed.map((role) => ROLE_NAMES[role]).join(', ')}`;
+}
+
+function deny(request: Request, response: Response, { status, code, message }: Denied): void {
+  const isOpenAi = /^\/openai(\/|$)/i.test(request.path);
+  if (status === 401) response.setHeader('WWW-Authenticate', isOpenAi ? 'Bearer' : 'Watershed');
+  if (!isOpenAi) return sendError(response, status, code, message);
+  sendApiError(response, new ApiError(status, status === 401 ? 'invalid_api_key' : code.toLowerCase(), message));
+}

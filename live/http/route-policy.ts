@@ -1,0 +1,63 @@
+/**
+ * The route policy: who may call each route on the user port and the peer port. guard.ts enforces it, and refuses every
+ * route that is not declared here. Handlers add their own checks, e.g. that a pod belongs to the caller.
+ */
+import type { Role } from './roles.ts';
+
+export interface RouteRule {
+  readonly method: 'get' | 'post' | 'put' | 'delete' | 'all';
+  /** The Express path, exactly as it is mounted. */
+  readonly path: string;
+  readonly allow: 'public' | readonly Role[];
+  /** For a public route that is not open to everyone: what its handler checks. */
+  readonly checks?: string;
+}
+
+const USERS: readonly Role[] = ['user', 'operator'];
+const INFERENCE: readonly Role[] = [...USERS, 'key'];
+/** The end of an account must not lock its owner out of bills and personal data. */
+const OWNERS: readonly Role[] = [...USERS, 'former'];
+const CLUSTER_READERS: readonly Role[] = [...OWNERS, 'publisher', 'member'];
+const POD = '/v1/pods/:owner/:number';
+
+export const ROUTES: readonly RouteRule[] = [
+  { method: 'get', path: '/v1/health', allow: 'public' },
+  // A client needs the node's id to sign a request. Callers without a role get only the node's identity.
+  { method: 'get', path: '/v1/node', allow: 'public' },
+
+  { method: 'post', path: '/v1/ask', allow: INFERENCE },
+  { method: 'post', path: '/openai/v1/chat/completions', allow: INFERENCE },
+  { method: 'post', path: '/openai/v1/completions', allow: INFERENCE },
+  { method: 'post', path: '/openai/v1/embeddings', allow: INFERENCE },
+  { method: 'get', path: '/openai/v1/models', allow: INFERENCE },
+  { method: 'get', path: '/openai/v1/models/*name', allow: INFERENCE },
+
+  { method: 'post', path: '/v1/agents', allow: USERS },
+  { method: 'get', path: '/v1/agents', allow: OWNERS },
+  { method: 'get', path: '/v1/agents/:id', allow: OWNERS },
+  { method: 'delete', path: '/v1/agents/:id', allow: OWNERS },
+
+  { method: 'get', path: '/v1/pods/:owner', allow: OWNERS },
+  { method: 'get', path: POD, allow: OWNERS },
+  { method: 'get', path: `${POD}/copy`, allow: OWNERS },
+  { method: 'get', path: `${POD}/contents`, allow: OWNERS },
+  { method: 'put', path: `${POD}/contents`, allow: USERS },
+  { method: 'put', path: `${POD}/policy`, allow: OWNERS },
+  { method: 'put', path: `${POD}/consent`, allow: OWNERS },
+  { method: 'put', path: `${POD}/deletion`, allow: OWNERS },
+
+  { method: 'get', path: '/v1/account', allow: OWNERS },
+  { method: 'get', path: '/v1/bill', allow: OWNERS },
+  { method: 'get', path: '/v1/receipts', allow: OWNERS },
+  { method: 'get', path: '/v1/ledger', allow: OWNERS },
+  { method: 'get', path: '/v1/settlements', allow: ['operator'] },
+
+  { method: 'get', path: '/v1/decisions', allow: CLUSTER_READERS },
+  { method: 'get', path: '/v1/models', allow: CLUSTER_READERS },
+  { method: 'get', path: '/v1/pod-hosts', allow: CLUSTER_READERS },
+  { method: 'post', path: '/v1/messages/:type/:operation', allow: ['operator'] },
+  { method: 'get', path: '/metrics', allow: ['operator'] },
+
+  { method: 'get', path: '/v1/contents/:hash', allow: ['member', 'bridge'] },
+  { method: 'put', path: '/v1/contents/:hash', allow: ['publisher'] },
+];
