@@ -1,5 +1,6 @@
 // The spec reporter, closed by one line that a machine can read, and by a check that no test is skipped
-// without a reason on file: test/skips.json maps a test's full title to why it may skip.
+// without a reason on file: test/skips.json maps a test's full title to why it may skip. A key such as
+// `@browser` covers every test with that tag in its title, and its reason is printed once.
 import { readFileSync } from 'node:fs';
 import mocha from 'mocha';
 
@@ -9,11 +10,16 @@ export default class CountingReporter extends mocha.reporters.Spec {
   constructor(runner, options) {
     super(runner, options);
     const unexplained = [];
+    const skippedTags = new Set();
     runner.on('pending', (test) => {
-      if (!(test.fullTitle() in allowed)) unexplained.push(test.fullTitle());
+      const title = test.fullTitle();
+      const tag = title.match(/@\w+/g)?.find((word) => word in allowed);
+      if (tag !== undefined) skippedTags.add(tag);
+      else if (!(title in allowed)) unexplained.push(title);
     });
     runner.once('end', () => {
       const { passes, failures, pending } = this.stats;
+      for (const tag of skippedTags) console.log(`skipped the ${tag} tests: ${allowed[tag]}`);
       for (const title of unexplained) console.error(`skipped without a reason in test/skips.json: ${title}`);
       if (unexplained.length > 0) process.exitCode = 1;
       const failed = failures + unexplained.length;

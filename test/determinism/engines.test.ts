@@ -49,8 +49,8 @@ describe('a run on another engine', function () {
     });
   }
 
-  it('has the same digests: a browser, with nothing of Node in it', async () => {
-    const { browser, close } = await startBrowser();
+  it('has the same digests: a browser, with nothing of Node in it @browser', async function () {
+    const { browser, close } = await startBrowser(this);
     try {
       const page = await browser.newPage();
       await page.addScriptTag({ content: bundle });

@@ -11,10 +11,12 @@ export interface TestBrowser {
 const NAMES = ['chromium-headless-shell', 'chromium', 'chromium-browser'];
 
 /**
- * Starts the browser for tests of the page: the one that WATERSHED_BROWSER names, else the machine's Chromium or Chrome.
- * @throws Error that says how to get one
+ * Starts the browser that WATERSHED_BROWSER names, or else the machine's Chromium or Chrome.
+ *
+ * If none is installed, the calling test or suite is skipped, and its title must contain `@browser`. If the
+ * variable CI is set, it fails instead. A browser that is installed but does not start is always a failure.
  */
-export async function startBrowser(): Promise<TestBrowser> {
+export async function startBrowser(test: Mocha.Context): Promise<TestBrowser> {
   const path = process.env['WATERSHED_BROWSER'] ?? findOnPath(NAMES);
   try {
     const browser = await chromium.launch({
@@ -23,6 +25,9 @@ export async function startBrowser(): Promise<TestBrowser> {
     });
     return { browser, close: () => browser.close() };
   } catch (error) {
+    const isMissing =
+      path === undefined && /distribution 'chrome' is not (found|supported)/.test(String(error));
+    if (isMissing && !process.env['CI']) test.skip();
     throw new Error(
       'no browser could be started for the test of the page: install Chromium or Chrome, or name one in WATERSHED_BROWSER',
       { cause: error },

@@ -40,7 +40,7 @@ clusters:
 faults: [{ at: 25s, for: 30s, crash: france/node-3 }]
 `;
 
-describe('the view of decisions', function () {
+describe('the view of decisions @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-decisions-'));
   const pageFolder = join(folder, 'page');
@@ -49,10 +49,10 @@ describe('the view of decisions', function () {
   const pages: Page[] = [];
   let live: ServedView | null = null;
 
-  before(async () => {
+  before(async function () {
+    browser = await startBrowser(this);
     recordRun(join(folder, 'run'), load(TWO));
     await buildPage(pageFolder);
-    browser = await startBrowser();
     served = await serveView({ source: join(folder, 'run'), port: 0, pageFolder });
   });
 

@@ -17,7 +17,7 @@ import { recordRun } from './recorded-run.ts';
 
 const SECOND_US = 1_000_000;
 
-describe('pods, models and trust, as they are shown', function () {
+describe('pods, models and trust, as they are shown @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-histories-'));
   const pageFolder = join(folder, 'page');
@@ -25,7 +25,8 @@ describe('pods, models and trust, as they are shown', function () {
   let pods: ServedView;
   let models: ServedView;
 
-  before(async () => {
+  before(async function () {
+    browser = await startBrowser(this);
     const crash = { kind: 'crash' as const, atUs: 30 * SECOND_US, untilUs: null, nodes: ['france/host-1'] };
     const own = { people: 8, deletesPpm: 30_000, meanGapUs: 300_000, policies: [HOME] };
     recordRun(join(folder, 'pods'), podScenario(own, { durationUs: 80 * SECOND_US, faults: [crash] }));
@@ -33,7 +34,6 @@ describe('pods, models and trust, as they are shown', function () {
     await buildPage(pageFolder);
     pods = await serveView({ source: join(folder, 'pods'), port: 0, pageFolder });
     models = await serveView({ source: join(folder, 'models'), port: 0, pageFolder });
-    browser = await startBrowser();
   });
 
   after(async () => {

@@ -38,18 +38,18 @@ economy:
 parameters: { billingMonth: 30s, billingDay: 15s, lifelineRequests: 2 }
 `;
 
-describe('the view of money', function () {
+describe('the view of money @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-money-'));
   let summary: Summary;
   let browser: TestBrowser;
   let served: ServedView;
 
-  before(async () => {
+  before(async function () {
+    browser = await startBrowser(this);
     const [source, pageFolder] = [join(folder, 'run'), join(folder, 'page')];
     summary = recordRun(source, load(PAYING));
     await buildPage(pageFolder);
-    browser = await startBrowser();
     served = await serveView({ source, port: 0, pageFolder });
   });
 

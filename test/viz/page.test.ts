@@ -14,7 +14,7 @@ import { tinyScenario } from '../sim/tiny-scenario.ts';
 import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
 
-describe('the page, in a browser', function () {
+describe('the page, in a browser @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-page-'));
   const pageFolder = join(folder, 'page');
@@ -26,8 +26,8 @@ describe('the page, in a browser', function () {
   let page: Page;
   const complaints: string[] = [];
 
-  before(async () => {
-    browser = await startBrowser();
+  before(async function () {
+    browser = await startBrowser(this);
     await buildPage(pageFolder);
     const scenario = briefQuickstart();
     summary = recordRun(run, scenario);

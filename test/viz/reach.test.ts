@@ -32,7 +32,7 @@ const FIND_SMALL = `[...document.querySelectorAll('button, select')].filter((one
   return [-18, 18].some((by) => !one.contains(document.elementFromPoint(left + width / 2, top + height / 2 + by)));
 }).map((one) => one.textContent.trim() || one.className)`;
 
-describe('the page, on any screen and by keyboard', function () {
+describe('the page, on any screen and by keyboard @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-reach-'));
   const pageFolder = join(folder, 'page');
@@ -40,7 +40,8 @@ describe('the page, on any screen and by keyboard', function () {
   let served: ServedView;
   let page: Page;
 
-  before(async () => {
+  before(async function () {
+    browser = await startBrowser(this);
     const scenario = tinyScenario();
     recordRun(join(folder, 'run'), {
       ...scenario,
@@ -51,7 +52,6 @@ describe('the page, on any screen and by keyboard', function () {
       })),
     });
     await buildPage(pageFolder);
-    browser = await startBrowser();
     served = await serveView({ source: join(folder, 'run'), port: 0, pageFolder });
     page = await openPage(served.url);
   });

@@ -27,7 +27,7 @@ ${TOWN}users: [{ in: france, people: 10, rate: 120/min, demand: steady, asks: [{
 faults: [{ at: 15s, crash: france }]
 `;
 
-describe('the page says only what is so', function () {
+describe('the page says only what is so @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-truths-'));
   const pageFolder = join(folder, 'page');
@@ -35,9 +35,9 @@ describe('the page says only what is so', function () {
   const served: ServedView[] = [];
   const pages: Page[] = [];
 
-  before(async () => {
+  before(async function () {
+    browser = await startBrowser(this);
     await buildPage(pageFolder);
-    browser = await startBrowser();
   });
 
   afterEach(async () => {

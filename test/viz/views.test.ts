@@ -17,7 +17,7 @@ import { recordRun } from './recorded-run.ts';
 const SECOND_US = 1_000_000;
 const at = (name: string): string => `[data-test="${name}"]`;
 
-describe('views of the page', function () {
+describe('views of the page @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-views-'));
   const pageFolder = join(folder, 'page');
@@ -25,10 +25,10 @@ describe('views of the page', function () {
   let served: ServedView;
   const pages: Page[] = [];
 
-  before(async () => {
+  before(async function () {
+    browser = await startBrowser(this);
     recordRun(join(folder, 'run'), tinyScenario());
     await buildPage(pageFolder);
-    browser = await startBrowser();
     served = await serveView({ source: join(folder, 'run'), port: 0, pageFolder });
   });
 
