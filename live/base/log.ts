@@ -9,3 +9,11 @@ export function openLog(path: string, base?: Readonly<Record<string, unknown>>):
   file.on('error', () => undefined);
   return pino(base === undefined ? {} : { base }, file);
 }
+
+/** Opens a JSON-lines log on stdout, with level names and ISO times so that people can read it too. */
+export function openStdoutLog(): Logger {
+  const stdout = pino.destination({ dest: 1, sync: true, maxLength: MAX_WAITING_BYTES });
+  stdout.on('error', () => undefined);
+  const formatters = { level: (level: string) => ({ level }) };
+  return pino({ base: null, timestamp: pino.stdTimeFunctions.isoTime, formatters }, stdout);
+}

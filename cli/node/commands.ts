@@ -1,0 +1,43 @@
+import type { CliCommand } from '../terminal/command.ts';
+import type { InitOptions } from './init.ts';
+
+export function addNodeCommands(program: CliCommand): void {
+  const node = program
+    .add('node', 'Run one node on this machine', "A node's folder holds its key, its settings and its data.")
+    .examples('node init ./paris --region eu/fr --address a.example.org', 'node start ./paris');
+
+  node
+    .add('init', "Create a node's folder, key and node.yaml")
+    .argument('<dir>', 'new or empty folder')
+    .requiredOption('--region <region>', 'where this machine is, e.g. eu/fr')
+    .requiredOption('--address <host[:port]>', 'where other nodes reach this one (port 7400), or "none" behind NAT')
+    .option('--name <name>', "the node's name (default: this machine's host name)")
+    .option('--roles <roles...>', 'any of gateway, index, bridge, compute and pod-host (default: all; compute if the address is "none")')
+    .option('--listen <host:port>', 'local interface and port for peers, if they differ from the address')
+    .option('--users <host:port>', 'HTTPS port for users, or "none" (default: 7443 on a gateway)')
+    .option('--metrics <host:port>', 'port for metrics and health checks, or "none" (default: 127.0.0.1:7490)')
+    .option('--pod-storage <size>', 'space for pods (default: 10GB)')
+    .option('--memory <size>', 'memory for models (default: 4GB)')
+    .option('--model <name=source...>', 'a model and its source: a path, hf:OWNER/NAME, built-in, published or remote')
+    .examples(
+      'node init ./paris --region eu/fr --address a.example.org',
+      'node init ./gpu --region eu/fr --address none --memory 24GB',
+    )
+    .action(async (folder: string, options: InitOptions) => {
+      const { init } = await import('./init.ts');
+      process.exitCode = init(folder, options);
+    });
+
+  node
+    .add(
+      'start',
+      'Run a node in the foreground',
+      'It logs JSON lines to stdout. SIGTERM or Ctrl-C stops it once its open requests have finished, after 20 s at most. SIGHUP reloads certificate files.',
+    )
+    .argument('<dir>', "the node's folder")
+    .examples('node start ./paris')
+    .action(async (folder: string) => {
+      const { start } = await import('./start.ts');
+      process.exit(await start(folder));
+    });
+}

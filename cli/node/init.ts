@@ -1,0 +1,94 @@
+import { hostname } from 'node:os';
+import { join, resolve } from 'node:path';
+import { NODE_TYPES } from '../../core/schema/manifest.ts';
+import { initNode, type InitChoices } from '../../live/host/init.ts';
+import { isLoopback } from '../../live/host/node-config.ts';
+import {
+  BUILT_IN,
+  METRICS_PORT,
+  parseEndpoint,
+  PEER_PORT,
+  PUBLISHED,
+  REMOTE,
+  USERS_PORT,
+  type Endpoint,
+} from '../../live/host/settings-schema.ts';
+import { pathIn, SETTINGS_FILE, SettingsError } from '../../live/host/settings.ts';
+import { printError } from '../terminal/lines.ts';
+import { USAGE, UsageError } from '../terminal/usage.ts';
+
+export interface InitOptions {
+  readonly region: string;
+  readonly address: string;
+  readonly name?: string;
+  readonly roles?: readonly string[];
+  readonly listen?: string;
+  readonly users?: string;
+  readonly metrics?: string;
+  readonly podStorage?: string;
+  readonly memory?: string;
+  readonly model?: readonly string[];
+}
+
+/** `watershed node init`. Returns the exit code. */
+export function init(folder: string, options: InitOptions): number {
+  try {
+    const choices = choicesOf(options);
+    const { id } = initNode(folder, choices);
+    console.log(`Created the node ${choices.name} (${choices.roles.join(', ')}).`);
+    console.log(`  Settings  ${join(folder, SETTINGS_FILE)}`);
+    console.log(`  Id        ${id}`);
+    console.log('\nStart it, then found a cluster or join one:');
+    console.log(`  watershed node start ${folder}`);
+    console.log('  watershed cluster found --help');
+    console.log(`  watershed node join ${folder} INVITATION`);
+    return 0;
+  } catch (error) {
+    if (!(error instanceof SettingsError || error instanceof UsageError)) throw error;
+    // The file was not written, so its line numbers and excerpts would not help.
+    const lines = error.message.split('\n').filter((line) => !/^\s*(\d+ )?\| |^$/.test(line));
+    for (const line of lines) printError(line.replace(/^.*node\.yaml:\d+:\d+: /, ''));
+    return USAGE;
+  }
+}
+
+function choicesOf(options: InitOptions): InitChoices {
+  const address = endpointOf('--address', options.address, PEER_PORT);
+  const written = options.roles?.flatMap((list) => list.split(/[\s,]+/)).filter((role) => role !== '');
+  const roles = written ?? (address === null ? ['compute'] : NODE_TYPES);
+  for (const [flag, value, role] of [
+    ['--pod-storage', options.podStorage, 'pod-host'],
+    ['--memory', options.memory, 'compute'],
+  ] as const)
+    if (value !== undefined && !roles.includes(role))
+      throw new UsageError(`${flag} has no effect on this node; add ${role} to --roles`);
+  // Several nodes of a trial can share one machine if each has its own loopback address.
+  const local = address !== null && isLoopback(address.host) ? address.host : null;
+  const users = roles.includes('gateway') ? (local ?? (address?.host.includes(':') ? '::' : '0.0.0.0')) : 'none';
+  return {
+    name: options.name ?? (hostname().toLowerCase().split('.')[0] || 'node'),
+    roles,
+    region: options.region,
+    address,
+    listen: endpointOf('--listen', options.listen ?? 'none', PEER_PORT),
+    users: endpointOf('--users', options.users ?? users, USERS_PORT),
+    metrics: endpointOf('--metrics', options.metrics ?? local ?? '127.0.0.1', METRICS_PORT),
+    podStorage: options.podStorage ?? '10GB',
+    memory: options.memory ?? '4GB',
+    models: Object.fromEntries((options.model ?? []).map((pair) => modelOf(pair, roles))),
+  };
+}
+
+function endpointOf(flag: string, text: string, defaultPort: number): Endpoint | null {
+  if (text === 'none') return null;
+  const endpoint = parseEndpoint(text, defaultPort);
+  if (endpoint !== null) return endpoint;
+  throw new UsageError(`${flag} ${text}: expected HOST or HOST:PORT, e.g. 192.0.2.7:${defaultPort}, or none`);
+}
+
+/** A path on the command line is relative to the current folder, so it is stored as an absolute path. */
+function modelOf(pair: string, roles: readonly string[]): [name: string, source: string] {
+  const [name = '', source = roles.includes('compute') ? PUBLISHED : REMOTE] = pair.split(/=(.+)/s);
+  const isPath = ![BUILT_IN, PUBLISHED, REMOTE].includes(source) && !source.startsWith('hf:');
+  return [name, isPath ? pathIn(resolve(), source) : source];
+}

@@ -1,0 +1,61 @@
+import { openStdoutLog } from '../../live/base/log.ts';
+import { NodeHost } from '../../live/host/node-host.ts';
+import { SettingsError } from '../../live/host/settings.ts';
+import { printError } from '../terminal/lines.ts';
+
+/** Exit codes from sysexits.h: EX_UNAVAILABLE, EX_SOFTWARE and EX_CONFIG. Only the last is not worth a restart. */
+const NOT_STARTED = 69;
+const FAILED = 70;
+const BAD_SETTINGS = 78;
+/** The process exits this long after the drain, even if the shutdown hangs. */
+const STOP_MS = 5_000;
+
+/** `watershed node start`: runs a node until it is stopped or fails. Returns the exit code. */
+export async function start(folder: string): Promise<number> {
+  const log = openStdoutLog();
+  let end: (code: number) => void;
+  const ended = new Promise<number>((resolve) => (end = resolve));
+  const fail = (error: Error): void => {
+    log.fatal({ reason: error.message, stack: error.stack }, 'the node failed');
+    end(error instanceof SettingsError ? BAD_SETTINGS : FAILED);
+  };
+  let host: NodeHost;
+  try {
+    host = new NodeHost(folder, log, fail);
+  } catch (error) {
+    return reportNotStarted(error as Error);
+  }
+  const hurry = new AbortController();
+  let isStopping = false;
+  const stop = (): void => {
+    // A second signal ends the wait for open requests.
+    if (isStopping) hurry.abort();
+    else void host.drain(hurry.signal).then(() => end(0));
+    isStopping = true;
+  };
+  process.on('SIGTERM', stop).on('SIGINT', stop).on('uncaughtException', fail);
+  process.on('SIGHUP', () => void host.reload());
+  // Exceeding the file size limit should fail the write, not kill the process.
+  process.on('SIGXFSZ' as NodeJS.Signals, () => undefined);
+  host.start().catch((error: unknown) => end(isStopping ? 0 : reportNotStarted(error as Error)));
+  const code = await ended;
+  setTimeout(() => process.exit(code), STOP_MS);
+  await host.stop();
+  return code;
+}
+
+function reportNotStarted(error: Error): number {
+  if (error instanceof SettingsError) {
+    console.error(error.message);
+    return BAD_SETTINGS;
+  }
+  const { syscall, code, address, port } = error as NodeJS.ErrnoException & { address?: string; port?: number };
+  const causes: Readonly<Record<string, string>> = {
+    EADDRINUSE: 'the port is in use; stop the program that has it, or choose another port in node.yaml',
+    EADDRNOTAVAIL: 'this machine does not have that address; correct it in node.yaml',
+    EACCES: 'ports below 1024 need privileges; choose a higher port in node.yaml',
+  };
+  const cause = syscall === 'listen' && (port ?? 0) > 0 ? causes[code ?? ''] : undefined;
+  printError(cause === undefined ? error.message : `cannot listen on ${address}:${port}: ${cause}`);
+  return NOT_STARTED;
+}

@@ -1,0 +1,115 @@
+/** Combines a node's settings with its signed documents into the configuration that `LiveNode` runs. */
+import { isIP } from 'node:net';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
+import type { NodeConfig } from '../../core/schema/config.ts';
+import type { Manifest } from '../../core/schema/manifest.ts';
+import { idOfConsole, openUser, type Identity, type LiveIds } from '../base/identity.ts';
+import type { ModelFile } from '../devices/accelerator.ts';
+import { MAX_POD_BYTES } from '../devices/contents.ts';
+import { JOURNAL_LIMITS } from '../devices/journal-ring.ts';
+import { writeNodeConfig, type LiveConfig } from '../node/config.ts';
+import type { Documents } from './documents.ts';
+import { formatEndpoint, PUBLISHED, REMOTE, type Endpoint } from './settings-schema.ts';
+import type { NodeSettings } from './settings.ts';
+
+/** A claim is only an upper limit on the level that attestations give, so every node claims the highest. */
+const CLAIMED_TRUST = 4;
+
+export interface NodeParts {
+  readonly folder: string;
+  readonly identity: Identity;
+  readonly settings: NodeSettings;
+  /** Read with `ids`. */
+  readonly documents: Documents;
+  readonly ids: LiveIds;
+  readonly models: readonly ModelFile[];
+}
+
+export function liveConfigOf({ folder, identity, settings, documents, ids, models }: NodeParts): LiveConfig {
+  const { name, roles, compute, upstreams, users, metrics } = settings;
+  const { cluster } = documents.genesis;
+  const keys: [Identity, string][] = [[identity, name]];
+  if (roles.includes('gateway')) keys.push([openUser(folder), `user of ${name}`]);
+  const listed = Object.entries(settings.models);
+  const known = new Map(documents.models.map((model) => [model.name, model.requiredMemoryBytes]));
+  for (const { model } of upstreams) known.set(model, known.get(model) ?? 0);
+  for (const [model, { source, memory }] of listed)
+    if (source !== PUBLISHED) known.set(model, memory || (known.get(model) ?? 0));
+  const node: NodeConfig = {
+    ...documents,
+    manifest: manifestOf(settings, cluster, ids.peerOf(identity.id)),
+    address: addressOf(settings),
+    orderedBy: [ids.peerOf(idOfConsole(identity.id))],
+    vouches: [],
+    audits: [],
+    auditors: [],
+    detector: 'swim',
+    indexNodes: [],
+    models: [...known].map(([model, requiredMemoryBytes]) => ({ name: model, requiredMemoryBytes })),
+    installedModels: [...models.map((model) => model.name), ...upstreams.map(({ model }) => model)].sort(),
+    wantedModels: listed.filter(([, { source }]) => source === PUBLISHED).map(([model]) => model),
+    modelDiskBytes: compute?.disk ?? 50e9,
+    slots: compute?.slots ?? 1,
+    queueLimit: compute?.queue ?? 0,
+  };
+  return {
+    format: 1,
+    name,
+    ...(listenerOf(settings) ?? { host: '127.0.0.1', port: 0 }),
+    tls: true,
+    ...(users !== undefined && { users }),
+    ...(metrics !== undefined && { metrics }),
+    provider: compute?.provider ?? 'cpu',
+    cpuThreads: compute?.threads ?? 1,
+    models,
+    ...(upstreams.length > 0 && { upstreams }),
+    roster: keys.map(([{ id, publicKey }, label]) => ({ id, name: label, cluster, publicKey })),
+    node: writeNodeConfig(node, ids),
+    journals: { ...JOURNAL_LIMITS, bytes: settings.journals },
+  };
+}
+
+export function manifestOf(settings: NodeSettings, cluster: string, id: Peer): Manifest {
+  const { roles, region, podStorage, compute, models, upstreams } = settings;
+  const supported = Object.keys(models).filter((name) => models[name]!.source !== REMOTE);
+  return {
+    id,
+    types: roles,
+    cluster,
+    region,
+    podStorage:
+      podStorage === undefined
+        ? null
+        : {
+            availableBytes: podStorage.size,
+            maxPodBytes: podStorage.maxPod ?? Math.min(MAX_POD_BYTES, Math.floor(podStorage.size / 10)),
+            encryption: podStorage.encryption,
+          },
+    compute:
+      compute === undefined
+        ? null
+        : {
+            gpuMemoryBytes: compute.memory,
+            supportedModels: [...supported, ...upstreams.map(({ model }) => model)].sort(),
+          },
+    claimedTrust: CLAIMED_TRUST,
+    unknown: [],
+  };
+}
+
+/** Returns the address that the node announces: `https://HOST:PORT`, or NO_ADDRESS. */
+export function addressOf({ address }: NodeSettings): string {
+  return address === null ? NO_ADDRESS : `https://${formatEndpoint(address)}`;
+}
+
+/** Returns where the node listens for peers, or null if it does not. Only a loopback address keeps it off the other interfaces. */
+export function listenerOf({ address, listen }: NodeSettings): Endpoint | null {
+  if (listen !== undefined || address === null) return listen ?? null;
+  if (isLoopback(address.host)) return address;
+  return { host: isIP(address.host) === 6 ? '::' : '0.0.0.0', port: address.port };
+}
+
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
+}

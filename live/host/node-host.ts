@@ -1,0 +1,149 @@
+/**
+ * The process behind `watershed node start`. It locks the node's folder, serves the admin socket, and runs the node as soon as
+ * the folder has signed documents.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { Logger } from 'pino';
+import { VERSION } from '../../core/node/version.ts';
+import { lockFolder } from '../base/folder-lock.ts';
+import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
+import { withReserve } from '../devices/reserve.ts';
+import { checkStoredFormat } from '../devices/stored-format.ts';
+import type { AdminHost } from './admin-host.ts';
+import { createAdminApp } from './admin-routes.ts';
+import { AdminError, listenAdmin } from './admin-socket.ts';
+import { DOCUMENTS_FILE, readDocuments } from './documents.ts';
+import { locatePinnedModels } from './local-models.ts';
+import { liveConfigOf } from './node-config.ts';
+import { NodeRuntime } from './runtime.ts';
+import { readSettings, SETTINGS_FILE, type NodeSettings } from './settings.ts';
+
+const POLL_MS = 250;
+/** The keys of node.yaml that SIGHUP applies. */
+const RELOADED: readonly string[] = ['logLevel', 'drainTimeout'];
+
+export class NodeHost implements AdminHost {
+  readonly folder: string;
+  readonly identity: Identity;
+  readonly log: Logger;
+  runtime: NodeRuntime | null = null;
+  /** The settings in effect. */
+  settings: NodeSettings;
+  private readonly onFailed: (error: Error) => void;
+  private readonly stopping = new AbortController();
+  private readonly release: () => void;
+  private closeAdmin = (): void => undefined;
+  private poll: NodeJS.Timeout | undefined;
+  /** The latest attempt to open the runtime. Attempts run one after another. */
+  private opening: Promise<unknown> = Promise.resolve();
+
+  /** Locks the folder. `onFailed` is called if the node stops on an error after `start`. */
+  constructor(folder: string, log: Logger, onFailed: (error: Error) => void) {
+    this.folder = folder;
+    this.settings = readSettings(folder);
+    this.identity = readIdentity(folder);
+    this.log = log.child({ node: this.settings.name }, { level: this.settings.logLevel });
+    this.onFailed = onFailed;
+    checkStoredFormat(folder);
+    this.release = withReserve(folder, () => lockFolder(folder));
+  }
+
+  async start(): Promise<void> {
+    const { folder, log } = this;
+    log.info({ release: VERSION, id: this.identity.id, pid: process.pid }, 'starting');
+    this.closeAdmin = await listenAdmin(folder, createAdminApp(this));
+    if (existsSync(join(folder, DOCUMENTS_FILE))) return this.enqueue();
+    log.warn(
+      `this node belongs to no cluster yet; run \`watershed cluster found ${folder}\` or \`watershed node join ${folder} INVITATION\``,
+    );
+    this.poll = setInterval(() => {
+      if (existsSync(join(folder, DOCUMENTS_FILE))) this.enqueue().catch(this.onFailed);
+    }, POLL_MS);
+  }
+
+  async reopen(): Promise<void> {
+    try {
+      await this.enqueue();
+    } catch (error) {
+      // If the previous runtime is still there, the new configuration was rejected before anything stopped.
+      if (this.runtime === null) setImmediate(() => this.onFailed(error as Error));
+      throw new AdminError((error as Error).message);
+    }
+  }
+
+  /** Applies what can change without a restart, and logs what cannot. An invalid file changes nothing. */
+  async reload(): Promise<void> {
+    const { log, runtime } = this;
+    await runtime?.reload();
+    let settings: NodeSettings;
+    try {
+      settings = readSettings(this.folder);
+    } catch (error) {
+      log.error({ reason: (error as Error).message }, `${SETTINGS_FILE} is invalid; the settings are unchanged`);
+      return;
+    }
+    const { logLevel, drainTimeout } = settings;
+    this.settings = runtime === null ? settings : { ...this.settings, logLevel, drainTimeout };
+    log.level = logLevel;
+    log.info('reloaded');
+    const keys = changedKeys(this.settings, settings).filter((key) => !RELOADED.includes(key));
+    if (keys.length > 0) log.warn({ keys }, `these changes to ${SETTINGS_FILE} need a restart`);
+  }
+
+  /** Finishes the open requests within `drainTimeout`, or until `hurry` is aborted. */
+  async drain(hurry: AbortSignal): Promise<void> {
+    const withinMs = this.settings.drainTimeout / 1_000;
+    this.log.info({ withinMs }, 'draining');
+    const open = (await this.runtime?.drain(withinMs, hurry)) ?? 0;
+    if (open > 0) this.log.warn({ open }, 'some requests did not finish in time');
+  }
+
+  async stop(): Promise<void> {
+    this.stopping.abort();
+    clearInterval(this.poll);
+    await this.opening;
+    this.closeAdmin();
+    await this.runtime?.stop();
+    this.release();
+    this.log.info('stopped');
+  }
+
+  private enqueue(): Promise<void> {
+    clearInterval(this.poll);
+    const opened = this.opening.then(() => this.open());
+    this.opening = opened.catch(() => undefined);
+    return opened;
+  }
+
+  private async open(): Promise<void> {
+    const { folder, identity, log } = this;
+    const { signal } = this.stopping;
+    const ids = new LiveIds([]);
+    const settings = readSettings(folder);
+    const documents = readDocuments(folder, ids);
+    if (documents === null) throw new Error(`${join(folder, DOCUMENTS_FILE)} is missing`);
+    const models = await locatePinnedModels(folder, settings, log, signal);
+    const config = liveConfigOf({ folder, identity, settings, documents, ids, models });
+    signal.throwIfAborted();
+    const previous = this.runtime;
+    this.runtime = null;
+    await previous?.stop();
+    const runtime = await NodeRuntime.open(folder, config, log, { onFailed: this.onFailed });
+    this.settings = settings;
+    this.runtime = runtime;
+    runtime.start();
+    // A node with a full disk may never finish booting, and must still stop.
+    await new Promise<void>((resolve) => {
+      void runtime.booted.then(resolve);
+      if (signal.aborted) resolve();
+      signal.addEventListener('abort', () => resolve(), { once: true });
+    });
+  }
+}
+
+export function changedKeys(before: NodeSettings, after: NodeSettings): string[] {
+  const keys = Object.keys({ ...before, ...after }) as (keyof NodeSettings)[];
+  return keys.filter((key) => !isDeepStrictEqual(before[key], after[key]));
+}

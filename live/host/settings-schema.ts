@@ -1,0 +1,120 @@
+/** The keys of node.yaml. settings.ts checks the rules that span several keys. */
+import { isIP } from 'node:net';
+import { z } from 'zod';
+import { NODE_TYPES } from '../../core/schema/manifest.ts';
+import {
+  choiceField,
+  countField,
+  durationField,
+  flagField,
+  listField,
+  mapField,
+  MODEL,
+  sizeField,
+  textField,
+  wordField,
+} from '../../sim/scenario/fields.ts';
+import { regionPath } from '../../sim/scenario/word-fields.ts';
+import { MAX_POD_BYTES } from '../devices/contents.ts';
+import { usersSchema } from '../node/users-config.ts';
+
+export const PEER_PORT = 7400;
+export const USERS_PORT = 7443;
+export const METRICS_PORT = 7490;
+
+/** The sources of a model other than a path or `hf:`. */
+export const BUILT_IN = 'built-in';
+export const PUBLISHED = 'published';
+export const REMOTE = 'remote';
+
+export const NODE_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
+const WILDCARDS = ['0.0.0.0', '::'];
+
+export interface Endpoint {
+  /** An IPv6 address has no brackets here. */
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Parses `HOST`, `HOST:PORT`, `[IPv6]:PORT` or an https URL without a path. Returns null for anything else. */
+export function parseEndpoint(text: string, defaultPort: number): Endpoint | null {
+  if (isIP(text) === 6) return { host: text, port: defaultPort };
+  const [, name, bracketed, digits] =
+    /^(?:https:\/\/)?(?:([\w.-]{1,200})|\[([\da-f:.]+)\])(?::(\d{1,5}))?\/?$/i.exec(text) ?? [];
+  const host = (name ?? bracketed)?.toLowerCase();
+  const port = digits === undefined ? defaultPort : Number(digits);
+  if (host === undefined || port < 1 || port > 65_535) return null;
+  // A URL parser would read `7400` or `10.0.1` as an IPv4 address that the author did not mean.
+  const isNumeric = bracketed !== undefined || /(^|\.)\d+\.?$/.test(host);
+  return isNumeric && isIP(host) === 0 ? null : { host, port };
+}
+
+export function formatEndpoint({ host, port }: Endpoint): string {
+  return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+}
+
+function endpointField<T>(expected: string, parse: (text: string) => T | undefined) {
+  return z.string({ error: expected }).transform((text, context): T => {
+    const value = parse(text);
+    if (value !== undefined) return value;
+    context.issues.push({ code: 'custom', input: text, message: expected });
+    return z.NEVER;
+  });
+}
+
+const address = endpointField(
+  'the HOST:PORT at which other nodes reach this one, e.g. a.example.org:7400, or none',
+  (text) => {
+    if (text.toLowerCase() === 'none') return null;
+    const endpoint = parseEndpoint(text, PEER_PORT);
+    return endpoint === null || WILDCARDS.includes(endpoint.host) ? undefined : endpoint;
+  },
+);
+
+const model = z.preprocess(
+  (value) => (typeof value === 'string' ? { source: value } : value),
+  mapField('a model', {
+    source: textField('its files', `a path, hf:OWNER/NAME, ${BUILT_IN}, ${PUBLISHED} or ${REMOTE}`).min(1),
+    file: textField('the graph to use, if the source has several').optional(),
+    memory: sizeField('the memory that it takes').default(0),
+  }),
+);
+
+export const settingsSchema = mapField('a node', {
+  name: wordField('its name', NODE_NAME, 'a name of at most 63 lower-case letters, digits and hyphens'),
+  roles: listField('its roles', choiceField('a role', NODE_TYPES), 1, 'a list such as [gateway, index]'),
+  region: regionPath('where the machine is'),
+  /** Null for a node that only makes outbound connections. */
+  address,
+  listen: endpointField('HOST:PORT, e.g. 0.0.0.0:7400', (text) => parseEndpoint(text, PEER_PORT) ?? undefined).optional(),
+  podStorage: mapField('space for pods', {
+    size: sizeField('the total', 1_000, undefined, 'at least 1kB'),
+    maxPod: sizeField('the largest pod', 1, MAX_POD_BYTES, `at most ${MAX_POD_BYTES / 2 ** 20}MiB`).optional(),
+    encryption: flagField('whether the host stores data keys').default(true),
+  }).optional(),
+  compute: mapField('the accelerator', {
+    memory: sizeField('memory for models', 1, undefined, 'more than 0B'),
+    provider: choiceField('the device', ['cpu', 'webgpu', 'cuda']).default('cpu'),
+    threads: countField('CPU threads per model', 1, 1_024).default(1),
+    slots: countField('concurrent jobs', 1, 1_024).default(1),
+    queue: countField('waiting jobs', 0, 100_000).default(16),
+    disk: sizeField('space for published models').default(50e9),
+  }).optional(),
+  models: z
+    .record(z.string().regex(MODEL).max(128), model, {
+      error: ({ code }) =>
+        code === 'invalid_key'
+          ? 'a model name in lower case, e.g. acme/chat-v1'
+          : 'lines of the form NAME: SOURCE, without a leading "- "',
+    })
+    .default({}),
+  upstreams: z.unknown().optional(),
+  users: usersSchema.optional(),
+  metrics: mapField('the listener for metrics and health checks', {
+    host: textField('its interface', 'an address such as 127.0.0.1').default('127.0.0.1'),
+    port: countField('its port', 0, 65_535).default(METRICS_PORT),
+  }).optional(),
+  journals: sizeField('disk space for journals').default(64e6),
+  drainTimeout: durationField('the wait for open requests', 0, 3_600e6, 'at most 1h').default(20e6),
+  logLevel: choiceField('the least severe level that is logged', ['info', 'warn', 'error']).default('info'),
+});
