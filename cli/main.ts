@@ -9,6 +9,7 @@ import { addBillingCommands } from './billing/commands.ts';
 import { addExperimentCommands } from './experiments/commands.ts';
 import { addFederationCommands } from './federation/commands.ts';
 import { addGovernanceCommands } from './governance/commands.ts';
+import { addNodeCommands } from './node/commands.ts';
 import { addSimulationCommands } from './simulation/commands.ts';
 import { CliCommand } from './terminal/command.ts';
 import { fit } from './terminal/lines.ts';
@@ -31,6 +32,7 @@ export function createProgram(): CliCommand {
   addExperimentCommands(root.commandsGroup('Experiments:'));
   addTestingCommands(root.commandsGroup('Testing:'));
   addFederationCommands(root.commandsGroup('Live federation:'));
+  addNodeCommands(root.commandsGroup('Separate hosts:'));
   addGovernanceCommands(root.commandsGroup('Governance:'));
   addBillingCommands(root.commandsGroup('Billing:'));
   return root.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");

@@ -10,15 +10,27 @@ export function addNodeCommands(program: CliCommand): void {
     .add('init', "Create a node's folder, key and node.yaml")
     .argument('<dir>', 'new or empty folder')
     .requiredOption('--region <region>', 'where this machine is, e.g. eu/fr')
-    .requiredOption('--address <host[:port]>', 'where other nodes reach this one (port 7400), or "none" behind NAT')
+    .requiredOption(
+      '--address <host[:port]>',
+      'where other nodes reach this one (port 7400), or "none" behind NAT',
+    )
     .option('--name <name>', "the node's name (default: this machine's host name)")
-    .option('--roles <roles...>', 'any of gateway, index, bridge, compute and pod-host (default: all; compute if the address is "none")')
+    .option(
+      '--roles <roles...>',
+      'any of gateway, index, bridge, compute and pod-host (default: all; compute if the address is "none")',
+    )
     .option('--listen <host:port>', 'local interface and port for peers, if they differ from the address')
     .option('--users <host:port>', 'HTTPS port for users, or "none" (default: 7443 on a gateway)')
-    .option('--metrics <host:port>', 'port for metrics and health checks, or "none" (default: 127.0.0.1:7490)')
+    .option(
+      '--metrics <host:port>',
+      'port for metrics and health checks, or "none" (default: 127.0.0.1:7490)',
+    )
     .option('--pod-storage <size>', 'space for pods (default: 10GB)')
     .option('--memory <size>', 'memory for models (default: 4GB)')
-    .option('--model <name=source...>', 'a model and its source: a path, hf:OWNER/NAME, built-in, published or remote')
+    .option(
+      '--model <name=source...>',
+      'a model and its source: a path, hf:OWNER/NAME, built-in, published or remote',
+    )
     .examples(
       'node init ./paris --region eu/fr --address a.example.org',
       'node init ./gpu --region eu/fr --address none --memory 24GB',

@@ -64,7 +64,9 @@ function choicesOf(options: InitOptions): InitChoices {
       throw new UsageError(`${flag} has no effect on this node; add ${role} to --roles`);
   // Several nodes of a trial can share one machine if each has its own loopback address.
   const local = address !== null && isLoopback(address.host) ? address.host : null;
-  const users = roles.includes('gateway') ? (local ?? (address?.host.includes(':') ? '::' : '0.0.0.0')) : 'none';
+  const users = roles.includes('gateway')
+    ? (local ?? (address?.host.includes(':') ? '::' : '0.0.0.0'))
+    : 'none';
   return {
     name: options.name ?? (hostname().toLowerCase().split('.')[0] || 'node'),
     roles,

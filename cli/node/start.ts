@@ -49,7 +49,10 @@ function reportNotStarted(error: Error): number {
     console.error(error.message);
     return BAD_SETTINGS;
   }
-  const { syscall, code, address, port } = error as NodeJS.ErrnoException & { address?: string; port?: number };
+  const { syscall, code, address, port } = error as NodeJS.ErrnoException & {
+    address?: string;
+    port?: number;
+  };
   const causes: Readonly<Record<string, string>> = {
     EADDRINUSE: 'the port is in use; stop the program that has it, or choose another port in node.yaml',
     EADDRNOTAVAIL: 'this machine does not have that address; correct it in node.yaml',

@@ -42,7 +42,9 @@ export function initNode(folder: string, choices: InitChoices): Identity {
 
 function settingsText(choices: InitChoices): string {
   const { name, roles, region, address, listen, users, metrics, podStorage, memory } = choices;
-  const models = Object.entries(choices.models).map(([model, source]) => `  ${yaml(model)}: ${yaml(source)}\n`);
+  const models = Object.entries(choices.models).map(
+    ([model, source]) => `  ${yaml(model)}: ${yaml(source)}\n`,
+  );
   return `# The settings of one Watershed node. Paths are relative to this folder.
 # Restart the node after a change. \`watershed node status\` checks this file.
 

@@ -34,7 +34,8 @@ export async function locatePinnedModels(
     }
     mkdirSync(join(folder, MODELS_FOLDER), { recursive: true });
     const own = resolve(folder, MODELS_FOLDER, `${name.replaceAll('/', '_')}.${hashFnv1a32(name)}`);
-    if (source !== BUILT_IN) return locateModel(await openLocalModel(pathIn(folder, source), file), own, signal);
+    if (source !== BUILT_IN)
+      return locateModel(await openLocalModel(pathIn(folder, source), file), own, signal);
     await writeEmbeddingModel(`${own}.onnx`, hashFnv1a32(name));
     return { path: `${own}.onnx` };
   };

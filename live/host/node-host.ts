@@ -81,7 +81,10 @@ export class NodeHost implements AdminHost {
     try {
       settings = readSettings(this.folder);
     } catch (error) {
-      log.error({ reason: (error as Error).message }, `${SETTINGS_FILE} is invalid; the settings are unchanged`);
+      log.error(
+        { reason: (error as Error).message },
+        `${SETTINGS_FILE} is invalid; the settings are unchanged`,
+      );
       return;
     }
     const { logLevel, drainTimeout } = settings;

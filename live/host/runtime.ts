@@ -38,8 +38,8 @@ export interface RuntimeEvents {
 /** A further port of the node, which lives as long as the runtime. */
 export interface Listener {
   close(): void | Promise<void>;
-  /** Called on SIGHUP with the configuration as it now stands in node.yaml. If it throws, the error is logged. */
-  reload?(config: LiveConfig): void | Promise<void>;
+  /** Called on SIGHUP to read certificate files again. If it throws, the error is logged. */
+  reload?(): void | Promise<void>;
 }
 
 export class NodeRuntime {
@@ -123,10 +123,10 @@ export class NodeRuntime {
     this.live.start(addresses);
   }
 
-  async reload(config: LiveConfig): Promise<void> {
+  async reload(): Promise<void> {
     for (const listener of this.listeners) {
       try {
-        await listener.reload?.(config);
+        await listener.reload?.();
       } catch (error) {
         this.log.error({ reason: (error as Error).message }, 'a listener keeps its previous settings');
       }

@@ -16,7 +16,6 @@ import {
 } from '../../sim/scenario/fields.ts';
 import { regionPath } from '../../sim/scenario/word-fields.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
-import { usersSchema } from '../node/users-config.ts';
 
 export const PEER_PORT = 7400;
 export const USERS_PORT = 7443;
@@ -86,10 +85,18 @@ export const settingsSchema = mapField('a node', {
   region: regionPath('where the machine is'),
   /** Null for a node that only makes outbound connections. */
   address,
-  listen: endpointField('HOST:PORT, e.g. 0.0.0.0:7400', (text) => parseEndpoint(text, PEER_PORT) ?? undefined).optional(),
+  listen: endpointField(
+    'HOST:PORT, e.g. 0.0.0.0:7400',
+    (text) => parseEndpoint(text, PEER_PORT) ?? undefined,
+  ).optional(),
   podStorage: mapField('space for pods', {
     size: sizeField('the total', 1_000, undefined, 'at least 1kB'),
-    maxPod: sizeField('the largest pod', 1, MAX_POD_BYTES, `at most ${MAX_POD_BYTES / 2 ** 20}MiB`).optional(),
+    maxPod: sizeField(
+      'the largest pod',
+      1,
+      MAX_POD_BYTES,
+      `at most ${MAX_POD_BYTES / 2 ** 20}MiB`,
+    ).optional(),
     encryption: flagField('whether the host stores data keys').default(true),
   }).optional(),
   compute: mapField('the accelerator', {
@@ -109,7 +116,7 @@ export const settingsSchema = mapField('a node', {
     })
     .default({}),
   upstreams: z.unknown().optional(),
-  users: usersSchema.optional(),
+  users: z.looseObject({ port: z.int().default(USERS_PORT) }).optional(),
   metrics: mapField('the listener for metrics and health checks', {
     host: textField('its interface', 'an address such as 127.0.0.1').default('127.0.0.1'),
     port: countField('its port', 0, 65_535).default(METRICS_PORT),

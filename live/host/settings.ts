@@ -80,18 +80,30 @@ function checkRoles(settings: Written, root: SourcePath, problems: Problems): vo
     problems.add(root.at('podStorage', 'maxPod'), 'maxPod is larger than size', 'at most size');
   if (address !== null) return;
   if (roles.some((role) => role !== 'compute'))
-    problems.add(root.at('address'), 'only a compute node can have no address', 'HOST:PORT, or roles: [compute]');
+    problems.add(
+      root.at('address'),
+      'only a compute node can have no address',
+      'HOST:PORT, or roles: [compute]',
+    );
   if (listen !== undefined)
     problems.addOfKey(root.at('listen'), 'a node without an address does not listen', 'no listen line');
 }
 
-function checkPorts({ address, listen, users, metrics }: Written, root: SourcePath, problems: Problems): void {
+function checkPorts(
+  { address, listen, users, metrics }: Written,
+  root: SourcePath,
+  problems: Problems,
+): void {
   const owners = new Map<number, string>();
   for (const [key, section] of Object.entries({ address: listen ?? address, users, metrics })) {
     if (section === undefined || section === null || section.port === 0) continue;
     const other = owners.get(section.port);
     if (other !== undefined)
-      problems.add(root.at(key, 'port'), `port ${section.port} is also used by ${other}`, 'a port of its own');
+      problems.add(
+        root.at(key, 'port'),
+        `port ${section.port} is also used by ${other}`,
+        'a port of its own',
+      );
     owners.set(section.port, key);
   }
 }
@@ -104,7 +116,11 @@ function checkModels(
 ): void {
   const entries = Object.entries(models);
   if (entries.length + upstreams.length > MAX_MODELS)
-    problems.addOfKey(root.at('models'), 'there are too many models', `at most ${MAX_MODELS}, with the upstreams`);
+    problems.addOfKey(
+      root.at('models'),
+      'there are too many models',
+      `at most ${MAX_MODELS}, with the upstreams`,
+    );
   for (const [name, { source }] of entries) {
     const place = root.at('models', name);
     if (source !== REMOTE && !roles.includes('compute'))
@@ -114,12 +130,25 @@ function checkModels(
   }
   const pinned = entries.filter(([, { source }]) => source !== REMOTE && source !== PUBLISHED);
   if (compute !== undefined && pinned.reduce((sum, [, { memory }]) => sum + memory, 0) > compute.memory)
-    problems.add(root.at('compute', 'memory'), 'the models need more memory than this', 'more, or fewer models');
+    problems.add(
+      root.at('compute', 'memory'),
+      'the models need more memory than this',
+      'more, or fewer models',
+    );
   if (upstreams.length > 0 && !roles.includes('compute'))
-    problems.addOfKey(root.at('upstreams'), 'upstreams has no effect on this node', 'compute among its roles');
+    problems.addOfKey(
+      root.at('upstreams'),
+      'upstreams has no effect on this node',
+      'compute among its roles',
+    );
 }
 
-function upstreamsOf(written: Written, folder: string, root: SourcePath, problems: Problems): UpstreamConfig[] {
+function upstreamsOf(
+  written: Written,
+  folder: string,
+  root: SourcePath,
+  problems: Problems,
+): UpstreamConfig[] {
   try {
     return readUpstreams(written.upstreams, written.region).map((upstream) =>
       upstream.apiKeyFile === undefined
