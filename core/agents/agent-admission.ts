@@ -4,19 +4,10 @@ import type { Node } from './node.ts';
 import { findVersion } from '../models/model-host.ts';
 import { AGENT_USE } from '../schema/consent-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
-import {
-  CONSENT_REQUIRED,
-  DEADLINE_EXCEEDED,
-  NO_CAPABLE_NODE,
-  NO_ELIGIBLE_NODE,
-  OVERLOADED,
-  REJECTED_AGENT_LIMIT,
-  REJECTED_REGION,
-  type ErrorCode,
-} from '../schema/outcomes.ts';
+import * as outcomes from '../schema/outcomes.ts';
 
 export interface PlanFault {
-  readonly code: ErrorCode;
+  readonly code: outcomes.ErrorCode;
   readonly detail: string;
   /** The rejection reason, where the error code alone does not identify it. */
   readonly reason?: number;
@@ -34,27 +25,27 @@ export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Pee
   const { manifest, parameters } = node.config;
   const { plan, beginByWallUs } = asked;
   const refusal = findPlanFault(node.pure, now, asked, owner);
-  if (refusal !== null) return { code: CONSENT_REQUIRED, detail: refusal };
+  if (refusal !== null) return { code: outcomes.CONSENT_REQUIRED, detail: refusal };
   if (now.wallUs >= beginByWallUs + WALL_SKEW_BOUND_US)
-    return { code: DEADLINE_EXCEEDED, detail: 'it was to be begun earlier' };
+    return { code: outcomes.DEADLINE_EXCEEDED, detail: 'it was to be begun earlier' };
   if (!isRegionAllowed(plan.allowedRegions, manifest.region))
     return {
-      code: NO_ELIGIBLE_NODE,
+      code: outcomes.NO_ELIGIBLE_NODE,
       detail: 'it may not be at work in this region',
-      reason: REJECTED_REGION,
+      reason: outcomes.REJECTED_REGION,
     };
   if (plan.steps.length === 0 || plan.steps[0].prompt === null)
-    return { code: NO_ELIGIBLE_NODE, detail: 'its first step is given nothing' };
+    return { code: outcomes.NO_ELIGIBLE_NODE, detail: 'its first step is given nothing' };
   const shut = findPodConsentFault(node, now, asked, owner);
   if (shut !== null) return shut;
   const absent = plan.steps.find(({ model }) => findVersion(node, model, now) === null);
   if (absent !== undefined)
-    return { code: NO_CAPABLE_NODE, detail: `the model ${absent.model} is not installed here` };
+    return { code: outcomes.NO_CAPABLE_NODE, detail: `the model ${absent.model} is not installed here` };
   if (hostOf(node).agents.size >= parameters.maxAgents)
     return {
-      code: OVERLOADED,
+      code: outcomes.OVERLOADED,
       detail: 'there are as many agents here as there may be',
-      reason: REJECTED_AGENT_LIMIT,
+      reason: outcomes.REJECTED_AGENT_LIMIT,
     };
   return null;
 }
@@ -67,12 +58,12 @@ function findPodConsentFault(node: Node, now: Now, asked: Plan, owner: Peer): Pl
     // The error is NO_ELIGIBLE_NODE because another host may be in a region that the owner approved.
     if (pods.some(({ permission }) => !isRegionAllowed(permission!.proposal.terms.regions, region)))
       return {
-        code: NO_ELIGIBLE_NODE,
+        code: outcomes.NO_ELIGIBLE_NODE,
         detail: 'the owner of a pod that it touches was asked about other places',
-        reason: REJECTED_REGION,
+        reason: outcomes.REJECTED_REGION,
       };
     const detail = findPodsFault(node, now, { model, pods }, owner, AGENT_USE);
-    if (detail !== null) return { code: CONSENT_REQUIRED, detail };
+    if (detail !== null) return { code: outcomes.CONSENT_REQUIRED, detail };
   }
   return null;
 }

@@ -11,19 +11,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { recordOf } from '../schema/disk-records.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import {
-  AGENT_STATE,
-  AGENT_STOP,
-  AGENTS,
-  AGENTS_FOUND,
-  ANSWER,
-  REFUSED,
-  RUN,
-  STEP_RESULT,
-  WORKING,
-  type Answer,
-  type Refused,
-} from '../schema/kinds.ts';
+import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { reply } from '../base/send.ts';
 import {
@@ -101,8 +89,8 @@ export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): 
 
 /** Handles an owner's request to stop an agent, list agents or fetch a step result. */
 export function onAgentQuery(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  if (envelope.kind === AGENT_STOP) onStop(node, now, out, envelope);
-  else if (envelope.kind === AGENTS) onList(node, now, out, envelope);
+  if (envelope.kind === kinds.AGENT_STOP) onStop(node, now, out, envelope);
+  else if (envelope.kind === kinds.AGENTS) onList(node, now, out, envelope);
   else onStep(node, now, out, envelope);
 }
 
@@ -123,7 +111,7 @@ function onList(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const isTold = ({ origin, isOnDisk }: Agent): boolean => isOnDisk && origin === envelope.origin;
   const own = node.agents?.agents.entries().filter(isTold) ?? [];
   const agents = own.slice(0, MAX_LISTED).map((agent) => stateOf(node, agent, now));
-  reply(node, out, envelope, AGENTS_FOUND, { by: node.self, asked: [], agents });
+  reply(node, out, envelope, kinds.AGENTS_FOUND, { by: node.self, asked: [], agents });
 }
 
 /** Resends the result of a step to an owner that missed it. */
@@ -132,7 +120,7 @@ function onStep(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const agent = findAgent(node, envelope);
   // A result that is not on disk yet could be computed again after a crash, and differ.
   if (agent === undefined || step >= agent.released) onList(node, now, out, envelope);
-  else reply(node, out, envelope, STEP_RESULT, resultOf(node, agent, step));
+  else reply(node, out, envelope, kinds.STEP_RESULT, resultOf(node, agent, step));
 }
 
 /** Returns false for a RUN that belongs to an agent step that has since been abandoned. */
@@ -156,21 +144,21 @@ export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Enve
   if (agent === undefined || envelope.attempt < FIRST_ATTEMPT) return false;
   // Ignore replies to an abandoned attempt.
   if (agent.attempt !== envelope.attempt) return true;
-  if (envelope.kind === WORKING) {
+  if (envelope.kind === kinds.WORKING) {
     setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
     return true;
   }
   agent.attempt = 0;
-  if (envelope.kind === ANSWER) {
-    const { answer, contextTokens, generatedTokens } = envelope.body as Answer;
+  if (envelope.kind === kinds.ANSWER) {
+    const { answer, contextTokens, generatedTokens } = envelope.body as kinds.Answer;
     notePromptTokens(agent, contextTokens);
     agent.results.push({ answer, generatedTokens });
     agent.spentTokens += contextTokens + generatedTokens;
     agent.tries = 0;
     if (agent.results.length === agent.plan.plan.steps.length) end(node, agent, now, out, AGENT_DONE, OK);
     else save(node, agent, now, out);
-  } else if (envelope.kind === REFUSED) {
-    const { code, detail } = envelope.body as Refused;
+  } else if (envelope.kind === kinds.REFUSED) {
+    const { code, detail } = envelope.body as kinds.Refused;
     const isHopeless = !isRetryable(code) || agent.tries > node.config.parameters.retries;
     // A pod's owner withdrew consent. The agent ends as if its own owner had revoked it.
     if (code === CONSENT_REQUIRED) end(node, agent, now, out, AGENT_REVOKED, code, detail);
@@ -280,7 +268,7 @@ function startNextStep(node: Node, agent: Agent, now: Now, out: Outbox): void {
   agent.tries++;
   agent.attempt = node.agents!.nextAttempt++;
   setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
-  out.send(RUN, node.self, node.self, agent.origin, agent.originBoot, agent.n, agent.attempt, spec);
+  out.send(kinds.RUN, node.self, node.self, agent.origin, agent.originBoot, agent.n, agent.attempt, spec);
 }
 
 function end(
@@ -335,7 +323,7 @@ function onCheckpointFailed(node: Node, agent: Agent, now: Now, out: Outbox, con
   }
   const body = { retryAfterUs: RETRY_US, ...diskFault(condition), struck: [] };
   for (const { asker, attempt } of agent.waiting)
-    out.send(REFUSED, node.self, asker, agent.origin, agent.originBoot, agent.n, attempt, body);
+    out.send(kinds.REFUSED, node.self, asker, agent.origin, agent.originBoot, agent.n, attempt, body);
   node.agents!.agents.delete(agent);
 }
 
@@ -344,16 +332,16 @@ function publishCheckpoint(node: Node, agent: Agent, now: Now, out: Outbox): voi
   const { origin, originBoot, n, desk } = agent;
   for (; agent.released < agent.results.length; agent.released++) {
     const body = resultOf(node, agent, agent.released);
-    out.send(STEP_RESULT, node.self, desk, origin, originBoot, n, 0, body);
+    out.send(kinds.STEP_RESULT, node.self, desk, origin, originBoot, n, 0, body);
     reportStepDone(node, agent, now, out, agent.released);
   }
   const state = stateOf(node, agent, now);
   for (const { asker, attempt } of agent.waiting)
-    out.send(AGENT_STATE, node.self, asker, origin, originBoot, n, attempt, state);
+    out.send(kinds.AGENT_STATE, node.self, asker, origin, originBoot, n, attempt, state);
   const isTold = agent.waiting.some(({ asker }) => asker === desk);
   agent.waiting = [];
   if (agent.state !== AGENT_BEGUN && !isTold)
-    out.send(AGENT_STATE, node.self, desk, origin, originBoot, n, 0, state);
+    out.send(kinds.AGENT_STATE, node.self, desk, origin, originBoot, n, 0, state);
 }
 
 function reportStepDone(node: Node, agent: Agent, now: Now, out: Outbox, step: number): void {
@@ -380,7 +368,7 @@ function replyWhenStored(node: Node, out: Outbox, agent: Agent, asker: Peer, att
   }
   const { origin, originBoot, n } = agent;
   const state = stateOf(node, agent, null);
-  out.send(AGENT_STATE, node.self, asker, origin, originBoot, n, attempt, state);
+  out.send(kinds.AGENT_STATE, node.self, asker, origin, originBoot, n, attempt, state);
 }
 
 /** Returns when to remove a finished agent: not while a retry of its request could start it again (R5.3-3). */
@@ -405,5 +393,5 @@ function refuse(node: Node, out: Outbox, envelope: Envelope, { code, detail, rea
   const struck =
     reason === undefined ? [] : [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
   const retryAfterUs = isRetryable(code) ? RETRY_US : 0;
-  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });
+  reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs, detail, struck });
 }

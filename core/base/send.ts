@@ -1,15 +1,7 @@
 import { OBSERVER, type Peer } from '../kernel/peers.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { MAX_WHY } from '../schema/device-bodies.ts';
-import {
-  MAX_REJECTED,
-  NOTE_ALONE,
-  NOTE_DISCOVERED,
-  NOTE_LEVEL,
-  NOTED,
-  type Noted,
-  type RejectedCandidate,
-} from '../schema/kinds.ts';
+import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 
 /** The envelope fields that are needed to reply. */
@@ -30,7 +22,7 @@ export function send(node: Node, out: Outbox, kind: number, to: Peer, body: unkn
 
 /** Reports an event about a peer to the observer. `envelope` is the cause, or null if a timer caused the event. */
 export function note(node: Node, out: Outbox, envelope: Envelope | null, what: number, about: Peer): void {
-  const body: Noted = { note: what, model: '', chosen: about, stage: 0, code: 0, struck: [], why: '' };
+  const body: kinds.Noted = { note: what, model: '', chosen: about, stage: 0, code: 0, struck: [], why: '' };
   sendNote(node, out, envelope ?? { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 }, body);
 }
 
@@ -51,15 +43,15 @@ export function noteRequest(
   chosen: Peer,
   stage: number,
   code: number,
-  rejected: readonly RejectedCandidate[],
+  rejected: readonly kinds.RejectedCandidate[],
 ): void {
-  const body: Noted = {
+  const body: kinds.Noted = {
     note: what,
     model,
     chosen,
     stage,
     code,
-    struck: rejected as RejectedCandidate[],
+    struck: rejected as kinds.RejectedCandidate[],
     why: '',
   };
   sendNote(node, out, request, body);
@@ -67,12 +59,12 @@ export function noteRequest(
 
 /** Reports that `about` is the only node of its type, and so a single point of failure (R3-1). */
 export function noteAlone(node: Node, out: Outbox, about: Peer, kind: string): void {
-  noteNamed(node, out, NOTE_ALONE, about, kind);
+  noteNamed(node, out, kinds.NOTE_ALONE, about, kind);
 }
 
 /** Reports that this node learned of `cluster` from the peer `teller`. */
 export function noteDiscovered(node: Node, out: Outbox, teller: Peer, cluster: string): void {
-  noteNamed(node, out, NOTE_DISCOVERED, teller, cluster);
+  noteNamed(node, out, kinds.NOTE_DISCOVERED, teller, cluster);
 }
 
 function noteNamed(node: Node, out: Outbox, what: number, about: Peer, name: string): void {
@@ -83,7 +75,7 @@ function noteNamed(node: Node, out: Outbox, what: number, about: Peer, name: str
 /** Reports a node's current trust level and the reason for it (R8.1-3). */
 export function noteLevel(node: Node, out: Outbox, about: Peer, level: number, why: string): void {
   const id = { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 };
-  noteRequest(node, out, id, NOTE_LEVEL, why.slice(0, 120), about, 0, level, []);
+  noteRequest(node, out, id, kinds.NOTE_LEVEL, why.slice(0, 120), about, 0, level, []);
 }
 
 /** Reports a decision about a pod, model or member, with its reason, the peer involved and the rejected alternatives. */
@@ -94,7 +86,7 @@ export function noteWhy(
   subject: string,
   about: Peer,
   why: string,
-  others: readonly RejectedCandidate[] = [],
+  others: readonly kinds.RejectedCandidate[] = [],
   code = 0,
 ): void {
   const id = { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 };
@@ -104,12 +96,12 @@ export function noteWhy(
     chosen: about,
     stage: 0,
     code,
-    struck: others.slice(0, MAX_REJECTED),
+    struck: others.slice(0, kinds.MAX_REJECTED),
     why: why.slice(0, MAX_WHY),
   });
 }
 
-function sendNote(node: Node, out: Outbox, request: RequestId, body: Noted): void {
+function sendNote(node: Node, out: Outbox, request: RequestId, body: kinds.Noted): void {
   const { origin, originBoot, n, attempt } = request;
-  out.send(NOTED, node.self, OBSERVER, origin, originBoot, n, attempt, body);
+  out.send(kinds.NOTED, node.self, OBSERVER, origin, originBoot, n, attempt, body);
 }

@@ -1,13 +1,6 @@
 import type { Peer } from '../kernel/peers.ts';
 import type { Outbox } from '../kernel/envelope.ts';
-import {
-  NOTE_MODEL_BACK,
-  NOTE_MODEL_GONE,
-  NOTE_MODEL_PROVEN,
-  NOTE_MODEL_PULLED,
-  NOTE_MODEL_REFUSED,
-  NOTE_MODEL_RUNS,
-} from '../schema/kinds.ts';
+import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { noteWhy } from '../base/send.ts';
 import { entryOf, type Current, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
@@ -40,7 +33,7 @@ export function noteRuns(
   else if (verdict?.isGood === true) reason = 'it passed its canary trial';
   const judge = verdict?.isGood === true ? verdict.judge : node.self;
   const after = before === '' ? '' : ` after ${nameVersion(host, before)}`;
-  noteWhy(node, out, NOTE_MODEL_RUNS, name, judge, `${nameVersion(host, id)}${after}: ${reason}`);
+  noteWhy(node, out, kinds.NOTE_MODEL_RUNS, name, judge, `${nameVersion(host, id)}${after}: ${reason}`);
 }
 
 /** Reports the version that was restored from disk at startup. */
@@ -49,7 +42,7 @@ export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: stri
   if (id === '') return;
   const trial = isTrial ? ', with its canary trial unfinished' : '';
   const why = `${nameVersion(host, id)}: it was on disk when the node started${trial}`;
-  noteWhy(node, out, NOTE_MODEL_RUNS, name, node.self, why);
+  noteWhy(node, out, kinds.NOTE_MODEL_RUNS, name, node.self, why);
 }
 
 /** Reports a rollback. Call it before changing `current`. */
@@ -65,7 +58,7 @@ export function noteRollback(
   const { judge } = host.registry.verdicts.get(id) ?? { judge: node.self };
   const landing =
     to === '' ? 'to none: no earlier version is available' : `to ${nameVersion(host, previous)}`;
-  noteWhy(node, out, NOTE_MODEL_BACK, name, judge, `from ${nameVersion(host, id)} ${landing}: ${why}`);
+  noteWhy(node, out, kinds.NOTE_MODEL_BACK, name, judge, `from ${nameVersion(host, id)} ${landing}: ${why}`);
 }
 
 export function noteProven(
@@ -76,7 +69,7 @@ export function noteProven(
   id: string,
   figures: string,
 ): void {
-  noteWhy(node, out, NOTE_MODEL_PROVEN, name, node.self, `${nameVersion(host, id)}: ${figures}`);
+  noteWhy(node, out, kinds.NOTE_MODEL_PROVEN, name, node.self, `${nameVersion(host, id)}: ${figures}`);
 }
 
 /** Describes the job statistics of the new and the previous version. */
@@ -94,7 +87,7 @@ export function notePulled(node: Node, host: ModelHost, out: Outbox, { id, holde
   const from = holders.filter(({ given }) => given > 0).map(({ peer }) => ({ peer, cluster: '', reason: 0 }));
   const why = liars.length === 0 ? '' : `; sources skipped for sending bad data: ${liars.length}`;
   const { name } = entryOf(host, id)!;
-  noteWhy(node, out, NOTE_MODEL_PULLED, name, node.self, `${nameVersion(host, id)}${why}`, from);
+  noteWhy(node, out, kinds.NOTE_MODEL_PULLED, name, node.self, `${nameVersion(host, id)}${why}`, from);
 }
 
 export function noteGone(
@@ -106,9 +99,9 @@ export function noteGone(
   why: string,
 ): void {
   if (host.held.has(id))
-    noteWhy(node, out, NOTE_MODEL_GONE, name, node.self, `${nameVersion(host, id)}: ${why}`);
+    noteWhy(node, out, kinds.NOTE_MODEL_GONE, name, node.self, `${nameVersion(host, id)}: ${why}`);
 }
 
 export function noteRefused(node: Node, out: Outbox, name: string, by: Peer, why: string): void {
-  noteWhy(node, out, NOTE_MODEL_REFUSED, name, by, why);
+  noteWhy(node, out, kinds.NOTE_MODEL_REFUSED, name, by, why);
 }

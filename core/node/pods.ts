@@ -1,16 +1,6 @@
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import {
-  POD_REQUESTS,
-  isReadForModel,
-  LEASED,
-  POD_CHECK,
-  POD_CHECKED,
-  POD_FOUND,
-  POD_KEY_GIVEN,
-  POD_READ,
-  POD_WRITTEN,
-} from '../schema/kinds.ts';
+import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node-state.ts';
 import {
   nextPodClientUs,
@@ -37,27 +27,27 @@ export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelop
   const { pods, gateway, podClient } = node;
   const { kind, from, origin } = envelope;
   if (pods !== null) watchClock(node, pods, now, out);
-  if (kind === POD_CHECKED) return onConsentChecked(node, now, out, envelope);
-  if (kind === POD_CHECK) {
+  if (kind === kinds.POD_CHECKED) return onConsentChecked(node, now, out, envelope);
+  if (kind === kinds.POD_CHECK) {
     if (pods === null || from !== origin || !hasMemberType(node, from, 'compute')) return false;
     const checked = checkRunningUse(node, pods, now, envelope.body as PodCheck, origin);
-    if (checked !== null) reply(node, out, envelope, POD_CHECKED, checked);
+    if (checked !== null) reply(node, out, envelope, kinds.POD_CHECKED, checked);
     return true;
   }
   // A compute node that reads for a model runs its own pod client, so its request is meant for the pod host role.
   const isPodRequest =
-    from === node.self ? isOwnReading(node, envelope) : gateway !== null && !isReadForModel(envelope);
-  if (isPodRequest && from === origin && POD_REQUESTS.includes(kind)) {
+    from === node.self ? isOwnReading(node, envelope) : gateway !== null && !kinds.isReadForModel(envelope);
+  if (isPodRequest && from === origin && kinds.POD_REQUESTS.includes(kind)) {
     onPodRequest(node, (node.podClient ??= createPodClient()), now, out, envelope);
     return true;
   }
   if (podClient !== null) {
-    if (kind === LEASED && onPodClientLeased(node, podClient, now, envelope)) return true;
+    if (kind === kinds.LEASED && onPodClientLeased(node, podClient, now, envelope)) return true;
     // If a gateway is also a pod host, its client's requests to itself pass through here too. Match only replies.
-    const isAnswer = kind >= POD_WRITTEN && kind <= POD_KEY_GIVEN;
+    const isAnswer = kind >= kinds.POD_WRITTEN && kind <= kinds.POD_KEY_GIVEN;
     if (isAnswer && onPodAnswer(node, podClient, now, out, envelope)) return true;
   }
-  if (kind === POD_FOUND && node.compute !== null && from === node.self && origin === node.self)
+  if (kind === kinds.POD_FOUND && node.compute !== null && from === node.self && origin === node.self)
     return onPodReadResult(node, node.compute, now, out, envelope);
   return pods !== null && onPods(node, pods, now, out, envelope);
 }
@@ -90,5 +80,5 @@ export function nextPodsUs({ pods, podClient }: Node): number {
 
 /** Returns true for a compute node's initial read, which goes to its own pod client. */
 function isOwnReading({ self, compute }: Node, { kind, from, attempt }: Envelope): boolean {
-  return compute !== null && kind === POD_READ && from === self && attempt === 0;
+  return compute !== null && kind === kinds.POD_READ && from === self && attempt === 0;
 }

@@ -5,28 +5,7 @@ import { isDeparting } from '../membership/affiliation.ts';
 import { memberStateOf } from '../membership/members.ts';
 import { LEFT, SUSPECT } from '../membership/member.ts';
 import type { Outbox } from '../kernel/envelope.ts';
-import {
-  ABSENT_DEAD,
-  ABSENT_LEFT,
-  ABSENT_OWN,
-  ABSENT_SILENT,
-  ABSENT_SUSPECT,
-  MAX_REJECTED,
-  NOTE_POD_ASTRAY,
-  NOTE_POD_DECLINED,
-  NOTE_POD_GONE,
-  NOTE_POD_KEPT,
-  NOTE_POD_PENDING,
-  NOTE_POD_PLACED,
-  PLACED_AWAY,
-  PLACED_HOLDER,
-  PLACED_IDLE,
-  PLACED_LATER,
-  PLACED_LEFT,
-  PLACED_REGION,
-  PLACED_UNFIT,
-  type RejectedCandidate,
-} from '../schema/kinds.ts';
+import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { noteWhy } from '../base/send.ts';
 import { allowsStorage, type PlaceRule } from '../schema/location-policy.ts';
@@ -68,7 +47,7 @@ export function notePlacement(
   noteWhy(
     node,
     out,
-    NOTE_POD_PLACED,
+    kinds.NOTE_POD_PLACED,
     entry.pod,
     holders[0]?.peer ?? node.self,
     describeRule(entry, rule),
@@ -87,11 +66,11 @@ function placementOf(
 ): number {
   const { peer, region } = place;
   if (holders.some((holder) => holder.peer === peer))
-    return isIdle(node, entry, now, peer) ? PLACED_IDLE : PLACED_HOLDER;
-  if (!allowsStorage(rule, region)) return PLACED_REGION;
-  if (!mayHold(rule, place)) return PLACED_UNFIT;
-  if (memberStateOf(node, peer) === LEFT) return PLACED_LEFT;
-  return isPresent(node, pods.peerHosts, now, peer) ? PLACED_LATER : PLACED_AWAY;
+    return isIdle(node, entry, now, peer) ? kinds.PLACED_IDLE : kinds.PLACED_HOLDER;
+  if (!allowsStorage(rule, region)) return kinds.PLACED_REGION;
+  if (!mayHold(rule, place)) return kinds.PLACED_UNFIT;
+  if (memberStateOf(node, peer) === LEFT) return kinds.PLACED_LEFT;
+  return isPresent(node, pods.peerHosts, now, peer) ? kinds.PLACED_LATER : kinds.PLACED_AWAY;
 }
 
 function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): string {
@@ -114,8 +93,8 @@ export function noteStored(
   if (!had) {
     const bringer = tasks.find(({ what }) => what !== CONTINUE_OPERATION);
     const isOwners = tasks.some(({ what }) => what === CONTINUE_OPERATION);
-    noteWhy(node, out, NOTE_POD_KEPT, entry.pod, isOwners ? node.self : (bringer?.to ?? node.self), '');
-  } else noteWhy(node, out, NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
+    noteWhy(node, out, kinds.NOTE_POD_KEPT, entry.pod, isOwners ? node.self : (bringer?.to ?? node.self), '');
+  } else noteWhy(node, out, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
 }
 
 function reasonGone(node: Node, entry: PodEntry, isOver: boolean): string {
@@ -142,11 +121,11 @@ export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox
   if (entry.isAstrayTold || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
   entry.isAstrayTold = true;
   const why = `${describeRule(entry, rule)}; a replica is still in ${here.region}`;
-  noteWhy(node, out, NOTE_POD_ASTRAY, entry.pod, node.self, why);
+  noteWhy(node, out, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
 }
 
 export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, why: string): void {
-  noteWhy(node, out, NOTE_POD_DECLINED, pod, from, why);
+  noteWhy(node, out, kinds.NOTE_POD_DECLINED, pod, from, why);
 }
 
 /** Reports the hosts that a deletion is waiting for. */
@@ -157,19 +136,19 @@ export function notePending(
   missing: readonly Peer[],
   out: Outbox,
 ): void {
-  const others: RejectedCandidate[] = missing.slice(0, MAX_REJECTED).map((peer) => ({
+  const others: kinds.RejectedCandidate[] = missing.slice(0, kinds.MAX_REJECTED).map((peer) => ({
     peer,
     cluster: peer === node.self ? node.config.manifest.region : (pods.peerHosts.get(peer)?.region ?? ''),
     reason: absenceOf(node, peer),
   }));
   const why = `${missing.length} of ${awaitedFor(pods, entry).length} current and former pod hosts have not confirmed`;
-  noteWhy(node, out, NOTE_POD_PENDING, entry.pod, node.self, why, others);
+  noteWhy(node, out, kinds.NOTE_POD_PENDING, entry.pod, node.self, why, others);
 }
 
 function absenceOf(node: Node, peer: Peer): number {
-  if (peer === node.self) return ABSENT_OWN;
-  if (isAlive(node, peer)) return ABSENT_SILENT;
+  if (peer === node.self) return kinds.ABSENT_OWN;
+  if (isAlive(node, peer)) return kinds.ABSENT_SILENT;
   const state = memberStateOf(node, peer);
-  if (state === SUSPECT) return ABSENT_SUSPECT;
-  return state === LEFT ? ABSENT_LEFT : ABSENT_DEAD;
+  if (state === SUSPECT) return kinds.ABSENT_SUSPECT;
+  return state === LEFT ? kinds.ABSENT_LEFT : kinds.ABSENT_DEAD;
 }

@@ -1,17 +1,7 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { name } from '../schema/manifest.ts';
-import {
-  answerShape,
-  candidateShape,
-  MAX_BRIDGES,
-  MAX_CANDIDATES,
-  MAX_KEPT_PIECES,
-  MAX_REJECTED,
-  pieceBody,
-  rejectedCandidateShape,
-  type RejectedCandidate,
-} from '../schema/kinds.ts';
+import * as kinds from '../schema/kinds.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import {
@@ -50,7 +40,7 @@ const streamShape = record({
   untilUs: optional(integer),
   /** Reordering at a gateway: the next index for the user, the pieces that arrived early, and the earliest next RESEND. */
   next: integer,
-  early: list(shared(pieceBody), MAX_KEPT_PIECES),
+  early: list(shared(kinds.pieceBody), kinds.MAX_KEPT_PIECES),
   resendUs: integer,
 });
 export type Stream = Of<typeof streamShape>;
@@ -92,12 +82,12 @@ export const searchShape = record({
   tried: list(peer, 64),
   /** The local bridges already tried. They are separate from `tried`, because one node may be asked once in each role. */
   crossed: list(peer, 64),
-  candidates: optional(shared(list(candidateShape, MAX_CANDIDATES))),
-  bridges: shared(list(peer, MAX_BRIDGES)),
-  struck: list(rejectedCandidateShape, MAX_REJECTED),
+  candidates: optional(shared(list(kinds.candidateShape, kinds.MAX_CANDIDATES))),
+  bridges: shared(list(peer, kinds.MAX_BRIDGES)),
+  struck: list(kinds.rejectedCandidateShape, kinds.MAX_REJECTED),
   priority: added(priorityShape),
   /** The answer, while a feature holds it back. */
-  held: added(shared(answerShape)),
+  held: added(shared(kinds.answerShape)),
   stream: added(streamShape),
   /** True once the caller has cancelled. */
   isCancelled: added(flag),
@@ -131,10 +121,10 @@ export function createSearcher(): Searcher {
 }
 
 /** Records rejected candidates, without duplicates. The list is shared with sent messages, so it is copied on write. */
-export function reject(search: Search, rejected: readonly RejectedCandidate[]): void {
+export function reject(search: Search, rejected: readonly kinds.RejectedCandidate[]): void {
   for (const entry of rejected) {
     const isKnown = search.struck.some(({ peer, reason }) => peer === entry.peer && reason === entry.reason);
-    if (!isKnown && search.struck.length < MAX_REJECTED) search.struck = [...search.struck, entry];
+    if (!isKnown && search.struck.length < kinds.MAX_REJECTED) search.struck = [...search.struck, entry];
   }
 }
 

@@ -2,20 +2,7 @@ import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { sessionWith } from '../peering/sessions.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import {
-  CROSS,
-  MAX_CANDIDATES,
-  NOTE_EJECTED,
-  NOTE_OPENED,
-  NOTE_REJECTED,
-  WORKING,
-  type Answer,
-  type Cross,
-  type Found,
-  type Piece,
-  type Refused,
-  type RejectedCandidate,
-} from '../schema/kinds.ts';
+import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED } from '../base/refusals.ts';
 import { note, noteRequest, reply } from '../base/send.ts';
@@ -88,7 +75,7 @@ export function openSearch(
       open.asker = envelope.from;
       open.askerAttempt = envelope.attempt;
     }
-    if (open.asker === envelope.from) reply(node, out, envelope, WORKING, { by: node.self, ahead: 0 });
+    if (open.asker === envelope.from) reply(node, out, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
     else countRefusal(node, REFUSAL_REPLAYED);
     return null;
   }
@@ -132,9 +119,9 @@ export function openSearch(
   searches.add(search, search.deadlineUs);
   if (searcher.nextWorkingUs === NEVER_US)
     searcher.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
-  reply(node, out, envelope, WORKING, { by: node.self, ahead: 0 });
+  reply(node, out, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
   if (scope === SCOPE_ALL)
-    noteRequest(node, out, search, NOTE_OPENED, want.model, envelope.from, search.stage, 0, []);
+    noteRequest(node, out, search, kinds.NOTE_OPENED, want.model, envelope.from, search.stage, 0, []);
   return advance(node, searcher, search, now, out);
 }
 
@@ -155,7 +142,7 @@ export function onFound(
   envelope: Envelope,
 ): Outcome | null {
   if (!search.isFinding) return null;
-  const found = envelope.body as Found;
+  const found = envelope.body as kinds.Found;
   releasePeer(searcher, search);
   cacheLookup(node, searcher.recall, now, envelope.from, search.want, found);
   search.candidates = found.candidates;
@@ -181,7 +168,7 @@ export function onPiece(
 ): Outcome | null {
   if (search.isFinding || search.want.isStreamed !== true) return null;
   if (isPastDeadline(search, now)) return tooLate(search, now, 'the first piece came after the deadline');
-  const outcome = takePiece(node, search, now, out, envelope.body as Piece);
+  const outcome = takePiece(node, search, now, out, envelope.body as kinds.Piece);
   if (outcome !== null) return outcome;
   // A piece counts as a keep-alive, but not as a round-trip sample.
   search.askedUs = 0;
@@ -195,7 +182,7 @@ function tooLate(search: Search, now: Now, detail: string): Outcome {
 
 export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope: Envelope): Outcome | null {
   if (search.isFinding) return null;
-  const answer = envelope.body as Answer;
+  const answer = envelope.body as kinds.Answer;
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
   // A node that was paused may process a queued answer before its overdue deadline timer.
@@ -209,7 +196,7 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
 }
 
 /** Copies field by field, because a spread gives the result a different V8 hidden class and slows down its readers. */
-function forwardedAnswer(told: Answer, { want, stage }: Search): Answer {
+function forwardedAnswer(told: kinds.Answer, { want, stage }: Search): kinds.Answer {
   return {
     answer: told.answer,
     contextTokens: boundPromptTokens(want, told),
@@ -241,7 +228,7 @@ export function onRefused(
   out: Outbox,
   envelope: Envelope,
 ): Outcome | null {
-  const { code, struck, detail, retryAfterUs } = envelope.body as Refused;
+  const { code, struck, detail, retryAfterUs } = envelope.body as kinds.Refused;
   const isFinding = search.isFinding;
   if (!isFinding) noteRefusal(node, searcher, search, now, out, code);
   releasePeer(searcher, search);
@@ -253,7 +240,7 @@ export function onRefused(
   if (search.isCancelled === true) return cancelled(search.struck);
   // The index does not know where upstream servers run, so this refusal must not use up a retry.
   const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
-  if (isOfUpstream && !isSpillingOver(search) && search.tried.length < MAX_CANDIDATES) search.tries--;
+  if (isOfUpstream && !isSpillingOver(search) && search.tried.length < kinds.MAX_CANDIDATES) search.tries--;
   if (isSpillingOver(search)) {
     noteRejected(node, out, search, envelope.from, code, struck);
     endSpillover(search);
@@ -340,7 +327,10 @@ export function onSearcherAlarm(node: Node, searcher: Searcher, now: Now, out: O
   }
   searcher.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
   for (const { asker, origin, originBoot, n, askerAttempt } of searcher.searches.entries()) {
-    out.send(WORKING, node.self, asker, origin, originBoot, n, askerAttempt, { by: node.self, ahead: 0 });
+    out.send(kinds.WORKING, node.self, asker, origin, originBoot, n, askerAttempt, {
+      by: node.self,
+      ahead: 0,
+    });
   }
 }
 
@@ -367,8 +357,8 @@ function clusterOf(node: Node, asked: Peer): string {
 
 /** Returns true if another bridge of the caller's cluster retries the same request. No other node may take it over (R5.2-4). */
 function mayTakeOver(node: Node, { asker, want }: Search, envelope: Envelope): boolean {
-  if (envelope.kind !== CROSS || envelope.from === asker) return false;
-  const { prompt } = (envelope.body as Cross).want;
+  if (envelope.kind !== kinds.CROSS || envelope.from === asker) return false;
+  const { prompt } = (envelope.body as kinds.Cross).want;
   return isOfOneCluster(node, asker, envelope.from) && prompt.hash === want.prompt.hash;
 }
 
@@ -401,14 +391,14 @@ function noteRejected(
   search: Search,
   asked: Peer,
   code: ErrorCode,
-  struck: readonly RejectedCandidate[] = search.struck,
+  struck: readonly kinds.RejectedCandidate[] = search.struck,
 ): void {
-  noteRequest(node, out, search, NOTE_REJECTED, search.want.model, asked, search.stage, code, struck);
+  noteRequest(node, out, search, kinds.NOTE_REJECTED, search.want.model, asked, search.stage, code, struck);
 }
 
 function recordPeerFailure(node: Node, { targets }: Searcher, now: Now, out: Outbox, failed: Peer): void {
   if (noteFailure(targets, failed, now.monoUs, node.config.parameters))
-    note(node, out, null, NOTE_EJECTED, failed);
+    note(node, out, null, kinds.NOTE_EJECTED, failed);
 }
 
 /** Derives a rejection reason from the error code, for a peer that gave none. */

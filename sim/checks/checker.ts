@@ -1,18 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  AGENT,
-  FOUND,
-  ASK,
-  INFER,
-  INFERRED,
-  KEYS_DESTROYED,
-  POD_WRITE,
-  NOTE_CONTESTED,
-  NOTES,
-  REFUSED,
-  type Noted,
-  type Refused,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
@@ -82,7 +69,10 @@ export interface NamedViolation extends Violation {
 
 /** 1 for each message kind that `Lineage` must see. */
 const IS_CONTENT = Uint8Array.from(KINDS, (entry, kind) =>
-  Number(entry?.hasRefs === true || [FOUND, AGENT, ASK, INFER, INFERRED, POD_WRITE].includes(kind)),
+  Number(
+    entry?.hasRefs === true ||
+      [kinds.FOUND, kinds.AGENT, kinds.ASK, kinds.INFER, kinds.INFERRED, kinds.POD_WRITE].includes(kind),
+  ),
 );
 
 /**
@@ -101,7 +91,7 @@ export class Checker implements Watcher {
   private readonly goals: GoalWatch;
   private readonly judges: ActiveInvariants;
   private readonly dispatch: Dispatch;
-  private readonly noteCounts = new Float64Array(NOTES.length);
+  private readonly noteCounts = new Float64Array(kinds.NOTES.length);
 
   constructor(scenario: ResolvedScenario, isChecking = false) {
     const suspended: readonly string[] = scenario.expectations.suspends ?? [];
@@ -122,7 +112,7 @@ export class Checker implements Watcher {
   onHandled(world: World, envelope: Envelope, _event: number, cause: number): void {
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);
-    if (kind === REFUSED) this.coverage.onRefused(envelope.body as Refused);
+    if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body as kinds.Refused);
     this.dispatch.handled[kind](this.judges, world, envelope, cause);
   }
 
@@ -137,9 +127,9 @@ export class Checker implements Watcher {
   }
 
   onNoted(world: World, envelope: Envelope): void {
-    const { note } = envelope.body as Noted;
+    const { note } = envelope.body as kinds.Noted;
     this.noteCounts[note]++;
-    this.coverage.onNoted(envelope.body as Noted);
+    this.coverage.onNoted(envelope.body as kinds.Noted);
     this.accuracy.onNoted(world, envelope);
     this.dispatch.noted[note](this.judges, world, envelope);
   }
@@ -193,11 +183,11 @@ export class Checker implements Watcher {
     }
     for (const witness of [...witnessesOfConsent(world), ...witnessesOfDecisions(world)]) count(witness, 1);
     for (const [witness, times] of Object.entries(witnessesOfMoney(world))) count(witness, times);
-    count('decision-contested', this.noteCounts[NOTE_CONTESTED]);
+    count('decision-contested', this.noteCounts[kinds.NOTE_CONTESTED]);
     for (const { certifiedUs } of world.podOwners.pods) if (certifiedUs < Infinity) count('pod-certified', 1);
     count('pod-sealed', sealedCopies(world));
-    count('pod-key-destroyed', world.tally.handled[KEYS_DESTROYED]);
-    NOTES.forEach((note, i) => count(`noted-${note}`, this.noteCounts[i]));
+    count('pod-key-destroyed', world.tally.handled[kinds.KEYS_DESTROYED]);
+    kinds.NOTES.forEach((note, i) => count(`noted-${note}`, this.noteCounts[i]));
     for (const truth of TRUTHS) count(`given-up-${truth}`, this.accuracy.dead[truth]);
     return seen;
   }

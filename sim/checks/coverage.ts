@@ -1,14 +1,4 @@
-import {
-  ABSENCES,
-  NOTE_OUTCOME,
-  NOTE_POD_PENDING,
-  NOTE_POD_PLACED,
-  NOTE_REJECTED,
-  NOTES,
-  PLACEMENTS,
-  type Noted,
-  type Refused,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_BEGUN, AGENT_STATES } from '../../core/schema/agent-plan.ts';
@@ -25,13 +15,13 @@ const TABLES = {
   message: KINDS.map((entry) =>
     entry === undefined || /^node → [A-Z]/.test(entry.direction) ? '' : entry.name,
   ),
-  event: NOTES,
+  event: kinds.NOTES,
   'not taken in': REFUSALS,
   refused: ERROR_CODES,
   'passed over': REJECTION_REASONS,
   served: STAGES,
-  'pod host': PLACEMENTS,
-  'deletion waits': ABSENCES,
+  'pod host': kinds.PLACEMENTS,
+  'deletion waits': kinds.ABSENCES,
   agent: AGENT_STATES,
   order: ORDER_KINDS,
   decided: CHANGES,
@@ -75,20 +65,20 @@ export function unseenBranches(seen: ReadonlySet<number>): string[] {
 export class Coverage {
   private readonly seen = new Set<number>();
 
-  onNoted({ note, struck }: Noted): void {
+  onNoted({ note, struck }: kinds.Noted): void {
     this.add('event', note);
     const table =
-      note === NOTE_POD_PLACED
+      note === kinds.NOTE_POD_PLACED
         ? 'pod host'
-        : note === NOTE_POD_PENDING
+        : note === kinds.NOTE_POD_PENDING
           ? 'deletion waits'
-          : note === NOTE_REJECTED || note === NOTE_OUTCOME
+          : note === kinds.NOTE_REJECTED || note === kinds.NOTE_OUTCOME
             ? 'passed over'
             : null;
     if (table !== null) for (const { reason } of struck) this.add(table, reason);
   }
 
-  onRefused({ code, struck }: Refused): void {
+  onRefused({ code, struck }: kinds.Refused): void {
     this.add('refused', code);
     for (const { reason } of struck) this.add('passed over', reason);
   }

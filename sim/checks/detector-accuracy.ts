@@ -1,21 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  ACK,
-  NOTE_DEAD,
-  NOTE_DISCOVERED,
-  NOTE_EJECTED,
-  NOTE_JOINED,
-  NOTE_LEFT,
-  NOTE_QUARANTINED,
-  NOTE_REFUTED,
-  NOTE_REMOVED,
-  NOTE_SESSION_DOWN,
-  NOTE_SESSION_UP,
-  NOTE_SUSPECTED,
-  NOTES,
-  PING,
-  type Noted,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { CUTS } from '../base/link-fault-state.ts';
 import type { Machine } from '../world/machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
@@ -87,7 +71,7 @@ interface Crash {
 
 /** Compares the failure detector's reports with the true state of the nodes. */
 export class DetectorAccuracy implements Watcher {
-  private readonly counts = new Float64Array(NOTES.length);
+  private readonly counts = new Float64Array(kinds.NOTES.length);
   /** Number of times that a member declared another dead, by that node's true state. */
   readonly dead: Deaths = { rightly: 0, 'cut-off': 0, falsely: 0 };
   /** The latest crash of each node, by name. */
@@ -106,9 +90,9 @@ export class DetectorAccuracy implements Watcher {
   }
 
   onNoted(world: World, envelope: Envelope): void {
-    const { note, chosen } = envelope.body as Noted;
+    const { note, chosen } = envelope.body as kinds.Noted;
     this.counts[note]++;
-    if (note !== NOTE_SUSPECTED && note !== NOTE_DEAD) return;
+    if (note !== kinds.NOTE_SUSPECTED && note !== kinds.NOTE_DEAD) return;
     const about = world.machines[chosen];
     if (about === undefined) return;
     const crash = about.isUp ? undefined : this.crashed.get(about.spec.name);
@@ -116,7 +100,7 @@ export class DetectorAccuracy implements Watcher {
       crash.isSuspected = true;
       this.suspicionsUs.push(world.nowUs - crash.atUs);
     }
-    if (note === NOTE_SUSPECTED) return;
+    if (note === kinds.NOTE_SUSPECTED) return;
     this.dead[this.truthOf(world, world.machines[envelope.from], about)]++;
     if (crash === undefined || crash.isGivenUp) return;
     crash.isGivenUp = true;
@@ -126,17 +110,17 @@ export class DetectorAccuracy implements Watcher {
   private truthOf(world: World, by: Machine, about: Machine): Truth {
     const sinceUs = this.readySinceUs.get(about.spec.name) ?? Infinity;
     if (about.pauses > 0 || world.nowUs < sinceUs + GOSSIP_US) return 'rightly';
-    const isCut = isCutFrom(world, by, about, PING) || isCutFrom(world, about, by, ACK);
+    const isCut = isCutFrom(world, by, about, kinds.PING) || isCutFrom(world, about, by, kinds.ACK);
     return isCut ? 'cut-off' : 'falsely';
   }
 
   membership(): MembershipReport {
     const { counts, dead, crashes } = this;
     return {
-      suspected: counts[NOTE_SUSPECTED],
-      refuted: counts[NOTE_REFUTED],
+      suspected: counts[kinds.NOTE_SUSPECTED],
+      refuted: counts[kinds.NOTE_REFUTED],
       dead: { ...dead },
-      left: counts[NOTE_LEFT],
+      left: counts[kinds.NOTE_LEFT],
       crashes,
       suspicionMs: delaysOf(this.suspicionsUs),
       deathMs: delaysOf(this.deathsUs),
@@ -146,13 +130,13 @@ export class DetectorAccuracy implements Watcher {
   discovery(): DiscoveryReport {
     const { counts } = this;
     return {
-      joined: counts[NOTE_JOINED],
-      removed: counts[NOTE_REMOVED],
-      quarantined: counts[NOTE_QUARANTINED],
-      sessionsUp: counts[NOTE_SESSION_UP],
-      sessionsDown: counts[NOTE_SESSION_DOWN],
-      clusters: counts[NOTE_DISCOVERED],
-      ejected: counts[NOTE_EJECTED],
+      joined: counts[kinds.NOTE_JOINED],
+      removed: counts[kinds.NOTE_REMOVED],
+      quarantined: counts[kinds.NOTE_QUARANTINED],
+      sessionsUp: counts[kinds.NOTE_SESSION_UP],
+      sessionsDown: counts[kinds.NOTE_SESSION_DOWN],
+      clusters: counts[kinds.NOTE_DISCOVERED],
+      ejected: counts[kinds.NOTE_EJECTED],
     };
   }
 }

@@ -1,23 +1,6 @@
 import { ACCELERATOR, KEYS, type Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  AGENT,
-  ASK,
-  FOUND,
-  INFER,
-  INFERRED,
-  PIECE,
-  POD_WRITE,
-  SEALED,
-  WRAPPED,
-  type Candidate,
-  type Found,
-  type Infer,
-  type Inferred,
-  type Piece,
-  type Sealed,
-  type Wrapped,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { refsIn } from '../base/contents.ts';
 import type { Machine } from '../world/machine.ts';
@@ -62,7 +45,7 @@ interface Content {
  */
 export class Lineage {
   /** For each node, the latest candidate entry that an index node sent it about each peer. */
-  readonly told = new Map<number, Map<Peer, Candidate>>();
+  readonly told = new Map<number, Map<Peer, kinds.Candidate>>();
   private readonly contents = new Map<string, Content>();
   private readonly ofPods = new Map<string, OwnedPod>();
   private readonly writes = new Map<string, PodRequest>();
@@ -117,18 +100,18 @@ export class Lineage {
   /** Must be called for every envelope that a node or user sends. */
   onSent(world: World, envelope: Envelope): void {
     const { kind, from } = envelope;
-    if (kind === ASK && from >= world.machines.length) {
+    if (kind === kinds.ASK && from >= world.machines.length) {
       const request = world.users.requestOf(envelope);
       if (request !== null) this.mintPrompt((envelope.body as RequestSpec).prompt.hash, request);
-    } else if (kind === AGENT && from >= world.machines.length) {
+    } else if (kind === kinds.AGENT && from >= world.machines.length) {
       const task = world.owners.agentOf(envelope)?.asked ?? null;
       if (task !== null) for (const { hash } of refsIn(kind, envelope.body)) this.mintPrompt(hash, task);
-    } else if (kind === POD_WRITE && from >= world.machines.length) {
+    } else if (kind === kinds.POD_WRITE && from >= world.machines.length) {
       const request = world.podOwners.requestOf(envelope);
       if (request !== null && request.content !== null) this.mintPod(request.content.hash, request);
-    } else if (kind === INFER) {
+    } else if (kind === kinds.INFER) {
       const { lives: life } = world.machines[from];
-      const { prompt, contexts } = envelope.body as Infer;
+      const { prompt, contexts } = envelope.body as kinds.Infer;
       const inputs = [prompt, ...contexts].map(({ hash }) => hash);
       this.jobs.set(jobOf(world, from, envelope), { life, inputs });
     }
@@ -137,14 +120,15 @@ export class Lineage {
   /** Must be called for every handled envelope, before the invariants see it. */
   onHandled(world: World, envelope: Envelope): void {
     const { kind, to } = envelope;
-    if (kind === INFERRED && envelope.from === ACCELERATOR) this.propagate(world, envelope);
-    if (kind === PIECE && envelope.from === ACCELERATOR) {
+    if (kind === kinds.INFERRED && envelope.from === ACCELERATOR) this.propagate(world, envelope);
+    if (kind === kinds.PIECE && envelope.from === ACCELERATOR) {
       const inputs = this.jobs.get(jobOf(world, to, envelope))?.inputs ?? NONE;
-      this.mintMade((envelope.body as Piece).content.hash, inputs, to);
+      this.mintMade((envelope.body as kinds.Piece).content.hash, inputs, to);
     }
-    if ((kind === SEALED || kind === WRAPPED) && envelope.from === KEYS) this.mintOfKeys(world, envelope);
+    if ((kind === kinds.SEALED || kind === kinds.WRAPPED) && envelope.from === KEYS)
+      this.mintOfKeys(world, envelope);
     if (to >= world.machines.length) return;
-    if (kind === FOUND) this.recordCandidates(to, envelope.body as Found);
+    if (kind === kinds.FOUND) this.recordCandidates(to, envelope.body as kinds.Found);
     for (const { hash } of refsIn(kind, envelope.body)) {
       const content = this.contents.get(hash);
       if (content !== undefined) hold(content, to, world.machines[to].lives);
@@ -165,7 +149,7 @@ export class Lineage {
 
   /** Registers a ciphertext or wrapped key as belonging to its pod. */
   private mintOfKeys({ sealedContents, podOwners }: World, { kind, to, body }: Envelope): void {
-    const made = kind === SEALED ? (body as Sealed).content : (body as Wrapped).wrapped;
+    const made = kind === kinds.SEALED ? (body as kinds.Sealed).content : (body as kinds.Wrapped).wrapped;
     if (made === null) return;
     const sealed = sealedContents.sealed.get(made.hash);
     const id = sealed?.pod ?? sealedContents.wrapped.get(made.hash)?.pod ?? '';
@@ -190,13 +174,13 @@ export class Lineage {
     const key = jobOf(world, envelope.to, envelope);
     const job = this.jobs.get(key);
     this.jobs.delete(key);
-    const { answer } = envelope.body as Inferred;
+    const { answer } = envelope.body as kinds.Inferred;
     // Ignore the results of jobs from an earlier boot.
     if (answer === null || job === undefined || job.life !== world.machines[envelope.to].lives) return;
     this.mintMade(answer.hash, job.inputs, envelope.to);
   }
 
-  private recordCandidates(node: number, { candidates }: Found): void {
+  private recordCandidates(node: number, { candidates }: kinds.Found): void {
     let heard = this.told.get(node);
     if (heard === undefined) this.told.set(node, (heard = new Map()));
     for (const candidate of candidates) heard.set(candidate.peer, candidate);

@@ -1,19 +1,7 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
 import { ALIVE, LEFT } from '../../core/membership/member.ts';
-import {
-  APPROVE,
-  CLUSTERS,
-  FIND,
-  FIND_CLUSTERS,
-  FIND_MEMBERS,
-  FOUND,
-  JOIN,
-  JOINED,
-  PENDING,
-  PING,
-  type Clusters,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';
@@ -41,9 +29,9 @@ const asksStrangers: Check = {
   rule: 'R5.1-2',
   async find({ wire, node }) {
     for (let i = 0; i < 5; i++) {
-      node.say(PING, { items: [] });
+      node.say(kinds.PING, { items: [] });
       const heard = await node.listen(
-        ({ kind, from }) => kind === FIND_MEMBERS && from === wire.target,
+        ({ kind, from }) => kind === kinds.FIND_MEMBERS && from === wire.target,
         3 * SECOND_US,
       );
       if (heard !== null) return passed(`the node belongs to cluster ${node.cluster}`);
@@ -60,9 +48,9 @@ const listsClusters: Check = {
       return notApplicable('the node is neither a gateway nor a bridge');
     const { person, node } = exam;
     for (let i = 0; i < 3; i++) {
-      const heard = await person.ask(FIND_CLUSTERS, { from: 0 }, [CLUSTERS], ANSWER_US);
-      if (heard === null || heard.kind !== CLUSTERS) continue;
-      const { clusters } = heard.body as Clusters;
+      const heard = await person.ask(kinds.FIND_CLUSTERS, { from: 0 }, [kinds.CLUSTERS], ANSWER_US);
+      if (heard === null || heard.kind !== kinds.CLUSTERS) continue;
+      const { clusters } = heard.body as kinds.Clusters;
       const own = clusters.find(({ isOwn }) => isOwn);
       if (own === undefined && clusters.length === 0)
         return untested('no bridge in its cluster lists any clusters');
@@ -82,7 +70,7 @@ const keepsStrangersOut: Check = {
   rule: 'R5.1-2',
   async find({ node }) {
     const find = { model: 'conform/none', withBridges: true, minTrust: 1, allowedRegions: [] };
-    const heard = await node.askReady(FIND, find, [FOUND], ANSWER_US);
+    const heard = await node.askReady(kinds.FIND, find, [kinds.FOUND], ANSWER_US);
     const isRefused = [NOT_ADMITTED, NOT_READY].some((code) => code === codeOf(heard));
     return isRefused ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
   },
@@ -94,9 +82,9 @@ const refusesUnsigned: Check = {
   async find({ node, person }) {
     const application = { ...node.application(), signature: person.mouth.sign('something else') };
     const heard = await node.ask(
-      JOIN,
+      kinds.JOIN,
       { application, certificate: null, seeds: [] },
-      [PENDING, JOINED],
+      [kinds.PENDING, kinds.JOINED],
       JOIN_US,
     );
     return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
@@ -109,9 +97,9 @@ const dialsBack: Check = {
   async find({ node }) {
     const application = { ...node.application(), address: 'nobody.invalid:9' };
     const heard = await node.ask(
-      JOIN,
+      kinds.JOIN,
       { application, certificate: null, seeds: [] },
-      [PENDING, JOINED],
+      [kinds.PENDING, kinds.JOINED],
       JOIN_US,
     );
     return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
@@ -125,13 +113,13 @@ const givesTicket: Check = {
     const { node, wire } = exam;
     const application = node.application();
     const heard = await node.ask(
-      JOIN,
+      kinds.JOIN,
       { application, certificate: null, seeds: [] },
-      [PENDING, JOINED],
+      [kinds.PENDING, kinds.JOINED],
       JOIN_US,
     );
-    if (heard?.kind === JOINED) return takeCertificate(exam, (heard.body as Joined).certificate);
-    if (heard?.kind !== PENDING) return failed(describeAnswer(heard));
+    if (heard?.kind === kinds.JOINED) return takeCertificate(exam, (heard.body as Joined).certificate);
+    if (heard?.kind !== kinds.PENDING) return failed(describeAnswer(heard));
     const pending = heard.body as Pending;
     if (pending.terms.subject !== node.peer) return failed('the ticket names a different node');
     if (pending.ticket !== admissionHash(wire.pure, pending.terms))
@@ -159,11 +147,11 @@ const admits: Check = {
       );
     for (const operator of wire.operators)
       operator.order(
-        APPROVE,
+        kinds.APPROVE,
         { ticket: pending.ticket, signature: operator.sign(pending.ticket) },
         () => undefined,
       );
-    const heard = await node.listen(({ kind }) => kind === JOINED, JOIN_US);
+    const heard = await node.listen(({ kind }) => kind === kinds.JOINED, JOIN_US);
     return heard === null
       ? failed('the node sent no certificate')
       : takeCertificate(exam, (heard.body as Joined).certificate);

@@ -2,14 +2,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import type { ClusterRecord, Peering, PeeringTerms } from '../../core/schema/border-documents.ts';
 import { peeringHash } from '../../core/peering/peering.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  CLUSTER_NEWS,
-  CROSS,
-  PEERING,
-  SESSION,
-  type ClusterNews,
-  type Cross,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
@@ -26,8 +19,8 @@ export class PeeringForger implements MaliciousBehaviour {
   private readonly known: ClusterRecord[] = [];
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
-    if (envelope.kind !== CLUSTER_NEWS) return true;
-    for (const { record } of (envelope.body as ClusterNews).records) {
+    if (envelope.kind !== kinds.CLUSTER_NEWS) return true;
+    for (const { record } of (envelope.body as kinds.ClusterNews).records) {
       if (record.bridges.some(({ peer }) => peer === scene.self)) this.own = record;
       else this.keep(record);
     }
@@ -35,10 +28,10 @@ export class PeeringForger implements MaliciousBehaviour {
   }
 
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
-    if (envelope.kind === CLUSTER_NEWS)
-      for (const { record } of (envelope.body as ClusterNews).records) this.keep(record);
-    if (envelope.kind !== CROSS || this.own === null) return true;
-    const cross = envelope.body as Cross;
+    if (envelope.kind === kinds.CLUSTER_NEWS)
+      for (const { record } of (envelope.body as kinds.ClusterNews).records) this.keep(record);
+    if (envelope.kind !== kinds.CROSS || this.own === null) return true;
+    const cross = envelope.body as kinds.Cross;
     if (cross.path.length > 0) return true;
     const path = [this.own.genesis.cluster];
     const { kind, origin, originBoot, n, attempt } = envelope;
@@ -74,8 +67,8 @@ export class PeeringForger implements MaliciousBehaviour {
       };
       for (const { peer: to } of other.bridges) {
         for (const [kind, body] of [
-          [PEERING, { peering, revocation: null }],
-          [SESSION, session],
+          [kinds.PEERING, { peering, revocation: null }],
+          [kinds.SESSION, session],
         ] as const) {
           const { self, second } = scene;
           scene.send({ kind, from: self, to, origin: self, originBoot: 1, n: second, attempt: 0, body });

@@ -1,17 +1,7 @@
 import { Digest, hexWord } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  AGENT,
-  AGENT_STATE,
-  AGENT_STOP,
-  AGENTS,
-  AGENTS_FOUND,
-  REFUSED,
-  STEP,
-  STEP_RESULT,
-  type Refused,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { AGENT_USE } from '../../core/schema/consent-documents.ts';
 import type {
   AgentsFound,
@@ -124,7 +114,7 @@ export class Owners implements Population {
       this.world.consentFlows.receive(envelope);
       return;
     }
-    if (envelope.kind === AGENTS_FOUND) {
+    if (envelope.kind === kinds.AGENTS_FOUND) {
       for (const state of (envelope.body as AgentsFound).agents) {
         const agent = this.agentOf({ origin: state.owner, originBoot: state.ownerBoot, n: state.n });
         if (agent !== null) this.hear(agent, state);
@@ -134,14 +124,14 @@ export class Owners implements Population {
     const agent = this.agentOf(envelope);
     if (agent === null) return;
     agent.lastHeardUs = this.world.nowUs;
-    if (envelope.kind === AGENT_STATE) this.hear(agent, envelope.body as AgentState);
-    else if (envelope.kind === STEP_RESULT) {
+    if (envelope.kind === kinds.AGENT_STATE) this.hear(agent, envelope.body as AgentState);
+    else if (envelope.kind === kinds.STEP_RESULT) {
       const { step, answer } = envelope.body as StepResult;
       // The host may resend a result after a crash.
       agent.results[step] ??= answer;
       this.finish(agent);
-    } else if (envelope.kind === REFUSED && agent.state === null && agent.endedUs === 0) {
-      this.end(agent, (envelope.body as Refused).code);
+    } else if (envelope.kind === kinds.REFUSED && agent.state === null && agent.endedUs === 0) {
+      this.end(agent, (envelope.body as kinds.Refused).code);
     }
   }
 
@@ -156,7 +146,7 @@ export class Owners implements Population {
     agent.gateway++;
     if (agent.state !== null) return;
     const count = this.world.client.countGateways(this.groups[agent.group].cluster);
-    if (agent.attempt === agent.gateway && agent.gateway < count) this.say(agent, AGENT, agent.plan);
+    if (agent.attempt === agent.gateway && agent.gateway < count) this.say(agent, kinds.AGENT, agent.plan);
     else this.end(agent, UNKNOWN_OUTCOME);
   }
 
@@ -170,15 +160,15 @@ export class Owners implements Population {
         agent.interruptsAfterUs = 0;
         if (isAtWork) this.interrupt(agent);
       } else if (isAtWork) {
-        this.say(agent, AGENTS, {});
-        this.say(agent, STEP, { host: agent.host, step: 0 });
+        this.say(agent, kinds.AGENTS, {});
+        this.say(agent, kinds.STEP, { host: agent.host, step: 0 });
       }
     }
   }
 
   private interrupt(agent: OwnedAgent): void {
     agent.stopAskedUs = Math.min(agent.stopAskedUs, this.world.nowUs);
-    this.say(agent, AGENT_STOP, { host: agent.host, isRevoked: agent.interruption === 'revoke' });
+    this.say(agent, kinds.AGENT_STOP, { host: agent.host, isRevoked: agent.interruption === 'revoke' });
   }
 
   private begin(i: number): void {
@@ -228,7 +218,7 @@ export class Owners implements Population {
     this.agents.push(agent);
     earlier.push(agent);
     this.open++;
-    if (!agent.isAsking) this.say(agent, AGENT, plan);
+    if (!agent.isAsking) this.say(agent, kinds.AGENT, plan);
     this.scheduleLook(agent, RETRY_US);
     this.scheduleNext(group, i, n + 1, this.world.nowUs);
   }
@@ -264,7 +254,7 @@ export class Owners implements Population {
       }));
       agent.plan = { ...agent.plan, permissions } as Plan;
       agent.lastHeardUs = this.world.nowUs;
-      this.say(agent, AGENT, agent.plan);
+      this.say(agent, kinds.AGENT, agent.plan);
     }
   }
 
@@ -345,7 +335,7 @@ export class Owners implements Population {
       this.hearOwners(agent);
       again = RETRY_US;
     } else if (agent.state === null) {
-      if (nowUs - agent.lastHeardUs >= RETRY_US) this.say(agent, AGENT, plan);
+      if (nowUs - agent.lastHeardUs >= RETRY_US) this.say(agent, kinds.AGENT, plan);
       again = RETRY_US;
     } else if (agent.state.state !== 0) {
       this.fetch(agent, agent.state.step);
@@ -353,13 +343,13 @@ export class Owners implements Population {
     } else if (agent.interruption !== 'none' && nowUs >= agent.begunUs + agent.interruptsAfterUs) {
       this.interrupt(agent);
       again = RETRY_US;
-    } else this.say(agent, AGENTS, {});
+    } else this.say(agent, kinds.AGENTS, {});
     this.world.schedulePlan(this, nowUs + again, agent.owner, slot);
   }
 
   private fetch(agent: OwnedAgent, steps: number): void {
     for (let step = 0; step < steps; step++)
-      if (agent.results[step] === undefined) this.say(agent, STEP, { host: agent.host, step });
+      if (agent.results[step] === undefined) this.say(agent, kinds.STEP, { host: agent.host, step });
   }
 
   private say(agent: OwnedAgent, kind: number, body: unknown): void {

@@ -1,15 +1,7 @@
 import { Digest, hexWord } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  POD_CONSENTED,
-  POD_DELETED,
-  POD_FOUND,
-  POD_RULED,
-  POD_WRITTEN,
-  REFUSED,
-  type Refused,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { READING_USE } from '../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
@@ -184,24 +176,24 @@ export class PodOwners implements Population {
     if (request === null || request.endedUs > 0 || envelope.to !== request.person) return;
     const { kind, body } = envelope;
     const { pod } = request;
-    if (kind === REFUSED) this.refuse(request, (body as Refused).code);
-    else if (kind === POD_WRITTEN && request.act === 'write') {
+    if (kind === kinds.REFUSED) this.refuse(request, (body as kinds.Refused).code);
+    else if (kind === kinds.POD_WRITTEN && request.act === 'write') {
       const { vector, isFragile } = body as PodWritten;
       request.isFragile = isFragile;
       pod.contexts[request.device] = vector as Dot[];
       this.end(request, OK);
-    } else if (kind === POD_FOUND && request.act === 'read') {
+    } else if (kind === kinds.POD_FOUND && request.act === 'read') {
       const { copy } = body as PodFound;
       if (request.person === pod.owner)
         pod.contexts[request.device] = vectorOf(this.world.identities, copy.versions);
       this.end(request, OK);
       if (copy.receipts.length >= MANY_USES) this.keepLog(pod, copy);
-    } else if (kind === POD_CONSENTED && request.act === 'log') {
+    } else if (kind === kinds.POD_CONSENTED && request.act === 'log') {
       this.end(request, OK);
-    } else if (kind === POD_RULED && request.act === 'rule') {
+    } else if (kind === kinds.POD_RULED && request.act === 'rule') {
       pod.policies[pod.policies.length - 1].inForceUs = this.world.nowUs;
       this.end(request, OK);
-    } else if (kind === POD_DELETED && request.act === 'delete') {
+    } else if (kind === kinds.POD_DELETED && request.act === 'delete') {
       if ((body as PodDeleted).isCertified) pod.certifiedUs = Math.min(pod.certifiedUs, this.world.nowUs);
       this.end(request, OK);
     }

@@ -1,16 +1,7 @@
 import { Digest, hexWords } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  ANSWER,
-  ASK,
-  CANCEL,
-  PIECE,
-  REFUSED,
-  WORKING,
-  type Answer,
-  type Refused,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { COMPUTE_USE } from '../../core/schema/consent-documents.ts';
 import {
   CONSENT_REQUIRED,
@@ -58,8 +49,8 @@ export interface UserRequest {
   endedUs: number;
   /** −1 while it is open, then OK or an error code. */
   code: number;
-  answer: Answer | null;
-  refused: Refused | null;
+  answer: kinds.Answer | null;
+  refused: kinds.Refused | null;
 }
 
 /** Returns the time to first token in µs, or null if the request was not streamed or no piece arrived. */
@@ -154,12 +145,12 @@ export class Users implements Population {
     if (request === null || request.code >= 0) return;
     request.lastHeardUs = this.world.nowUs;
     const hasTokens =
-      envelope.kind === PIECE || (envelope.kind === ANSWER && request.want.isStreamed === true);
+      envelope.kind === kinds.PIECE || (envelope.kind === kinds.ANSWER && request.want.isStreamed === true);
     if (hasTokens) request.firstTokenUs ??= this.world.nowUs;
-    if (envelope.kind === WORKING || envelope.kind === PIECE) request.isHeld = true;
-    else if (envelope.kind === ANSWER) this.end(request, OK, envelope.body as Answer, null);
-    else if (envelope.kind === REFUSED) {
-      const refused = envelope.body as Refused;
+    if (envelope.kind === kinds.WORKING || envelope.kind === kinds.PIECE) request.isHeld = true;
+    else if (envelope.kind === kinds.ANSWER) this.end(request, OK, envelope.body as kinds.Answer, null);
+    else if (envelope.kind === kinds.REFUSED) {
+      const refused = envelope.body as kinds.Refused;
       this.end(request, refused.code, null, refused);
     }
   }
@@ -279,8 +270,8 @@ export class Users implements Population {
     const timeLeftUs = Math.max(0, askedUs + want.timeLeftUs - this.world.nowUs);
     // A gateway treats a new attempt number as a new call, which could neither resume nor cancel this one.
     if (want.isStreamed === true || request.cancelAtUs !== null) request.attempt = 0;
-    if (request.isCancelled) this.world.client.say(user, cluster, request, CANCEL, {});
-    else this.world.client.say(user, cluster, request, ASK, { ...want, timeLeftUs });
+    if (request.isCancelled) this.world.client.say(user, cluster, request, kinds.CANCEL, {});
+    else this.world.client.say(user, cluster, request, kinds.ASK, { ...want, timeLeftUs });
   }
 
   /** Polls an open request: cancels it, times it out, or retries it at the same gateway with the same id. */
@@ -303,7 +294,12 @@ export class Users implements Population {
     this.world.schedulePlan(this, nowUs + RETRY_US, request.user, slot);
   }
 
-  private end(request: UserRequest, code: ErrorCode, answer: Answer | null, refused: Refused | null): void {
+  private end(
+    request: UserRequest,
+    code: ErrorCode,
+    answer: kinds.Answer | null,
+    refused: kinds.Refused | null,
+  ): void {
     request.code = code;
     request.endedUs = this.world.nowUs;
     request.answer = answer;

@@ -1,35 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import {
-  ABSENCES,
-  NOTE_ALONE,
-  NOTE_CONTESTED,
-  NOTE_CORRUPT,
-  NOTE_DEAD,
-  NOTE_DECIDED,
-  NOTE_DIVERGED,
-  NOTE_EJECTED,
-  NOTE_EXPIRED,
-  NOTE_JOINED,
-  NOTE_LEFT,
-  NOTE_LEVEL,
-  NOTE_LIED,
-  NOTE_MODEL_REFUSED,
-  NOTE_MODEL_RUNS,
-  NOTE_POD_DECLINED,
-  NOTE_POD_DELETED,
-  NOTE_POD_PENDING,
-  NOTE_POD_PLACED,
-  NOTE_QUARANTINED,
-  NOTE_REFUTED,
-  NOTE_REMOVED,
-  NOTE_SETTING,
-  NOTE_SUSPECTED,
-  NOTE_UNSTORED,
-  NOTES,
-  PLACEMENTS,
-  type Noted,
-} from '../../core/schema/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { labelOfFault } from '../faults/faults.ts';
 import type { Fact } from './frame.ts';
 import type { WorldEvent } from '../base/world-events.ts';
@@ -40,12 +11,26 @@ const MAX_SIMILAR = 4;
 const SIMILAR_WINDOW_US = 10_000_000;
 
 const OF_NODES: readonly number[] = [
-  ...[NOTE_CORRUPT, NOTE_UNSTORED, NOTE_ALONE, NOTE_SUSPECTED, NOTE_DEAD, NOTE_LEFT],
-  ...[NOTE_REFUTED, NOTE_EJECTED, NOTE_QUARANTINED, NOTE_LIED, NOTE_LEVEL, NOTE_EXPIRED],
-  ...[NOTE_JOINED, NOTE_REMOVED],
+  ...[
+    kinds.NOTE_CORRUPT,
+    kinds.NOTE_UNSTORED,
+    kinds.NOTE_ALONE,
+    kinds.NOTE_SUSPECTED,
+    kinds.NOTE_DEAD,
+    kinds.NOTE_LEFT,
+  ],
+  ...[
+    kinds.NOTE_REFUTED,
+    kinds.NOTE_EJECTED,
+    kinds.NOTE_QUARANTINED,
+    kinds.NOTE_LIED,
+    kinds.NOTE_LEVEL,
+    kinds.NOTE_EXPIRED,
+  ],
+  ...[kinds.NOTE_JOINED, kinds.NOTE_REMOVED],
 ];
 /** Nodes repeat these notes, so they are emitted only when they change. */
-const REPEATED: readonly number[] = [NOTE_POD_DECLINED, NOTE_POD_PENDING, NOTE_UNSTORED];
+const REPEATED: readonly number[] = [kinds.NOTE_POD_DECLINED, kinds.NOTE_POD_PENDING, kinds.NOTE_UNSTORED];
 
 /** In the order of `PLACEMENTS`. */
 const PLACEMENT_CODES = ['holder', 'region', 'away', 'left', 'later', 'unfit', 'idle'] as const;
@@ -61,7 +46,7 @@ export class Facts {
   }
 
   onNoted(world: World, envelope: Envelope): void {
-    const noted = envelope.body as Noted;
+    const noted = envelope.body as kinds.Noted;
     const sort = sortOf(noted.note);
     if (sort === null) return;
     const fact = factOf(world, envelope.from, noted, sort);
@@ -111,32 +96,33 @@ export class Facts {
 }
 
 function sortOf(note: number): Fact['sort'] | null {
-  if (note >= NOTE_POD_PLACED && note <= NOTE_POD_DELETED) return 'pod';
-  if (note >= NOTE_MODEL_RUNS && note <= NOTE_MODEL_REFUSED) return 'model';
-  if (note === NOTE_DECIDED || note === NOTE_CONTESTED) return 'decision';
-  if (note === NOTE_SETTING || note === NOTE_DIVERGED) return 'setting';
+  if (note >= kinds.NOTE_POD_PLACED && note <= kinds.NOTE_POD_DELETED) return 'pod';
+  if (note >= kinds.NOTE_MODEL_RUNS && note <= kinds.NOTE_MODEL_REFUSED) return 'model';
+  if (note === kinds.NOTE_DECIDED || note === kinds.NOTE_CONTESTED) return 'decision';
+  if (note === kinds.NOTE_SETTING || note === kinds.NOTE_DIVERGED) return 'setting';
   return OF_NODES.includes(note) ? 'node' : null;
 }
 
-function factOf(world: World, from: Peer, noted: Noted, sort: Fact['sort']): Fact {
+function factOf(world: World, from: Peer, noted: kinds.Noted, sort: Fact['sort']): Fact {
   const nameOf = (peer: Peer): string => world.identities.names[peer] ?? 'nobody';
   const { note, model, chosen, code, struck, why } = noted;
-  const reasons = note === NOTE_POD_PLACED ? PLACEMENTS : note === NOTE_POD_PENDING ? ABSENCES : [];
+  const reasons =
+    note === kinds.NOTE_POD_PLACED ? kinds.PLACEMENTS : note === kinds.NOTE_POD_PENDING ? kinds.ABSENCES : [];
   return {
     timeUs: world.nowUs,
     node: nameOf(from),
     sort,
-    what: NOTES[note],
+    what: kinds.NOTES[note],
     subject: sort === 'node' ? nameOf(chosen) : sort === 'pod' ? nameOfPod(world, model) : model,
     about: sort === 'node' || chosen === from ? null : nameOf(chosen),
-    level: note === NOTE_LEVEL || note === NOTE_DECIDED ? code : 0,
+    level: note === kinds.NOTE_LEVEL || note === kinds.NOTE_DECIDED ? code : 0,
     // These notes carry their reason in the `model` field.
-    why: note === NOTE_LEVEL || note === NOTE_ALONE ? model : why,
+    why: note === kinds.NOTE_LEVEL || note === kinds.NOTE_ALONE ? model : why,
     others: struck.map(({ peer, cluster, reason }) => ({
       node: nameOf(peer),
       region: cluster,
       reason: reasons[reason] ?? '',
-      ...(note === NOTE_POD_PLACED ? { code: PLACEMENT_CODES[reason] } : {}),
+      ...(note === kinds.NOTE_POD_PLACED ? { code: PLACEMENT_CODES[reason] } : {}),
     })),
   };
 }

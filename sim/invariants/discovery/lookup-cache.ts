@@ -1,18 +1,7 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Dialled } from '../../../core/schema/device-bodies.ts';
-import {
-  AGENT,
-  CANCEL,
-  CROSS,
-  DIALLED,
-  FIND,
-  FOUND,
-  NOTE_OUTCOME,
-  REFUSED,
-  RUN,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -48,9 +37,9 @@ export class LookupCacheCheck extends Invariant {
   readonly promise =
     'when an index node times out, a caller skips it for a while, tries the others, then falls back on unexpired cached results, excluding nodes that have left or died';
   readonly watches = {
-    handled: [FOUND, REFUSED, DIALLED, CANCEL],
-    sent: [FIND, RUN, AGENT, CROSS],
-    notes: [NOTE_OUTCOME],
+    handled: [kinds.FOUND, kinds.REFUSED, kinds.DIALLED, kinds.CANCEL],
+    sent: [kinds.FIND, kinds.RUN, kinds.AGENT, kinds.CROSS],
+    notes: [kinds.NOTE_OUTCOME],
     ticks: true,
   } as const;
   private readonly memories = new WeakMap<Searcher, Memory>();
@@ -72,11 +61,11 @@ export class LookupCacheCheck extends Invariant {
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, attempt } = envelope;
-    if (kind === DIALLED) {
+    if (kind === kinds.DIALLED) {
       this.noteUnreached(world, envelope);
       return;
     }
-    if (kind === CANCEL) {
+    if (kind === kinds.CANCEL) {
       this.noteCancelled(world, envelope);
       return;
     }
@@ -86,7 +75,7 @@ export class LookupCacheCheck extends Invariant {
     if (!search.isFinding || search.asked !== from || search.attempt !== attempt) return;
     const memory = this.memoryOf(searcher);
     memory.open.delete(from);
-    if (kind === REFUSED) return;
+    if (kind === kinds.REFUSED) return;
     memory.toldUs.set(search.want.model, world.nowUs);
     memory.answeredUs.set(from, world.nowUs);
     this.settled.add(search);
@@ -123,7 +112,7 @@ export class LookupCacheCheck extends Invariant {
     if (found === null || machine.adversary !== null || found.search.asked !== to) return;
     const { searcher, search } = found;
     const memory = this.memoryOf(searcher);
-    if (kind === FIND) {
+    if (kind === kinds.FIND) {
       this.checkQuestion(world, machine, memory, search, to);
       if (searcher === machine.node.gateway?.searcher) this.noteAsked(world, machine, envelope);
     } else if (to !== from && !this.settled.has(search)) {
@@ -153,7 +142,8 @@ export class LookupCacheCheck extends Invariant {
     const key = request.index * world.machines.length + index;
     const round = this.rounds.get(key);
     this.rounds.delete(key);
-    if ((envelope.body as Noted).code !== NOT_READY || (node.affiliation?.leaving ?? null) !== null) return;
+    if ((envelope.body as kinds.Noted).code !== NOT_READY || (node.affiliation?.leaving ?? null) !== null)
+      return;
     this.checked++;
     const { recallUs, maxRecalled } = node.config.parameters;
     const { searcher } = node.gateway!;
@@ -260,7 +250,7 @@ function searchOf(
   { kind, from, to, origin, originBoot, n, attempt }: Envelope,
 ): { readonly searcher: Searcher; readonly search: Search } | null {
   if (machine === undefined || machine.wire !== null) return null;
-  const other = kind === FOUND || kind === REFUSED ? from : to;
+  const other = kind === kinds.FOUND || kind === kinds.REFUSED ? from : to;
   const { gateway, bridge } = machine.node;
   for (const searcher of [gateway?.searcher, bridge?.inward]) {
     const search = searcher?.searches.get(origin, originBoot, n);

@@ -1,21 +1,6 @@
 import type { Load } from '../../../core/schema/manifest.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  BEAT,
-  FIND,
-  FOUND,
-  MANIFEST,
-  NOTE_DEAD,
-  NOTE_LEFT,
-  NOTE_READY,
-  NOTE_REMOVED,
-  OFFERED,
-  type Beat,
-  type Candidate,
-  type Find,
-  type Found,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Offered } from '../../../core/schema/border-bodies.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -54,32 +39,32 @@ export class LookupResultsCheck extends Invariant {
   readonly promise =
     'lookup results match each node’s last heartbeat and include every eligible node, and an index node removes only nodes that are gone';
   readonly watches = {
-    handled: [BEAT, MANIFEST, FIND],
-    sent: [FOUND, OFFERED],
-    notes: [NOTE_REMOVED, NOTE_READY, NOTE_DEAD, NOTE_LEFT],
+    handled: [kinds.BEAT, kinds.MANIFEST, kinds.FIND],
+    sent: [kinds.FOUND, kinds.OFFERED],
+    notes: [kinds.NOTE_REMOVED, kinds.NOTE_READY, kinds.NOTE_DEAD, kinds.NOTE_LEFT],
   } as const;
   /** Indexed by index node. The entry is reset when that node restarts or rejoins its cluster. */
   private readonly heard: (Hearing | undefined)[] = [];
-  private asked: Find | null = null;
+  private asked: kinds.Find | null = null;
   /** The time at which each index node last became ready. */
   private readonly readyUs: number[] = [];
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[to];
     if (machine === undefined || machine.node.index === null || from >= world.machines.length) return;
-    if (kind === FIND) {
-      this.asked = body as Find;
+    if (kind === kinds.FIND) {
+      this.asked = body as kinds.Find;
       return;
     }
     if (from !== to && !acceptsFrom(world, machine, from)) return;
     const { of, announced } = this.heardBy(machine);
     const before = of.get(from);
-    if (kind === MANIFEST) {
+    if (kind === kinds.MANIFEST) {
       announced.add(from);
       if (before !== undefined) before.atUs = world.nowUs;
       return;
     }
-    const { version, load } = body as Beat;
+    const { version, load } = body as kinds.Beat;
     // A heartbeat for an unlisted version is ignored until the manifest has been fetched.
     const listed = versionListed(machine.node.index.directory, ownPeerOf(world, machine, from));
     if (listed?.epoch !== version.epoch || listed.version !== version.version) return;
@@ -92,12 +77,12 @@ export class LookupResultsCheck extends Invariant {
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
-    const { note, chosen } = body as Noted;
-    if (note === NOTE_READY) {
+    const { note, chosen } = body as kinds.Noted;
+    if (note === kinds.NOTE_READY) {
       this.readyUs[from] = world.nowUs;
       return;
     }
-    if (note !== NOTE_REMOVED) {
+    if (note !== kinds.NOTE_REMOVED) {
       this.checkGone(world, world.machines[from], chosen);
       return;
     }
@@ -140,14 +125,14 @@ export class LookupResultsCheck extends Invariant {
   override onSent(world: World, { kind, from, body }: Envelope): void {
     const machine = world.machines[from];
     if (machine.adversary !== null || machine.node.index === null) return;
-    if (kind === FOUND && this.asked === null) return;
+    if (kind === kinds.FOUND && this.asked === null) return;
     this.checked++;
     const listensUs = world.nowUs - (this.readyUs[from] ?? -Infinity);
     const { warmUs } = machine.node.config.parameters;
     if (listensUs < warmUs - 2 - (warmUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(world, `${machine.spec.name} answers a lookup after warming up for only ${listensUs} µs`);
-    if (kind === OFFERED) this.checkOffers(world, machine, body as Offered);
-    else this.checkFound(world, machine, this.asked!, body as Found);
+    if (kind === kinds.OFFERED) this.checkOffers(world, machine, body as Offered);
+    else this.checkFound(world, machine, this.asked!, body as kinds.Found);
   }
 
   /** Checks the list of models sent to a bridge, which decides what other clusters can request. */
@@ -172,7 +157,12 @@ export class LookupResultsCheck extends Invariant {
     }
   }
 
-  private checkFound(world: World, machine: Machine, asked: Find, { candidates, bridges }: Found): void {
+  private checkFound(
+    world: World,
+    machine: Machine,
+    asked: kinds.Find,
+    { candidates, bridges }: kinds.Found,
+  ): void {
     const hearing = this.heardBy(machine);
     for (const candidate of candidates) {
       const heard = hearing.of.get(candidate.peer);
@@ -205,8 +195,8 @@ export class LookupResultsCheck extends Invariant {
   private checkMissing(
     world: World,
     machine: Machine,
-    find: Find,
-    candidates: readonly Candidate[],
+    find: kinds.Find,
+    candidates: readonly kinds.Candidate[],
     bridges: readonly number[],
   ): void {
     const { directory } = machine.node.index!;
@@ -245,8 +235,8 @@ function isAttested({ scenario }: World, { announced }: Hearing, peer: number): 
 /** Describes what is wrong with a candidate, or returns null. */
 function faultOf(
   world: World,
-  { model }: Find,
-  told: Candidate,
+  { model }: kinds.Find,
+  told: kinds.Candidate,
   { load, beatUs, atUs }: Heard,
   isKnown: boolean,
 ): string | null {
@@ -267,7 +257,13 @@ function faultOf(
   return null;
 }
 
-function couldServe(world: World, find: Find, peer: number, load: Load, requiredBytes: number): boolean {
+function couldServe(
+  world: World,
+  find: kinds.Find,
+  peer: number,
+  load: Load,
+  requiredBytes: number,
+): boolean {
   const { spec } = world.machines[peer];
   return (
     load.room > 0 &&

@@ -1,16 +1,6 @@
 import type { ManifestVersion } from '../../../core/schema/manifest.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  CLUSTER_NEWS,
-  CROSS,
-  REFUSED,
-  SESSION,
-  WORKING,
-  type ClusterNews,
-  type Cross,
-  type NewsItem,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -36,13 +26,13 @@ export class BridgeSessionsCheck extends Invariant {
   readonly promise =
     'bridges report the correct age and hop count of cluster records, track which sessions are up, use only live sessions, and enforce a peering’s concurrency limit exactly';
   readonly watches = {
-    handled: [CLUSTER_NEWS, SESSION, CROSS],
-    sent: [CLUSTER_NEWS, CROSS, WORKING, REFUSED],
+    handled: [kinds.CLUSTER_NEWS, kinds.SESSION, kinds.CROSS],
+    sent: [kinds.CLUSTER_NEWS, kinds.CROSS, kinds.WORKING, kinds.REFUSED],
     ticks: true,
   } as const;
   /** Keyed by bridge, then by cluster and version. */
   private readonly heard = new PerBoot(() => new Map<string, Heard>());
-  private readonly keys = new WeakMap<NewsItem['record'], string>();
+  private readonly keys = new WeakMap<kinds.NewsItem['record'], string>();
   /** Time of the last session message, by receiving bridge and then by sender. */
   private readonly sessions = new Map<number, Map<number, number>>();
   /** The event in which a bridge last received a new request. */
@@ -54,14 +44,14 @@ export class BridgeSessionsCheck extends Invariant {
     const { kind, from, to, body } = envelope;
     // A node ignores messages until it is ready.
     if (world.machines[to]?.node.phase !== READY) return;
-    if (kind === CROSS) {
+    if (kind === kinds.CROSS) {
       const { origin, originBoot, n } = envelope;
       const isKnown = world.machines[to].node.bridge?.inward.searches.holds(origin, originBoot, n);
       if (isKnown === false) this.newEvent = world.events;
-      this.isRanked = ((body as Cross).priority ?? null) !== null;
+      this.isRanked = ((body as kinds.Cross).priority ?? null) !== null;
       return;
     }
-    if (kind === SESSION) {
+    if (kind === kinds.SESSION) {
       let of = this.sessions.get(to);
       if (of === undefined) this.sessions.set(to, (of = new Map()));
       of.set(from, world.nowUs);
@@ -69,7 +59,7 @@ export class BridgeSessionsCheck extends Invariant {
     }
     const isDoubtful = (world.machines[from]?.adversary ?? null) !== null;
     const heard = this.heard.of(world.machines[to]);
-    for (const item of (body as ClusterNews).records) {
+    for (const item of (body as kinds.ClusterNews).records) {
       const key = this.keyOf(item);
       const spokenUs = world.nowUs - item.ageUs;
       const before = heard.get(key);
@@ -87,11 +77,12 @@ export class BridgeSessionsCheck extends Invariant {
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || machine.node.bridge === null) return;
-    if (kind === WORKING) this.checkLimit(world, machine, to);
-    else if (kind === REFUSED) {
-      if (!this.isRanked && (body as Refused).code === OVERLOADED) this.checkLimit(world, machine, to, true);
-    } else if (kind === CROSS) this.checkCrossing(world, machine, to, body as Cross);
-    else for (const item of (body as ClusterNews).records) this.checkNews(world, machine, item);
+    if (kind === kinds.WORKING) this.checkLimit(world, machine, to);
+    else if (kind === kinds.REFUSED) {
+      if (!this.isRanked && (body as kinds.Refused).code === OVERLOADED)
+        this.checkLimit(world, machine, to, true);
+    } else if (kind === kinds.CROSS) this.checkCrossing(world, machine, to, body as kinds.Cross);
+    else for (const item of (body as kinds.ClusterNews).records) this.checkNews(world, machine, item);
   }
 
   override onTick(world: World): void {
@@ -116,7 +107,12 @@ export class BridgeSessionsCheck extends Invariant {
   }
 
   /** Checks that a request is not sent over a dead session, which would cost the user a timeout. */
-  private checkCrossing(world: World, { index, node, spec }: Machine, to: number, { path }: Cross): void {
+  private checkCrossing(
+    world: World,
+    { index, node, spec }: Machine,
+    to: number,
+    { path }: kinds.Cross,
+  ): void {
     const heardUs = this.sessions.get(index)?.get(to);
     // Skip requests from a gateway to its own bridge, and sessions that a warm start set up before the run.
     if (path.length === 0 || heardUs === undefined) return;
@@ -130,7 +126,7 @@ export class BridgeSessionsCheck extends Invariant {
       );
   }
 
-  private checkNews(world: World, machine: Machine, item: NewsItem): void {
+  private checkNews(world: World, machine: Machine, item: kinds.NewsItem): void {
     this.checked++;
     const { record, hops, ageUs } = item;
     const { cluster } = record.genesis;
@@ -188,7 +184,7 @@ export class BridgeSessionsCheck extends Invariant {
       this.violate(world, `${works} and rejects another although it has capacity`);
   }
 
-  private keyOf({ record }: NewsItem): string {
+  private keyOf({ record }: kinds.NewsItem): string {
     const { genesis, version } = record;
     let key = this.keys.get(record);
     if (key === undefined)

@@ -1,17 +1,7 @@
 import type { Exports, PeeringNews, Session } from '../../../core/schema/border-bodies.ts';
 import type { Agreement } from '../../../core/peering/agreements.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  CROSS,
-  EXPORTS,
-  OFFERED,
-  PEERING,
-  REFUSED,
-  SESSION,
-  WORKING,
-  type Cross,
-  type Offered,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
@@ -25,8 +15,8 @@ export class PeeringUpdatesCheck extends Invariant {
   readonly promise =
     'a bridge applies the latest signed peering on receipt, forwards it to bridges with an older one, and announces its cluster’s exports with a new version for each change';
   readonly watches = {
-    handled: [PEERING, OFFERED, CROSS, EXPORTS, SESSION],
-    sent: [WORKING, REFUSED, EXPORTS, PEERING, SESSION],
+    handled: [kinds.PEERING, kinds.OFFERED, kinds.CROSS, kinds.EXPORTS, kinds.SESSION],
+    sent: [kinds.WORKING, kinds.REFUSED, kinds.EXPORTS, kinds.PEERING, kinds.SESSION],
     steps: true,
     ticks: true,
   } as const;
@@ -50,19 +40,22 @@ export class PeeringUpdatesCheck extends Invariant {
     const machine = world.machines[to];
     if (machine === undefined || machine.wire !== null || machine.node.phase !== READY) return;
     if (machine.node.bridge === null) return;
-    if (kind === SESSION) {
+    if (kind === kinds.SESSION) {
       this.hearSession(world, machine, from, body as Session);
       return;
     }
-    if (kind === EXPORTS) this.brought.set(to * world.machines.length + from, (body as Exports).version);
-    if (kind !== CROSS) {
-      const held = kind === PEERING ? heldWith(machine, otherOf(machine, body as PeeringNews)) : undefined;
+    if (kind === kinds.EXPORTS)
+      this.brought.set(to * world.machines.length + from, (body as Exports).version);
+    if (kind !== kinds.CROSS) {
+      const held =
+        kind === kinds.PEERING ? heldWith(machine, otherOf(machine, body as PeeringNews)) : undefined;
       const wasWithdrawn = (held?.revocation ?? null) !== null;
       this.heard = { kind, from, body, version: held?.peering.version ?? 0, wasWithdrawn };
       return;
     }
     const other = world.machines[from];
-    if ((body as Cross).path.length === 0 || other === undefined || other.cluster === machine.cluster) return;
+    if ((body as kinds.Cross).path.length === 0 || other === undefined || other.cluster === machine.cluster)
+      return;
     const held = heldWith(machine, other.spec.cluster);
     if (held === undefined) return;
     this.checked++;
@@ -70,7 +63,7 @@ export class PeeringUpdatesCheck extends Invariant {
     const { fromWallUs, untilWallUs } = held.peering;
     const isInForce = wallUs >= fromWallUs && wallUs < untilWallUs;
     const { exports } = sideOf(held, machine.spec.cluster);
-    const { model } = (body as Cross).want;
+    const { model } = (body as kinds.Cross).want;
     const isExported =
       (exports.includes('*') || exports.includes(model)) &&
       machine.node.bridge.sessions.ownModels.includes(model);
@@ -91,7 +84,7 @@ export class PeeringUpdatesCheck extends Invariant {
     if (held === undefined || (held.revocation === null && peeringVersion >= held.peering.version)) return;
     if (machine.adversary !== null || world.machines[from].adversary !== null || !held.isProven) return;
     if (held.revocation !== null || sessions.sessions.some(({ peer }) => peer === from))
-      this.owed.add(world, machine, PEERING, from, 'does not send the current peering to');
+      this.owed.add(world, machine, kinds.PEERING, from, 'does not send the current peering to');
   }
 
   override onTick(world: World): void {
@@ -108,10 +101,10 @@ export class PeeringUpdatesCheck extends Invariant {
     const { bridge } = machine.node;
     if (bridge === null) return;
     this.checked++;
-    if (heard.kind === OFFERED) {
+    if (heard.kind === kinds.OFFERED) {
       // Operators may have voted to withhold some models from all peers.
       const withheld = machine.node.config.decided?.withheldModels ?? [];
-      const models = (heard.body as Offered).models.filter((model) => !withheld.includes(model));
+      const models = (heard.body as kinds.Offered).models.filter((model) => !withheld.includes(model));
       const { ownModels } = bridge.sessions;
       const isTaken = models.length === ownModels.length && models.every((one, i) => one === ownModels[i]);
       if (!isTaken && machine.node.membership !== null && acceptsFrom(world, machine, heard.from))
@@ -119,7 +112,8 @@ export class PeeringUpdatesCheck extends Invariant {
           world,
           `${machine.spec.name} does not update the list of models that its cluster offers`,
         );
-    } else if (heard.kind === EXPORTS) this.checkExports(world, machine, heard.from, heard.body as Exports);
+    } else if (heard.kind === kinds.EXPORTS)
+      this.checkExports(world, machine, heard.from, heard.body as Exports);
     else {
       const news = heard.body as PeeringNews;
       const other = otherOf(machine, news);
@@ -138,23 +132,23 @@ export class PeeringUpdatesCheck extends Invariant {
       if (held.peering.version === heard.version && heard.wasWithdrawn === (held.revocation !== null)) return;
       for (const { peer } of machine.node.config.record?.bridges ?? [])
         if (peer !== machine.peer && peer !== heard.from)
-          this.owed.add(world, machine, PEERING, peer, 'does not forward a peering update to');
+          this.owed.add(world, machine, kinds.PEERING, peer, 'does not forward a peering update to');
     }
   }
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
-    if (kind === PEERING) {
+    if (kind === kinds.PEERING) {
       this.owed.onSent(world, envelope);
       return;
     }
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
-    if (kind === EXPORTS) {
+    if (kind === kinds.EXPORTS) {
       this.checkTold(world, machine, to, body as Exports);
       return;
     }
-    if (kind === SESSION) {
+    if (kind === kinds.SESSION) {
       // The reported version must be right, because the peer will not resend that export list.
       const { heardVersion } = body as Session;
       const brought = this.brought.get(from * world.machines.length + to) ?? heardVersion;
@@ -168,7 +162,7 @@ export class PeeringUpdatesCheck extends Invariant {
     const { unwanted } = this;
     if (unwanted?.event !== world.events || unwanted.from !== to) return;
     this.unwanted = null;
-    if (kind === REFUSED) return;
+    if (kind === kinds.REFUSED) return;
     const { cluster } = world.machines[to].spec;
     this.violate(
       world,

@@ -1,15 +1,6 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  APPROVE,
-  JOIN,
-  JOINED,
-  LEAVE,
-  NOTE_EXPIRED,
-  PENDING,
-  REFUSED,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Approve, Join, Pending } from '../../../core/membership/affiliation-bodies.ts';
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -42,9 +33,9 @@ export class AdmissionProtocolCheck extends Invariant {
   readonly promise =
     'applicants show their tickets to operators, a sponsor keeps tickets for the signing period and admits an applicant once enough have signed, and renewals reach members in time';
   readonly watches = {
-    handled: [JOIN, APPROVE, LEAVE],
-    sent: [PENDING, JOINED, REFUSED],
-    notes: [NOTE_EXPIRED],
+    handled: [kinds.JOIN, kinds.APPROVE, kinds.LEAVE],
+    sent: [kinds.PENDING, kinds.JOINED, kinds.REFUSED],
+    notes: [kinds.NOTE_EXPIRED],
     ticks: true,
   } as const;
   private readonly tickets = new Map<string, Ticket>();
@@ -62,17 +53,18 @@ export class AdmissionProtocolCheck extends Invariant {
   private welcomeEvent = -1;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
-    if (kind === APPROVE) {
+    if (kind === kinds.APPROVE) {
       this.approved = { event: world.events, by: from, ticket: (body as Approve).ticket };
       this.countSignature(world, from, to, (body as Approve).ticket);
       return;
     }
-    if (kind === JOIN) this.hearApplication(world, from, to, body as Join);
+    if (kind === kinds.JOIN) this.hearApplication(world, from, to, body as Join);
     // A changed application gets a new ticket. An order to leave drops all tickets, even if it is reversed at once.
     const isAnew =
-      kind === JOIN && (body as Join).application !== null && (body as Join).certificate !== null;
+      kind === kinds.JOIN && (body as Join).application !== null && (body as Join).certificate !== null;
     for (const [ticket, { sponsor, subject }] of this.tickets)
-      if (sponsor === to && (kind === LEAVE || (isAnew && subject === from))) this.tickets.delete(ticket);
+      if (sponsor === to && (kind === kinds.LEAVE || (isAnew && subject === from)))
+        this.tickets.delete(ticket);
   }
 
   private countSignature(world: World, operator: Peer, sponsor: Peer, name: string): void {
@@ -82,7 +74,7 @@ export class AdmissionProtocolCheck extends Invariant {
     if (world.scenario.clusters[machine.cluster].governance !== undefined) return;
     ticket.signers.add(operator);
     if (isSigned(world, ticket))
-      this.owed.add(world, machine, JOINED, ticket.subject, 'has all signatures but does not admit');
+      this.owed.add(world, machine, kinds.JOINED, ticket.subject, 'has all signatures but does not admit');
   }
 
   /** A member must accept a valid application, unless it is leaving and so could not collect the signatures. */
@@ -96,7 +88,7 @@ export class AdmissionProtocolCheck extends Invariant {
       applicant.cluster === machine.cluster &&
       (certificate === null || isAdmissionValidAt(world, machine, certificate));
     if ((affiliation?.leaving ?? null) !== null)
-      this.owed.add(world, machine, REFUSED, from, 'is leaving but does not reject the application of');
+      this.owed.add(world, machine, kinds.REFUSED, from, 'is leaving but does not reject the application of');
     else if (own !== null && isAdmissionValidAt(world, machine, own) && isSound && !isFull)
       this.welcomeEvent = world.events;
   }
@@ -105,16 +97,16 @@ export class AdmissionProtocolCheck extends Invariant {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     this.owed.onSent(world, envelope);
-    if (machine === undefined || kind === JOINED) return;
-    if (kind === REFUSED && this.welcomeEvent === world.events)
+    if (machine === undefined || kind === kinds.JOINED) return;
+    if (kind === kinds.REFUSED && this.welcomeEvent === world.events)
       this.violate(
         world,
         `${machine.spec.name} rejects the valid application of ${world.identities.names[to]}`,
       );
-    if (kind === PENDING && (body as Pending).terms.subject === from)
+    if (kind === kinds.PENDING && (body as Pending).terms.subject === from)
       this.shown.set(from, (body as Pending).ticket);
     if (machine.adversary !== null) return;
-    if (kind === PENDING) {
+    if (kind === kinds.PENDING) {
       const { ticket, sponsor, terms } = body as Pending;
       const known = this.tickets.get(ticket);
       if (known?.sponsor === from && isOpen(world, known) && isSigned(world, known))
@@ -179,7 +171,7 @@ export class AdmissionProtocolCheck extends Invariant {
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
-    const { chosen } = body as Noted;
+    const { chosen } = body as kinds.Noted;
     const [by, about] = [world.machines[from], world.machines[chosen]];
     const term = this.terms[chosen];
     if (chosen === from || about === undefined || term === undefined) return;

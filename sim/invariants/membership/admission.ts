@@ -1,20 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Join, Joined, Pending } from '../../../core/membership/affiliation-bodies.ts';
-import {
-  ANSWER,
-  BEAT,
-  FIND,
-  GOSSIP,
-  JOIN,
-  JOINED,
-  MANIFEST,
-  MEMBERS,
-  PENDING,
-  PING,
-  REFUSED,
-  RUN,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -23,7 +9,15 @@ import { hadFullDisk, Invariant } from '../invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 
 /** Messages that only members exchange. */
-const OF_MEMBERS: readonly number[] = [PING, GOSSIP, MEMBERS, BEAT, MANIFEST, FIND, RUN];
+const OF_MEMBERS: readonly number[] = [
+  kinds.PING,
+  kinds.GOSSIP,
+  kinds.MEMBERS,
+  kinds.BEAT,
+  kinds.MANIFEST,
+  kinds.FIND,
+  kinds.RUN,
+];
 /** Admissions granted by a node whose clock is off by more than this are not checked. */
 const MOST_OFF_US = SKEW_US / 2;
 /** A former member may finish requests that it accepted earlier. No deadline is longer than this. */
@@ -36,8 +30,8 @@ export class MemberAdmissionCheck extends Invariant {
   readonly promise =
     'only a node with a current admission from the cluster’s operators is treated as a member or serves requests, and a new admission is valid everywhere at once';
   readonly watches = {
-    handled: [JOIN, ...OF_MEMBERS],
-    sent: [ANSWER, JOINED, PENDING, REFUSED, ...OF_MEMBERS],
+    handled: [kinds.JOIN, ...OF_MEMBERS],
+    sent: [kinds.ANSWER, kinds.JOINED, kinds.PENDING, kinds.REFUSED, ...OF_MEMBERS],
   };
   /** The address that each applicant last advertised, by node index. */
   private readonly advertised = new Map<number, string>();
@@ -51,13 +45,13 @@ export class MemberAdmissionCheck extends Invariant {
     const { kind, from, to, body } = envelope;
     if (from < 0 || from >= world.machines.length || to >= world.machines.length) return;
     const sender = world.machines[from];
-    if (kind === JOIN) {
+    if (kind === kinds.JOIN) {
       const { application } = body as Join;
       if (application !== null) this.advertised.set(sender.index, application.address);
       return;
     }
     const { spec, cluster, index, lives } = world.machines[to];
-    if (kind === MEMBERS) this.taught.set(index, lives);
+    if (kind === kinds.MEMBERS) this.taught.set(index, lives);
     if (sender.adversary !== null || !this.isSwim(world, cluster)) return;
     this.checked++;
     if (!world.operators.hasAdmitted(index))
@@ -73,17 +67,17 @@ export class MemberAdmissionCheck extends Invariant {
     if (from < 0 || from >= world.machines.length) return;
     const machine = world.machines[from];
     if (!this.isSwim(world, machine.cluster)) return;
-    if (kind === ANSWER) {
+    if (kind === kinds.ANSWER) {
       this.checked++;
       if (!world.operators.isAdmitted(machine, UNDER_WAY_US + SKEW_US))
         this.violate(world, `${machine.spec.name}, ${whyNot(world, machine)}, answers a request`);
-    } else if (kind === REFUSED) {
-      if ((body as Refused).code === NOT_ADMITTED) this.checkTurnedAway(world, machine, to);
-    } else if (kind === PENDING) {
+    } else if (kind === kinds.REFUSED) {
+      if ((body as kinds.Refused).code === NOT_ADMITTED) this.checkTurnedAway(world, machine, to);
+    } else if (kind === kinds.PENDING) {
       const { sponsor, terms } = body as Pending;
       // An applicant sends the same message to show the ticket to its operators.
       if (sponsor === from) this.checkTerms(world, machine, terms);
-    } else if (kind === JOINED) {
+    } else if (kind === kinds.JOINED) {
       this.checkCertificate(world, machine, (body as Joined).certificate);
       this.checkJoined(world, machine, to);
     } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !isWrong(machine)) {

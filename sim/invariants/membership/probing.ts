@@ -1,17 +1,7 @@
 import type { PingReq } from '../../../core/membership/member-messages.ts';
 import type { Membership } from '../../../core/membership/membership-state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  ACK,
-  NACK,
-  NOTE_DEAD,
-  NOTE_EXPIRED,
-  NOTE_LEFT,
-  NOTE_REFUTED,
-  PING,
-  PING_REQ,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -64,9 +54,9 @@ export class ProbingCheck extends Invariant {
   readonly promise =
     'members probe each other in turn, answer probes immediately, probe an unresponsive member through relays, and suspect it if that fails';
   readonly watches = {
-    handled: [PING, ACK, NACK, PING_REQ],
-    sent: [PING, ACK, NACK, PING_REQ],
-    notes: [NOTE_REFUTED, NOTE_DEAD, NOTE_LEFT, NOTE_EXPIRED],
+    handled: [kinds.PING, kinds.ACK, kinds.NACK, kinds.PING_REQ],
+    sent: [kinds.PING, kinds.ACK, kinds.NACK, kinds.PING_REQ],
+    notes: [kinds.NOTE_REFUTED, kinds.NOTE_DEAD, kinds.NOTE_LEFT, kinds.NOTE_EXPIRED],
     ticks: true,
   } as const;
   private readonly rounds: (Round | undefined)[] = [];
@@ -88,25 +78,25 @@ export class ProbingCheck extends Invariant {
     const { probeUs } = machine.node.config.parameters;
     if (machine.adversary !== null || membership === null || from >= world.machines.length) return;
     const { events: event } = world;
-    if (kind === PING) this.due = { event, node: to, membership, kind: ACK, to: from, n };
-    else if (kind === PING_REQ) {
+    if (kind === kinds.PING) this.due = { event, node: to, membership, kind: kinds.ACK, to: from, n };
+    else if (kind === kinds.PING_REQ) {
       const { target } = envelope.body as PingReq;
       if (origin !== from) return;
       this.onBehalf.set(keyOf(to, origin, n), { node: to, membership, atUs: world.nowUs });
       if (isMember(world, machine, membership, target))
-        this.due = { event, node: to, membership, kind: PING, to: target, n };
+        this.due = { event, node: to, membership, kind: kinds.PING, to: target, n };
     } else if (origin !== to) {
       const asked = this.onBehalf.get(keyOf(to, origin, n));
       // After a probe period, both the requester and the relay have given up.
       const isAwaited =
         asked?.membership === membership && world.nowUs - asked.atUs < SURELY_UNEXPIRED * probeUs;
       // An answer from a node that has left since the probe is ignored.
-      if (kind === ACK && isAwaited && isMember(world, machine, membership, from))
-        this.due = { event, node: to, membership, kind: ACK, to: origin, n };
+      if (kind === kinds.ACK && isAwaited && isMember(world, machine, membership, from))
+        this.due = { event, node: to, membership, kind: kinds.ACK, to: origin, n };
     } else {
       const round = this.rounds[to];
       if (round?.membership !== membership || round.n !== n || envelope.originBoot !== bootCount) return;
-      if (kind === NACK) round.nacks = Math.min(round.relays, round.nacks + 1);
+      if (kind === kinds.NACK) round.nacks = Math.min(round.relays, round.nacks + 1);
       else if (
         !round.isAnswered &&
         isMember(world, machine, membership, from) &&
@@ -121,7 +111,7 @@ export class ProbingCheck extends Invariant {
   override onSent(world: World, { kind, from, to, origin, n }: Envelope): void {
     const { due } = this;
     if (due?.kind === kind && due.node === from && due.to === to && due.n === n) this.due = null;
-    if (kind === ACK || kind === NACK) {
+    if (kind === kinds.ACK || kind === kinds.NACK) {
       if (origin !== from) this.onBehalf.delete(keyOf(from, origin, n));
       return;
     }
@@ -130,7 +120,7 @@ export class ProbingCheck extends Invariant {
     if (origin !== from || machine.adversary !== null || membership === null) return;
     const round = this.rounds[from];
     const isOfRound = round?.membership === membership && round.n === n;
-    if (kind === PING_REQ) {
+    if (kind === kinds.PING_REQ) {
       if (!isOfRound) return;
       round.relays++;
       round.live = membership.table.liveCount;
@@ -140,10 +130,10 @@ export class ProbingCheck extends Invariant {
   override onNoted(world: World, { from, body }: Envelope): void {
     const round = this.rounds[from];
     if (round === undefined || round.membership !== world.machines[from].node.membership) return;
-    const { note, chosen } = body as Noted;
+    const { note, chosen } = body as kinds.Noted;
     // A member that returns after expiry counts as new.
-    if (note === NOTE_EXPIRED) round.lastTurns.delete(chosen);
-    if (note !== NOTE_REFUTED) {
+    if (note === kinds.NOTE_EXPIRED) round.lastTurns.delete(chosen);
+    if (note !== kinds.NOTE_REFUTED) {
       // A node that is briefly alone when its probe is due waits for the next period.
       if (round.membership.table.liveCount < 2) round.idleUs = world.nowUs;
       return;
@@ -187,7 +177,7 @@ export class ProbingCheck extends Invariant {
     const { node, spec } = world.machines[due.node];
     // The node's own admission expired in that step, and it may have rejoined since.
     if (node.membership !== due.membership) return;
-    const what = due.kind === PING ? 'does not probe' : 'does not answer';
+    const what = due.kind === kinds.PING ? 'does not probe' : 'does not answer';
     this.violate(world, `${spec.name} ${what} ${world.machines[due.to].spec.name} when it is asked to`);
   }
 

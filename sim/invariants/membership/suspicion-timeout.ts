@@ -1,14 +1,6 @@
 import type { GossipUpdates } from '../../../core/membership/member-messages.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  ACK,
-  GOSSIP,
-  MEMBERS,
-  NOTE_DEAD,
-  NOTE_SUSPECTED,
-  PING,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
@@ -34,9 +26,9 @@ export class SuspicionTimeoutCheck extends Invariant {
   readonly promise =
     'a suspect is notified, and is declared dead neither before nor after its suspicion timeout';
   readonly watches = {
-    handled: [PING, ACK, GOSSIP, MEMBERS],
-    sent: [PING],
-    notes: [NOTE_SUSPECTED, NOTE_DEAD],
+    handled: [kinds.PING, kinds.ACK, kinds.GOSSIP, kinds.MEMBERS],
+    sent: [kinds.PING],
+    notes: [kinds.NOTE_SUSPECTED, kinds.NOTE_DEAD],
     ticks: true,
   } as const;
   /** Keyed by accuser and suspect. */
@@ -50,7 +42,7 @@ export class SuspicionTimeoutCheck extends Invariant {
   private isTable = false;
 
   override onHandled(world: World, { kind, to }: Envelope): void {
-    this.isTable = kind === MEMBERS;
+    this.isTable = kind === kinds.MEMBERS;
     this.newsEvent = world.events;
     this.membersBefore = membersOf(world, to);
   }
@@ -85,11 +77,11 @@ export class SuspicionTimeoutCheck extends Invariant {
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
-    const { note, chosen, struck } = body as Noted;
+    const { note, chosen, struck } = body as kinds.Noted;
     const { adversary, spec } = world.machines[from];
     const key = from * world.machines.length + chosen;
     this.accusations.add(key);
-    if (note === NOTE_SUSPECTED) {
+    if (note === kinds.NOTE_SUSPECTED) {
       const members = membersOf(world, from);
       const before = this.newsEvent === world.events ? this.membersBefore : members;
       const isInTable = this.newsEvent === world.events && this.isTable;

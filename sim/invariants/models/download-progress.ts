@@ -1,13 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Pull } from '../../../core/models/model-state.ts';
-import {
-  CHUNK,
-  CHUNK_WANTED,
-  FIND_HOLDERS,
-  HOLDER,
-  MODEL_PAGE,
-  PAGE_WANTED,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { ChunkWanted, FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -47,8 +40,8 @@ export class DownloadProgressCheck extends Invariant {
   readonly promise =
     'a node downloads only missing chunks, a few at a time, from nodes that have them, switches holder on timeout, and counts a chunk only once it is on disk';
   readonly watches = {
-    handled: [HOLDER, CHUNK, MODEL_PAGE],
-    sent: [FIND_HOLDERS, CHUNK_WANTED, PAGE_WANTED],
+    handled: [kinds.HOLDER, kinds.CHUNK, kinds.MODEL_PAGE],
+    sent: [kinds.FIND_HOLDERS, kinds.CHUNK_WANTED, kinds.PAGE_WANTED],
     ticks: true,
   } as const;
   private readonly fetching = new PerBoot(() => new Fetching());
@@ -61,7 +54,7 @@ export class DownloadProgressCheck extends Invariant {
     const { id, isWhole, region } = body as Holder;
     let offered = fetching.offered.get(id);
     if (offered === undefined) fetching.offered.set(id, (offered = new Set()));
-    if (kind !== HOLDER) {
+    if (kind !== kinds.HOLDER) {
       offered.add(from);
       this.settle(world, machine, fetching);
       fetching.search = null;
@@ -82,7 +75,7 @@ export class DownloadProgressCheck extends Invariant {
     const pull = modelsOf(machine)?.pull ?? null;
     if (pull === null) return;
     const fetching = this.fetching.of(machine);
-    if (kind !== FIND_HOLDERS) this.checkAsking(world, machine, fetching, to, body as ChunkWanted);
+    if (kind !== kinds.FIND_HOLDERS) this.checkAsking(world, machine, fetching, to, body as ChunkWanted);
     else if ((body as FindHolders).id === pull.id)
       this.noteSearch(world, machine, fetching, to, body as FindHolders);
   }

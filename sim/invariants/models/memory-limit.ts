@@ -1,13 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  INFER,
-  INFERRED,
-  LOAD_MODEL,
-  MODEL_LOADED,
-  MODEL_UNLOADED,
-  UNLOAD_MODEL,
-  type Infer,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -26,8 +18,8 @@ export class MemoryLimitCheck extends Invariant {
   readonly promise =
     'loaded and loading models fit in accelerator memory minus the reserve, a model in use is never unloaded, and unused models are unloaded';
   readonly watches = {
-    sent: [LOAD_MODEL, UNLOAD_MODEL, INFER],
-    handled: [MODEL_LOADED, MODEL_UNLOADED, INFERRED],
+    sent: [kinds.LOAD_MODEL, kinds.UNLOAD_MODEL, kinds.INFER],
+    handled: [kinds.MODEL_LOADED, kinds.MODEL_UNLOADED, kinds.INFERRED],
     ticks: true,
   } as const;
   /** Versions in use, keyed by node, boot and job number. */
@@ -39,13 +31,13 @@ export class MemoryLimitCheck extends Invariant {
   override onSent(world: World, { kind, from, n, body }: Envelope): void {
     const machine = world.machines[from];
     const job = `${from} ${machine.lives} `;
-    if (kind === INFER) {
-      const { version } = body as Infer;
+    if (kind === kinds.INFER) {
+      const { version } = body as kinds.Infer;
       if (version !== '') this.working.set(`${job}${n}`, version);
       return;
     }
     const { id } = body as { id: string };
-    if (kind === UNLOAD_MODEL) {
+    if (kind === kinds.UNLOAD_MODEL) {
       const isAtWork = [...this.working].some(([key, version]) => version === id && key.startsWith(job));
       // A model that the operator removes is unloaded immediately.
       const isRemoved =
@@ -90,8 +82,8 @@ export class MemoryLimitCheck extends Invariant {
   override onHandled(world: World, { kind, from, to, n, body }: Envelope): void {
     // Only replies from devices (negative peer numbers) count.
     if (from >= 0) return;
-    if (kind === INFERRED) this.working.delete(`${to} ${world.machines[to].lives} ${n}`);
-    else if (kind === MODEL_UNLOADED || (body as ModelLoaded).error !== '')
+    if (kind === kinds.INFERRED) this.working.delete(`${to} ${world.machines[to].lives} ${n}`);
+    else if (kind === kinds.MODEL_UNLOADED || (body as ModelLoaded).error !== '')
       this.loadedOn(world.machines[to]).delete((body as { id: string }).id);
   }
 

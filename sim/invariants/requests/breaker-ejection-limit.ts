@@ -1,14 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  FIND,
-  FOUND,
-  NOTE_ASKED,
-  REFUSED,
-  RUN,
-  type Candidate,
-  type Found,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Run } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
@@ -25,7 +16,7 @@ const STAGE_CLUSTER = 1;
 interface Choice {
   readonly life: number;
   attempt: number;
-  candidates: readonly Candidate[] | null;
+  candidates: readonly kinds.Candidate[] | null;
   /** Nodes already tried. `passedOver` has those skipped in earlier choices, which each note repeats. */
   readonly asked: number[];
   passedOver: readonly number[];
@@ -39,7 +30,11 @@ export class BreakerEjectionLimitCheck extends Invariant {
   readonly tier = 'internal';
   readonly promise =
     'circuit breakers eject at most the configured share of a small pool, and never all of a pool';
-  readonly watches = { sent: [FIND, RUN, REFUSED], handled: [FOUND], notes: [NOTE_ASKED] };
+  readonly watches = {
+    sent: [kinds.FIND, kinds.RUN, kinds.REFUSED],
+    handled: [kinds.FOUND],
+    notes: [kinds.NOTE_ASKED],
+  };
   /** Keyed by request and node. */
   private readonly choices = new Map<number, Choice>();
 
@@ -49,7 +44,7 @@ export class BreakerEjectionLimitCheck extends Invariant {
     if (request === null || from >= world.machines.length) return;
     const key = keyOf(world, request, from);
     // A retry after a rejection starts afresh.
-    if (kind === REFUSED) {
+    if (kind === kinds.REFUSED) {
       this.choices.delete(key);
       return;
     }
@@ -60,7 +55,7 @@ export class BreakerEjectionLimitCheck extends Invariant {
         key,
         (choice = { life, attempt: 0, candidates: null, asked: [], passedOver: [], isProtected: false }),
       );
-    if (kind === RUN) {
+    if (kind === kinds.RUN) {
       choice.asked.push(to);
       choice.isProtected = ((envelope.body as Run).priority ?? NO_ACCOUNT) < NO_ACCOUNT;
     }
@@ -74,12 +69,12 @@ export class BreakerEjectionLimitCheck extends Invariant {
     const choice = this.choices.get(keyOf(world, request, envelope.to));
     if (choice === undefined || choice.attempt !== envelope.attempt) return;
     if (choice.life === world.machines[envelope.to].lives)
-      choice.candidates = (envelope.body as Found).candidates;
+      choice.candidates = (envelope.body as kinds.Found).candidates;
   }
 
   override onNoted(world: World, envelope: Envelope): void {
     const { from } = envelope;
-    const { stage, struck, chosen } = envelope.body as Noted;
+    const { stage, struck, chosen } = envelope.body as kinds.Noted;
     const request = world.users.requestOf(envelope);
     if (request === null) return;
     const choice = this.choices.get(keyOf(world, request, from));

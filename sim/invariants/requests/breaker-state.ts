@@ -1,13 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  ANSWER,
-  CROSS,
-  NOTE_EJECTED,
-  NOTE_REJECTED,
-  RUN,
-  type Candidate,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Target } from '../../../core/requests/breaker.ts';
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';
@@ -34,9 +26,9 @@ export class BreakerTransitionsCheck extends Invariant {
   readonly promise =
     'a circuit breaker ejects exactly the nodes with enough consecutive failures, for the correct backoff time, and resets on an answer';
   readonly watches = {
-    handled: [ANSWER],
-    sent: [ANSWER, RUN, CROSS],
-    notes: [NOTE_EJECTED, NOTE_REJECTED],
+    handled: [kinds.ANSWER],
+    sent: [kinds.ANSWER, kinds.RUN, kinds.CROSS],
+    notes: [kinds.NOTE_EJECTED, kinds.NOTE_REJECTED],
     ticks: true,
   } as const;
   /** The end of each target's last ejection. */
@@ -61,7 +53,7 @@ export class BreakerTransitionsCheck extends Invariant {
     const { kind, from } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null) return;
-    if (kind !== ANSWER) {
+    if (kind !== kinds.ANSWER) {
       this.checkChoice(world, machine, envelope);
       return;
     }
@@ -76,7 +68,7 @@ export class BreakerTransitionsCheck extends Invariant {
 
   override onNoted(world: World, { from, body }: Envelope): void {
     const machine = world.machines[from];
-    const { note, chosen, code, stage } = body as Noted;
+    const { note, chosen, code, stage } = body as kinds.Noted;
     if (machine.wire !== null) return;
     const searchers = searchersOf(machine.node);
     const known = searchers.flatMap(({ targets }) => targets.get(chosen) ?? []);
@@ -86,7 +78,7 @@ export class BreakerTransitionsCheck extends Invariant {
     this.checked++;
     const { spec } = world.machines[chosen];
     // A rejection counts according to its code. A timeout (code 0) is always a failure.
-    if (note === NOTE_REJECTED && code !== 0) {
+    if (note === kinds.NOTE_REJECTED && code !== 0) {
       const isBroken = BROKEN.includes(code) || (code === NO_CAPABLE_NODE && stage !== FEDERATION);
       const isHeld = ({ failures, ejections }: Target): boolean => failures + ejections > 0;
       const isWrong = known.every((target) => isHeld(target) !== isBroken);
@@ -94,7 +86,7 @@ export class BreakerTransitionsCheck extends Invariant {
       if (isWrong) this.violate(world, `${machine.spec.name} ${holds} for ${spec.name} after error ${code}`);
       return;
     }
-    if (note === NOTE_REJECTED) {
+    if (note === kinds.NOTE_REJECTED) {
       if (known.every(({ failures }) => failures === 0))
         this.violate(world, `${machine.spec.name} does not count the timeout of ${spec.name} as a failure`);
       return;
@@ -168,7 +160,7 @@ export class BreakerTransitionsCheck extends Invariant {
       // A retry excludes nodes that are known to be gone by then.
       const isThere = (peer: number): boolean => earlier.length === 0 || !isGone(world, machine, peer);
       const pool = search.candidates.filter(
-        (one: Candidate) =>
+        (one: kinds.Candidate) =>
           !earlier.includes(one.peer) && isThere(one.peer) && isEligible(world, request, one, mayDisplace),
       );
       if (!pool.some(({ peer }) => peer === to)) return;

@@ -1,16 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  ANSWER,
-  ASK,
-  CROSS,
-  NOTE_OUTCOME,
-  PIECE,
-  REFUSED,
-  RUN,
-  type Cross,
-  type Noted,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
@@ -40,9 +29,9 @@ export class DeadlinesCheck extends Invariant {
   readonly promise =
     'no answer is released more than 30 s after its deadline or after the gateway’s own timer has expired, and no node reports a deadline as exceeded early';
   readonly watches = {
-    handled: [ASK, RUN, CROSS, REFUSED],
-    sent: [PIECE, ANSWER, REFUSED],
-    notes: [NOTE_OUTCOME],
+    handled: [kinds.ASK, kinds.RUN, kinds.CROSS, kinds.REFUSED],
+    sent: [kinds.PIECE, kinds.ANSWER, kinds.REFUSED],
+    notes: [kinds.NOTE_OUTCOME],
   };
   /** Keyed by request and gateway. */
   private readonly taken = new Map<number, Taken>();
@@ -56,7 +45,7 @@ export class DeadlinesCheck extends Invariant {
     const key = request.index * world.machines.length + envelope.to;
     const life = world.machines[envelope.to].lives;
     this.noteGiven(world, envelope, key, life);
-    if (envelope.kind !== ASK) return;
+    if (envelope.kind !== kinds.ASK) return;
     // A duplicate does not extend the deadline.
     if (this.taken.get(key)?.life === life) return;
     const { timeLeftUs } = envelope.body as RequestSpec;
@@ -68,12 +57,13 @@ export class DeadlinesCheck extends Invariant {
   private noteGiven({ nowUs }: World, { kind, body }: Envelope, key: number, life: number): void {
     const before = this.given.get(key);
     const isOfLife = before?.life === life;
-    if (kind === REFUSED) {
-      if (isOfLife && (body as Refused).code === DEADLINE_EXCEEDED)
+    if (kind === kinds.REFUSED) {
+      if (isOfLife && (body as kinds.Refused).code === DEADLINE_EXCEEDED)
         this.given.set(key, { ...before, soonestUs: 0 });
       return;
     }
-    const { timeLeftUs, notAfterWallUs } = kind === CROSS ? (body as Cross).want : (body as RequestSpec);
+    const { timeLeftUs, notAfterWallUs } =
+      kind === kinds.CROSS ? (body as kinds.Cross).want : (body as RequestSpec);
     const leastUs = nowUs + timeLeftUs - 2 - (timeLeftUs * MAX_DRIFT_PPM) / 1_000_000;
     const soonestUs = isOfLife ? Math.min(before.soonestUs, leastUs) : leastUs;
     this.given.set(key, { life, soonestUs, notAfterWallUs });
@@ -103,14 +93,14 @@ export class DeadlinesCheck extends Invariant {
     const request = world.users.requestOf(envelope);
     if (request === null || from >= world.machines.length) return;
     const key = request.index * world.machines.length + from;
-    if (kind === REFUSED && (envelope.body as Refused).code === DEADLINE_EXCEEDED)
+    if (kind === kinds.REFUSED && (envelope.body as kinds.Refused).code === DEADLINE_EXCEEDED)
       this.checkRefusal(world, envelope, request, key);
     if (to !== request.user || this.streaming.has(request)) return;
     const taken = this.taken.get(key);
     if (taken === undefined || taken.life !== world.machines[from].lives) return;
     this.taken.delete(key);
-    if (kind === REFUSED) return;
-    if (kind === PIECE) this.streaming.add(request);
+    if (kind === kinds.REFUSED) return;
+    if (kind === kinds.PIECE) this.streaming.add(request);
     this.checked++;
     if (world.nowUs > taken.untilUs)
       this.violate(
@@ -122,7 +112,7 @@ export class DeadlinesCheck extends Invariant {
 
   override onNoted(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
-    if (request === null || (envelope.body as Noted).code !== OK || this.streaming.has(request)) return;
+    if (request === null || (envelope.body as kinds.Noted).code !== OK || this.streaming.has(request)) return;
     this.checked++;
     const lateUs = world.nowUs - request.askedUs - request.want.timeLeftUs;
     if (lateUs > SKEW_US)

@@ -1,19 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  ANSWER,
-  CANCEL,
-  CROSS,
-  FIND,
-  FOUND,
-  NOTE_DEAD,
-  REFUSED,
-  RUN,
-  type Candidate,
-  type Cross,
-  type Found,
-  type Noted,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -26,7 +12,7 @@ const NOBODY_CODES: readonly number[] = [1, 2, 3, 5, 6];
 /** Errors that concern one bridge and not the clusters behind it: CLUSTER_UNREACHABLE and NOT_READY. */
 const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
 
-const NONE: readonly Candidate[] = [];
+const NONE: readonly kinds.Candidate[] = [];
 
 /** A node's routing state for one request. */
 interface RoutingState {
@@ -34,10 +20,10 @@ interface RoutingState {
   /** The number of its last lookup or attempt. Replies to earlier ones are stale. */
   attempt: number;
   /** The lookup's candidates until one is called, or null if no result came. */
-  candidates: readonly Candidate[] | null;
+  candidates: readonly kinds.Candidate[] | null;
   asked: number;
   /** The last lookup result, or null. */
-  found: Found | null;
+  found: kinds.Found | null;
   foundUs: number;
   /** The nodes called. `triedAs` is the attempt number of the last. */
   readonly tried: number[];
@@ -58,9 +44,9 @@ export class RejectionCauseCheck extends Invariant {
   readonly promise =
     'a node tries an eligible candidate before it rejects a request or sends it to another cluster, and keeps trying while attempts and candidates remain';
   readonly watches = {
-    sent: [FIND, RUN, CROSS, ANSWER, REFUSED],
-    handled: [FOUND, CROSS, REFUSED, CANCEL],
-    notes: [NOTE_DEAD],
+    sent: [kinds.FIND, kinds.RUN, kinds.CROSS, kinds.ANSWER, kinds.REFUSED],
+    handled: [kinds.FOUND, kinds.CROSS, kinds.REFUSED, kinds.CANCEL],
+    notes: [kinds.NOTE_DEAD],
   };
   /** Keyed by request and node. */
   private readonly hearings = new Map<number, RoutingState>();
@@ -82,12 +68,12 @@ export class RejectionCauseCheck extends Invariant {
       return;
     const key = keyOf(world, request, from);
     // A gateway that also computes replies to itself, and may still try other nodes.
-    const isLastWord = to !== from && (kind === ANSWER || kind === REFUSED);
-    if (kind === REFUSED && this.hearings.has(key)) {
+    const isLastWord = to !== from && (kind === kinds.ANSWER || kind === kinds.REFUSED);
+    if (kind === kinds.REFUSED && this.hearings.has(key)) {
       // Rejecting a caller that may not send the request says nothing about the request itself.
       if ((this.bringers.get(key) ?? to) !== to || isClosed(world, from, to)) return;
     }
-    if (kind === ANSWER) {
+    if (kind === kinds.ANSWER) {
       if (isLastWord) this.hearings.delete(key);
       return;
     }
@@ -95,18 +81,18 @@ export class RejectionCauseCheck extends Invariant {
     let hearing = this.hearings.get(key);
     if (hearing === undefined || hearing.life !== lives) {
       hearing = createHearing(lives);
-      if (kind !== REFUSED) this.hearings.set(key, hearing);
+      if (kind !== kinds.REFUSED) this.hearings.set(key, hearing);
     }
-    if (kind === FIND) {
+    if (kind === kinds.FIND) {
       hearing.attempt = envelope.attempt;
       hearing.candidates = null;
       hearing.found = null;
-    } else if (kind === RUN) {
+    } else if (kind === kinds.RUN) {
       hearing.asked++;
       hearing.candidates = NONE;
       noteTried(hearing, envelope, false);
-    } else if (kind === CROSS) {
-      const { path, waitUs } = envelope.body as Cross;
+    } else if (kind === kinds.CROSS) {
+      const { path, waitUs } = envelope.body as kinds.Cross;
       if (
         path.length === 0 &&
         (waitUs ?? 0) <= world.machines[envelope.from].node.config.parameters.leaveAfterUs
@@ -120,19 +106,19 @@ export class RejectionCauseCheck extends Invariant {
   }
 
   override onNoted({ machines, nowUs }: World, { from, body }: Envelope): void {
-    this.deathsUs.set((body as Noted).chosen * machines.length + from, nowUs);
+    this.deathsUs.set((body as kinds.Noted).chosen * machines.length + from, nowUs);
   }
 
   override onHandled(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to >= world.machines.length) return;
     const key = keyOf(world, request, envelope.to);
-    if (envelope.kind === CANCEL) {
+    if (envelope.kind === kinds.CANCEL) {
       this.cancelledIn = world.events;
       return;
     }
-    if (envelope.kind === CROSS) {
-      const { path, waitUs } = envelope.body as Cross;
+    if (envelope.kind === kinds.CROSS) {
+      const { path, waitUs } = envelope.body as kinds.Cross;
       if (path.length > 1) {
         this.circledIn = world.events;
         return;
@@ -144,22 +130,22 @@ export class RejectionCauseCheck extends Invariant {
     }
     const hearing = this.hearings.get(key);
     if (hearing === undefined || hearing.life !== world.machines[envelope.to]?.lives) return;
-    if (envelope.kind === REFUSED) {
+    if (envelope.kind === kinds.REFUSED) {
       const isOfLast = hearing.tried.at(-1) === envelope.from && hearing.triedAs === envelope.attempt;
-      const { code } = envelope.body as Refused;
+      const { code } = envelope.body as kinds.Refused;
       if (isOfLast) hearing.silent.delete(envelope.from);
       if (isOfLast && !hearing.isAbroad) hearing.declined.push(envelope.from);
       if (isOfLast) hearing.isFinal = hearing.isAbroad && !OF_ONE_BRIDGE.includes(code);
       return;
     }
     if (hearing.attempt !== envelope.attempt) return;
-    hearing.found = envelope.body as Found;
+    hearing.found = envelope.body as kinds.Found;
     hearing.foundUs = world.nowUs;
     hearing.candidates = hearing.found.candidates;
   }
 
   private check(world: World, request: UserRequest, envelope: Envelope, hearing: RoutingState): void {
-    const { code } = envelope.body as Refused;
+    const { code } = envelope.body as kinds.Refused;
     const refuser = world.machines[envelope.from].spec.name;
     if (code === UNKNOWN_MODEL) {
       this.checked++;
@@ -315,7 +301,7 @@ export function isGone(world: World, machine: Machine, peer: number): boolean {
 export function isEligible(
   world: World,
   { want }: UserRequest,
-  candidate: Candidate,
+  candidate: kinds.Candidate,
   mayDisplace = false,
 ): boolean {
   const model = world.scenario.models.find(({ name }) => name === want.model);

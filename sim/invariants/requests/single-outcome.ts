@@ -1,13 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  ANSWER,
-  NOTE_OPENED,
-  NOTE_OUTCOME,
-  REFUSED,
-  type Answer,
-  type Noted,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
@@ -23,7 +15,7 @@ export class SingleOutcomeCheck extends Invariant {
   readonly tier = 'guarantee';
   readonly promise =
     'each request has one final outcome, at most one answer is released, and a rejected request is not processed again';
-  readonly watches = { sent: [ANSWER, REFUSED], notes: [NOTE_OPENED, NOTE_OUTCOME] };
+  readonly watches = { sent: [kinds.ANSWER, kinds.REFUSED], notes: [kinds.NOTE_OPENED, kinds.NOTE_OUTCOME] };
   /** The gateway that released each request's answer. */
   private readonly released = new Map<number, Speaker>();
   /** The outcome sent to the user, keyed by request and gateway. */
@@ -33,8 +25,8 @@ export class SingleOutcomeCheck extends Invariant {
     const request = world.users.requestOf(envelope);
     if (request === null) return;
     const { from: node } = envelope;
-    const { note, code } = envelope.body as Noted;
-    if (note === NOTE_OPENED) {
+    const { note, code } = envelope.body as kinds.Noted;
+    if (note === kinds.NOTE_OPENED) {
       this.checkOpened(world, request, node);
       return;
     }
@@ -56,7 +48,7 @@ export class SingleOutcomeCheck extends Invariant {
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to !== request.user) return;
     const { from: node, kind, body } = envelope;
-    const outcome = kind === ANSWER ? (body as Answer).answer.hash : (body as Refused).code;
+    const outcome = kind === kinds.ANSWER ? (body as kinds.Answer).answer.hash : (body as kinds.Refused).code;
     if (typeof outcome === 'number' && NOT_ACCEPTED.includes(outcome)) return;
     this.checked++;
     const said = { node, life: world.machines[node].lives, outcome, atUs: world.nowUs };

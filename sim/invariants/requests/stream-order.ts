@@ -1,15 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  ANSWER,
-  CROSS,
-  PIECE,
-  REFUSED,
-  RUN,
-  type Answer,
-  type Cross,
-  type Piece,
-  type Refused,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
@@ -31,7 +21,7 @@ export class StreamOrderCheck extends Invariant {
   readonly tier = 'guarantee';
   readonly promise =
     'a user is sent the pieces of one answer in order, each once; a stream that has begun is not retried, is cut short only by an error or a cancellation, and is not billed after an error';
-  readonly watches = { sent: [PIECE, ANSWER, REFUSED, RECEIPT, RUN, CROSS] };
+  readonly watches = { sent: [kinds.PIECE, kinds.ANSWER, kinds.REFUSED, RECEIPT, kinds.RUN, kinds.CROSS] };
   override readonly subject = 'streams';
   private readonly streams = new Map<string, Sent>();
 
@@ -48,20 +38,21 @@ export class StreamOrderCheck extends Invariant {
 
   private findRetry(key: string, kind: number, body: unknown): string | null {
     // A gateway that is also a bridge may handle a late copy of its own earlier CROSS.
-    const isOfGateway = kind === RUN || (kind === CROSS && (body as Cross).path.length === 0);
+    const isOfGateway =
+      kind === kinds.RUN || (kind === kinds.CROSS && (body as kinds.Cross).path.length === 0);
     return isOfGateway && this.streams.get(key)?.end === 'open' ? 'retries it after the first piece' : null;
   }
 
   private findFault(key: string, request: UserRequest, kind: number, body: unknown): string | null {
-    if (kind === PIECE) return this.findPieceFault(key, body as Piece);
+    if (kind === kinds.PIECE) return this.findPieceFault(key, body as kinds.Piece);
     const sent = this.streams.get(key);
     if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
-    if (kind === REFUSED) {
-      if (sent?.end === 'open' && !NOT_ACCEPTED.includes((body as Refused).code)) sent.end = 'refused';
+    if (kind === kinds.REFUSED) {
+      if (sent?.end === 'open' && !NOT_ACCEPTED.includes((body as kinds.Refused).code)) sent.end = 'refused';
       return null;
     }
     if (sent !== undefined || request.isCancelled) this.checked++;
-    const { answer } = body as Answer;
+    const { answer } = body as kinds.Answer;
     if (wholeOf(answer.hash) !== answer.hash && !request.isCancelled)
       return 'sends a partial answer that nobody cancelled';
     if (sent === undefined) return null;
@@ -71,7 +62,7 @@ export class StreamOrderCheck extends Invariant {
     return isContinued ? null : 'sends an answer that does not continue its pieces';
   }
 
-  private findPieceFault(key: string, { index, content }: Piece): string | null {
+  private findPieceFault(key: string, { index, content }: kinds.Piece): string | null {
     this.checked++;
     const sent = this.streams.get(key) ?? {
       pieces: 0,

@@ -1,14 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  CROSS,
-  DIALLED,
-  NOTE_REJECTED,
-  PIECE,
-  RUN,
-  WORKING,
-  type Dialled,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -35,9 +26,9 @@ export class TimeoutsCheck extends Invariant {
   readonly promise =
     'a caller waits while keep-alives arrive, and moves on after a timeout or a refused connection';
   readonly watches = {
-    handled: [WORKING, PIECE, DIALLED],
-    sent: [RUN, CROSS],
-    notes: [NOTE_REJECTED],
+    handled: [kinds.WORKING, kinds.PIECE, kinds.DIALLED],
+    sent: [kinds.RUN, kinds.CROSS],
+    notes: [kinds.NOTE_REJECTED],
     ticks: true,
   } as const;
   /** Keyed by caller. */
@@ -62,8 +53,9 @@ export class TimeoutsCheck extends Invariant {
     if (own === undefined) return;
     for (const wait of own) {
       const { search, asked } = wait;
-      if (kind === DIALLED) {
-        if (n === 0 && (body as Dialled).peer === asked) wait.refusedUs = Math.min(wait.refusedUs, nowUs);
+      if (kind === kinds.DIALLED) {
+        if (n === 0 && (body as kinds.Dialled).peer === asked)
+          wait.refusedUs = Math.min(wait.refusedUs, nowUs);
       } else if (asked === from && search.n === n && search.origin === origin && wait.attempt === attempt) {
         wait.heardUs = nowUs;
         // A message sent before the node went down may arrive after the refusal.
@@ -74,7 +66,7 @@ export class TimeoutsCheck extends Invariant {
 
   /** Checks a timeout, which is noted as a rejection with code 0. */
   override onNoted(world: World, { from, origin, n, body }: Envelope): void {
-    const { chosen, code } = body as Noted;
+    const { chosen, code } = body as kinds.Noted;
     if (code !== 0) return;
     const wait = this.waits
       .get(from)

@@ -1,15 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  FOUND,
-  LEVEL,
-  NOTE_DEAD,
-  NOTE_LEFT,
-  NOTE_LEVEL,
-  NOTE_REMOVED,
-  TESTIMONY,
-  type Found,
-  type Noted,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { LevelReport, TestimonyMessage, Vouch } from '../../../core/schema/standing-documents.ts';
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -52,9 +42,9 @@ export class LevelEvidenceCheck extends Invariant {
   readonly promise =
     'an index node grants no higher trust level than its unexpired, unwithdrawn vouches justify, tracks each vouched node’s uptime, and notifies the node of each change';
   readonly watches = {
-    handled: [TESTIMONY],
-    sent: [TESTIMONY, FOUND, LEVEL],
-    notes: [NOTE_LEVEL, NOTE_REMOVED, NOTE_DEAD, NOTE_LEFT],
+    handled: [kinds.TESTIMONY],
+    sent: [kinds.TESTIMONY, kinds.FOUND, kinds.LEVEL],
+    notes: [kinds.NOTE_LEVEL, kinds.NOTE_REMOVED, kinds.NOTE_DEAD, kinds.NOTE_LEFT],
     ticks: true,
   } as const;
   /** The last level noted, keyed by index node, boot and subject. */
@@ -100,18 +90,19 @@ export class LevelEvidenceCheck extends Invariant {
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
-    const { note, chosen, code } = body as Noted;
+    const { note, chosen, code } = body as kinds.Noted;
     // A voucher may be without index nodes for less than a tick.
-    if (note === NOTE_DEAD || note === NOTE_LEFT) {
+    if (note === kinds.NOTE_DEAD || note === kinds.NOTE_LEFT) {
       this.noteUnheard(world, world.machines[from]);
       return;
     }
     this.settle(world);
     const key = `${from} ${world.machines[from].lives} ${chosen}`;
     const before = this.levels.get(key);
-    if (note === NOTE_REMOVED) this.levels.delete(key);
+    if (note === kinds.NOTE_REMOVED) this.levels.delete(key);
     else this.levels.set(key, code);
-    if (note === NOTE_REMOVED || before === undefined || world.machines[from].adversary !== null) return;
+    if (note === kinds.NOTE_REMOVED || before === undefined || world.machines[from].adversary !== null)
+      return;
     this.checked++;
     this.due = { event: world.events, by: from, subject: chosen };
   }
@@ -177,12 +168,12 @@ export class LevelEvidenceCheck extends Invariant {
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[from];
-    if (kind === LEVEL && this.due?.by === from && this.due.subject === to) this.due = null;
-    if (kind === TESTIMONY) this.onSaid(world, from, body as TestimonyMessage);
+    if (kind === kinds.LEVEL && this.due?.by === from && this.due.subject === to) this.due = null;
+    if (kind === kinds.TESTIMONY) this.onSaid(world, from, body as TestimonyMessage);
     else if (machine.adversary === null && !machine.isHarmed && this.logs[from]?.life === machine.lives) {
-      if (kind === LEVEL) this.check(world, machine, to, (body as LevelReport).level, VERIFIED);
+      if (kind === kinds.LEVEL) this.check(world, machine, to, (body as LevelReport).level, VERIFIED);
       else
-        for (const { peer, trust } of (body as Found).candidates)
+        for (const { peer, trust } of (body as kinds.Found).candidates)
           this.check(world, machine, peer, trust, world.machines[peer].spec.claimedTrust);
     }
   }

@@ -1,13 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import {
-  CROSS,
-  INFER,
-  POD_COPY,
-  POD_WRITTEN,
-  RUN,
-  TESTIMONY,
-  type Infer,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
 import { ownLevelOf } from './attested-trust.ts';
@@ -20,24 +12,26 @@ export class RequiredTrustCheck extends Invariant {
   readonly tier = 'guarantee';
   readonly promise =
     'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';
-  readonly watches = { sent: [TESTIMONY, INFER, RUN, CROSS, POD_COPY, POD_WRITTEN] } as const;
+  readonly watches = {
+    sent: [kinds.TESTIMONY, kinds.INFER, kinds.RUN, kinds.CROSS, kinds.POD_COPY, kinds.POD_WRITTEN],
+  } as const;
   private readonly standing = new TrustUpperBound();
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from } = envelope;
-    if (kind === TESTIMONY) {
+    if (kind === kinds.TESTIMONY) {
       this.standing.onTestimony(world, envelope);
       return;
     }
     const machine = world.machines[from];
     // An adversary can make its own core believe anything, so only the nodes that trust it are checked.
     if (machine.adversary !== null) return;
-    if (kind === POD_COPY || kind === POD_WRITTEN) {
+    if (kind === kinds.POD_COPY || kind === kinds.POD_WRITTEN) {
       this.checkPod(world, envelope);
       return;
     }
-    if (kind === INFER) {
-      for (const request of this.lineage.requestsOf((envelope.body as Infer).prompt.hash))
+    if (kind === kinds.INFER) {
+      for (const request of this.lineage.requestsOf((envelope.body as kinds.Infer).prompt.hash))
         this.check(world, from, labelOf(request), request.want.minTrust, request.want.minTrust, 'works on');
       return;
     }
@@ -47,7 +41,7 @@ export class RequiredTrustCheck extends Invariant {
     this.check(world, from, labelOf(request), minTrust >= PEER ? COMMUNITY : 1, minTrust, 'brings');
     // No index node filters a request that a gateway computes itself, so the gateway must check its own level.
     if (
-      kind === RUN &&
+      kind === kinds.RUN &&
       envelope.to === from &&
       envelope.attempt === 1 &&
       ownLevelOf(world, machine) < minTrust
@@ -61,7 +55,7 @@ export class RequiredTrustCheck extends Invariant {
   /** Checks the level of a host that receives a replica, or that acknowledges a write as the primary (R8.1-2). */
   private checkPod(world: World, { kind, to, body }: Envelope): void {
     this.checked++;
-    const isCopy = kind === POD_COPY;
+    const isCopy = kind === kinds.POD_COPY;
     const host = world.machines[isCopy ? to : (body as PodWritten).primary];
     const holding = isCopy && (body as PodCopied).policy.terms.policy.encryptionRequired ? PEER : COMMUNITY;
     const level = this.standing.mostOf(world, host);

@@ -1,14 +1,6 @@
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  NOTE_SUSPECTED,
-  POD_FOUND,
-  POD_OFFER,
-  POD_READ,
-  REFUSED,
-  type Noted,
-  type Refused,
-} from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
 import type { Dot } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -71,8 +63,8 @@ export class PodReceiptsCheck extends Invariant {
   readonly promise =
     'every use of a pod by others leaves a receipt on two disks (or the only replica’s) until the owner collects it; receipts match real requests, and one reader’s cannot block another';
   readonly watches = {
-    sent: [POD_READ, POD_FOUND, REFUSED, POD_OFFER],
-    notes: [NOTE_SUSPECTED],
+    sent: [kinds.POD_READ, kinds.POD_FOUND, kinds.REFUSED, kinds.POD_OFFER],
+    notes: [kinds.NOTE_SUSPECTED],
     ticks: true,
   } as const;
   private readonly losses = new DiskLosses();
@@ -93,20 +85,20 @@ export class PodReceiptsCheck extends Invariant {
   private readonly doubted = new Set<number>();
 
   override onNoted(_: World, { body }: Envelope): void {
-    this.doubted.add((body as Noted).chosen);
+    this.doubted.add((body as kinds.Noted).chosen);
   }
 
   override onSent(world: World, envelope: Envelope): void {
     if (isWithinNode(envelope)) return;
     const { kind, from, to, body } = envelope;
-    if (kind === POD_OFFER) {
+    if (kind === kinds.POD_OFFER) {
       const key = `${from} ${(body as PodOffer).pod}`;
       if (!this.offered.has(key)) this.offered.set(key, new Map());
       this.offered.get(key)!.set(to, world.nowUs);
       return;
     }
     const request = keyOf(envelope);
-    if (kind === POD_READ) {
+    if (kind === kinds.POD_READ) {
       const asked = this.asked.get(request) ?? { read: body as PodRead, lastUs: 0, hosts: new Map() };
       asked.lastUs = world.nowUs;
       // Reinsert the key to move it to the end.
@@ -120,7 +112,7 @@ export class PodReceiptsCheck extends Invariant {
     if (asked === undefined || from >= world.machines.length || to >= world.machines.length) return;
     const host = world.machines[from];
     if (!host.spec.types.includes('pod-host')) return;
-    if (kind === POD_FOUND) this.check(world, host, envelope, asked.read);
+    if (kind === kinds.POD_FOUND) this.check(world, host, envelope, asked.read);
     else {
       if (asked.hosts.has(from)) asked.hosts.get(from)!.isRefused = true;
       this.checkRefusal(world, host, envelope, asked.read);
@@ -129,7 +121,7 @@ export class PodReceiptsCheck extends Invariant {
 
   /** A reader with no receipts at a host must not be rejected because of other readers' receipts. */
   private checkRefusal(world: World, host: Machine, { body }: Envelope, { permission }: PodRead): void {
-    if ((body as Refused).code !== OVERLOADED || permission === null || host.adversary !== null) return;
+    if ((body as kinds.Refused).code !== OVERLOADED || permission === null || host.adversary !== null) return;
     const { pods, proposer } = permission.proposal.terms;
     const pod = world.podOwners.podOf(pods[0]);
     if (pod === undefined) return;

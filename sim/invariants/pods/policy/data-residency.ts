@@ -1,13 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  NOTE_POD_ASTRAY,
-  type Noted,
-  POD_COPY,
-  POD_FOUND,
-  POD_KEY_COPY,
-  POD_KEY_GIVEN,
-  POD_WRITE,
-} from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -29,8 +21,8 @@ export class DataResidencyCheck extends Invariant {
   readonly promise =
     'pod data is never sent to or stored in a region that its policy forbids, and a host reports any replica that it cannot move in time';
   readonly watches = {
-    sent: [POD_COPY, POD_FOUND, POD_WRITE, POD_KEY_COPY, POD_KEY_GIVEN],
-    notes: [NOTE_POD_ASTRAY],
+    sent: [kinds.POD_COPY, kinds.POD_FOUND, kinds.POD_WRITE, kinds.POD_KEY_COPY, kinds.POD_KEY_GIVEN],
+    notes: [kinds.NOTE_POD_ASTRAY],
     ticks: true,
   } as const;
   /** Since when a running node has stored a content in a forbidden region, keyed by node and content. */
@@ -41,7 +33,7 @@ export class DataResidencyCheck extends Invariant {
   private readonly reported = new Set<string>();
 
   override onNoted({ machines }: World, { from, body }: Envelope): void {
-    this.reported.add(`${from} ${machines[from].lives} ${(body as Noted).model}`);
+    this.reported.add(`${from} ${machines[from].lives} ${(body as kinds.Noted).model}`);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -147,7 +139,7 @@ export function applicablePolicies({ nowUs }: World, { policies, requests }: Own
 
 /** Returns true for an owner's read. Owners can read on both sides of a partition, under the last policy that the host knows. */
 function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
-  return kind === POD_FOUND && origin === pod.owner;
+  return kind === kinds.POD_FOUND && origin === pod.owner;
 }
 
 /** Returns true if disk losses have left the current policy on so few hosts that a majority can form without it. */

@@ -1,12 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  LEASED,
-  POD_DELETE,
-  POD_DELETED,
-  POD_LAW_KEPT,
-  STORE,
-  type Store,
-} from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
 import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -38,8 +31,8 @@ export class DeletionProtocolCheck extends Invariant {
   readonly promise =
     'no node forgets a pod host, a deletion names all of them, and it is certified only once each has confirmed since its last known restart; until then the owner sees which are missing';
   readonly watches = {
-    handled: [LEASED, POD_DELETE, POD_LAW_KEPT],
-    sent: [POD_DELETE, POD_DELETED, STORE],
+    handled: [kinds.LEASED, kinds.POD_DELETE, kinds.POD_LAW_KEPT],
+    sent: [kinds.POD_DELETE, kinds.POD_DELETED, kinds.STORE],
   } as const;
   private readonly heard = new Map<number, Heard>();
   /** The last event in which an owner asked a gateway. The gateway fixes its host list then, and reuses it in retries. */
@@ -52,7 +45,7 @@ export class DeletionProtocolCheck extends Invariant {
     if (from >= world.machines.length) this.askedIn = world.events;
     if (pods === null || from >= world.machines.length) return;
     const heard = this.heardBy(host);
-    if (kind === LEASED) {
+    if (kind === kinds.LEASED) {
       const { boot } = body as Leased;
       if (heard.boots.get(from)?.boot === boot) return;
       // Only the reply to the latest lease request counts.
@@ -60,7 +53,7 @@ export class DeletionProtocolCheck extends Invariant {
         originBoot === bootCount && pods.peerHosts.get(ownPeerOf(world, host, from))?.askedN === n;
       if (isAwaited && acceptsFrom(world, host, from))
         heard.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
-    } else if (kind === POD_LAW_KEPT) {
+    } else if (kind === kinds.POD_LAW_KEPT) {
       const { pod, isDeleted } = body as PodMetadataKept;
       if (isDeleted) deletionOf(heard, pod).confirmedIn.set(from, world.events);
     } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && acceptsFrom(world, host, from))
@@ -70,8 +63,8 @@ export class DeletionProtocolCheck extends Invariant {
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
-    if (kind === STORE) this.checkList(world, machine, body as Store);
-    else if (kind === POD_DELETE) this.checkNamed(world, machine, body as PodDelete);
+    if (kind === kinds.STORE) this.checkList(world, machine, body as kinds.Store);
+    else if (kind === kinds.POD_DELETE) this.checkNamed(world, machine, body as PodDelete);
     else if (to < world.machines.length) this.checkCertificate(world, machine, body as PodDeleted);
   }
 
@@ -93,7 +86,7 @@ export class DeletionProtocolCheck extends Invariant {
     return heard;
   }
 
-  private checkList(world: World, machine: Machine, { writes }: Store): void {
+  private checkList(world: World, machine: Machine, { writes }: kinds.Store): void {
     if (writes.length !== 1 || writes[0].key !== KNOWN_HOSTS) return;
     this.checked++;
     const lost = listOn(machine).find((peer) => writes[0].record?.circle?.hosts.includes(peer) !== true);

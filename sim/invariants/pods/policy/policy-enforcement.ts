@@ -1,15 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  POD_COPY,
-  POD_DELETE,
-  POD_KEPT,
-  POD_KEY_COPY,
-  POD_OFFER,
-  POD_WRITE,
-  STORE,
-  type Store,
-  POD_RULE,
-} from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
 import type {
   PodCopied,
   PodDelete,
@@ -38,8 +28,8 @@ export class PolicyEnforcementCheck extends Invariant {
   readonly promise =
     'pod data goes only to sufficiently trusted hosts, and a host rejects duplicate or expired writes, anything that its known policy forbids, and encryption that would leave plaintext';
   readonly watches = {
-    handled: [POD_WRITE, POD_RULE, POD_DELETE, POD_COPY, POD_OFFER],
-    sent: [POD_WRITE, POD_COPY, POD_KEY_COPY, POD_KEPT, STORE],
+    handled: [kinds.POD_WRITE, kinds.POD_RULE, kinds.POD_DELETE, kinds.POD_COPY, kinds.POD_OFFER],
+    sent: [kinds.POD_WRITE, kinds.POD_COPY, kinds.POD_KEY_COPY, kinds.POD_KEPT, kinds.STORE],
   } as const;
   /** A request in this event that the host must reject. Acceptance would show in its immediate disk writes or reply. */
   private barred: {
@@ -54,16 +44,18 @@ export class PolicyEnforcementCheck extends Invariant {
     const host = world.machines[to];
     if (from >= world.machines.length || host.node.pods === null || host.adversary !== null) return;
     const pod =
-      kind === POD_OFFER
+      kind === kinds.POD_OFFER
         ? world.podOwners.podOf((body as PodOffer).pod)
         : world.podOwners.findPod(
-            kind === POD_DELETE ? (body as PodDelete).deletion : (body as PodWrite | PodCopied).policy.terms,
+            kind === kinds.POD_DELETE
+              ? (body as PodDelete).deletion
+              : (body as PodWrite | PodCopied).policy.terms,
           );
     if (pod === undefined) return;
     this.checked++;
     const known = host.node.pods.entries.get(pod.id)?.law.policy ?? null;
     const why =
-      kind === POD_WRITE
+      kind === kinds.POD_WRITE
         ? findWriteBar(world, host, pod, known, envelope)
         : findBar(world, host, pod, known, envelope);
     if (why !== null) this.barred = { event: world.events, pod, kind, why };
@@ -71,7 +63,7 @@ export class PolicyEnforcementCheck extends Invariant {
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
-    if (kind !== STORE && kind !== POD_KEPT) {
+    if (kind !== kinds.STORE && kind !== kinds.POD_KEPT) {
       if (from < world.machines.length && from !== to) this.checkWorth(world, envelope);
       return;
     }
@@ -88,10 +80,13 @@ export class PolicyEnforcementCheck extends Invariant {
     this.checked++;
     const { policy, copy } = body as PodCopied;
     const { encryptionRequired } = policy.terms.policy;
-    const least = kind === POD_WRITE ? VERIFIED : kind === POD_COPY && encryptionRequired ? PEER : COMMUNITY;
+    const least =
+      kind === kinds.POD_WRITE ? VERIFIED : kind === kinds.POD_COPY && encryptionRequired ? PEER : COMMUNITY;
     const isOpen =
-      kind === POD_COPY && encryptionRequired && copy.versions.some(({ content }) => content.keyId === 0);
-    const what = kind === POD_WRITE ? 'a write' : kind === POD_COPY ? 'a replica' : 'a key';
+      kind === kinds.POD_COPY &&
+      encryptionRequired &&
+      copy.versions.some(({ content }) => content.keyId === 0);
+    const what = kind === kinds.POD_WRITE ? 'a write' : kind === kinds.POD_COPY ? 'a replica' : 'a key';
     if (isOpen)
       this.violate(
         world,
@@ -107,11 +102,11 @@ export class PolicyEnforcementCheck extends Invariant {
 
 /** Returns true if a message sent in the same step shows that the host accepted the request. */
 function isTaken(host: Machine, pod: OwnedPod, asked: number, { kind, body }: Envelope): boolean {
-  if (kind === POD_KEPT) return (body as PodKept).keeping === KEPT;
+  if (kind === kinds.POD_KEPT) return (body as PodKept).keeping === KEPT;
   const before = copyOn(host, pod.id);
-  return (body as Store).writes.some(({ key, record }) => {
-    if (asked === POD_DELETE) return (record?.podLaw?.deletion ?? null) !== null;
-    if (asked === POD_RULE) return record?.podLaw?.policy?.terms.policy.encryptionRequired === true;
+  return (body as kinds.Store).writes.some(({ key, record }) => {
+    if (asked === kinds.POD_DELETE) return (record?.podLaw?.deletion ?? null) !== null;
+    if (asked === kinds.POD_RULE) return record?.podLaw?.policy?.terms.policy.encryptionRequired === true;
     const versions = key === `pod/${pod.id}` ? (record?.pod?.copy.versions ?? []) : [];
     return versions.some(({ dot }) => before === null || !knowsWrite(before, dot));
   });
@@ -157,18 +152,18 @@ function findBar(
   { kind, body }: Envelope,
 ): string | null {
   if (known === null) return null;
-  if (kind === POD_DELETE)
+  if (kind === kinds.POD_DELETE)
     return known.terms.policy.retention.legalHold ? 'a deletion under a legal hold' : null;
-  if (kind === POD_RULE) {
+  if (kind === kinds.POD_RULE) {
     const { terms } = (body as PodWrite).policy;
     const isSealing = terms.policy.encryptionRequired && terms.version > known.terms.version;
     return isSealing && openOn(host, pod).length > 0
       ? 'a policy that requires encryption while it stores plaintext'
       : null;
   }
-  const brought = kind === POD_COPY ? (body as PodCopied).policy.terms.version : 0;
+  const brought = kind === kinds.POD_COPY ? (body as PodCopied).policy.terms.version : 0;
   const policy = pod.policies[Math.max(known.terms.version, brought) - 1];
   if (!allows(policy, host.spec.region)) return 'a replica that it knows is forbidden in its region';
-  const isOver = kind === POD_COPY && world.stepper.clockOf(host).wallUs >= endOf(policy.document);
+  const isOver = kind === kinds.POD_COPY && world.stepper.clockOf(host).wallUs >= endOf(policy.document);
   return isOver ? 'a replica after the retention period' : null;
 }

@@ -1,18 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  POD_CONSENT,
-  POD_CONSENTED,
-  POD_DELETE,
-  POD_DELETED,
-  POD_FOUND,
-  POD_READ,
-  POD_RULE,
-  POD_RULED,
-  POD_WRITE,
-  POD_WRITTEN,
-  REFUSED,
-  type Refused,
-} from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../access/consent.ts';
@@ -33,11 +20,11 @@ const ENOUGH_US = 9 * SECOND_US;
 const FEW_REQUESTS = 64;
 
 const DOES: Readonly<Record<number, string>> = {
-  [POD_WRITE]: 'a write',
-  [POD_READ]: 'a read',
-  [POD_DELETE]: 'a deletion',
-  [POD_RULE]: 'a policy change',
-  [POD_CONSENT]: 'a consent change',
+  [kinds.POD_WRITE]: 'a write',
+  [kinds.POD_READ]: 'a read',
+  [kinds.POD_DELETE]: 'a deletion',
+  [kinds.POD_RULE]: 'a policy change',
+  [kinds.POD_CONSENT]: 'a consent change',
 };
 
 /** Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2). */
@@ -48,8 +35,15 @@ export class PodAvailabilityCheck extends Invariant {
   readonly promise =
     'while a majority of pod hosts are up and connected, every pod request that policy, consent and capacity allow succeeds, and promptly if all nodes are up';
   readonly watches = {
-    handled: [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT],
-    sent: [POD_WRITTEN, POD_FOUND, POD_DELETED, POD_RULED, POD_CONSENTED, REFUSED],
+    handled: [kinds.POD_WRITE, kinds.POD_READ, kinds.POD_DELETE, kinds.POD_RULE, kinds.POD_CONSENT],
+    sent: [
+      kinds.POD_WRITTEN,
+      kinds.POD_FOUND,
+      kinds.POD_DELETED,
+      kinds.POD_RULED,
+      kinds.POD_CONSENTED,
+      kinds.REFUSED,
+    ],
     ticks: true,
   } as const;
   /** Keyed by cluster. */
@@ -77,9 +71,9 @@ export class PodAvailabilityCheck extends Invariant {
       return;
     }
     const named =
-      kind === POD_DELETE
+      kind === kinds.POD_DELETE
         ? (body as PodDelete).deletion
-        : kind === POD_WRITE || kind === POD_RULE
+        : kind === kinds.POD_WRITE || kind === kinds.POD_RULE
           ? (body as PodWrite).policy.terms
           : (body as PodRead);
     const pod = world.podOwners.findPod(named);
@@ -95,8 +89,8 @@ export class PodAvailabilityCheck extends Invariant {
     if (errand?.gateway.peer !== from) return;
     // A later duplicate of the request is not checked.
     this.errands.set(key, null);
-    const isUncertified = kind === POD_DELETED && !(body as PodDeleted).isCertified;
-    const code = kind === REFUSED ? (body as Refused).code : isUncertified ? UNKNOWN_OUTCOME : OK;
+    const isUncertified = kind === kinds.POD_DELETED && !(body as PodDeleted).isCertified;
+    const code = kind === kinds.REFUSED ? (body as kinds.Refused).code : isUncertified ? UNKNOWN_OUTCOME : OK;
     this.check(world, errand, code);
   }
 

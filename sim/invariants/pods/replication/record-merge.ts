@@ -1,14 +1,6 @@
 import type { DiskRecord } from '../../../../core/schema/disk-records.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  POD_COPY,
-  POD_KEY,
-  POD_WRITE,
-  REFUSED,
-  STORE,
-  type Refused,
-  type Store,
-} from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodCopied, PodCopy } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -47,7 +39,10 @@ export class RecordMergeCheck extends Invariant {
   override readonly subject = 'pods';
   readonly promise =
     'a pod record is replaced only by one that includes it, sequence numbers have no gaps, and a replica is dropped only if another host has it or the pod is deleted or expired';
-  readonly watches = { sent: [STORE, REFUSED], handled: [POD_WRITE, POD_KEY, POD_COPY] } as const;
+  readonly watches = {
+    sent: [kinds.STORE, kinds.REFUSED],
+    handled: [kinds.POD_WRITE, kinds.POD_KEY, kinds.POD_COPY],
+  } as const;
   /** The state of each write at each host: always definitely rejected, or possibly accepted earlier. */
   private readonly asked = new Map<string, 'open' | 'refused' | 'doubtful'>();
   /** A host's own writes that it lost from disk and received back from other hosts. */
@@ -60,7 +55,7 @@ export class RecordMergeCheck extends Invariant {
   override onHandled(world: World, envelope: Envelope): void {
     const { from, to } = envelope;
     if (from >= world.machines.length || to >= world.machines.length) return;
-    if (envelope.kind === POD_COPY) {
+    if (envelope.kind === kinds.POD_COPY) {
       for (const { dot, content } of (envelope.body as PodCopied).copy.versions)
         if (dot.host === to) this.brought.add(`${to} ${dot.epoch} ${dot.n} ${content.hash}`);
       return;
@@ -68,7 +63,7 @@ export class RecordMergeCheck extends Invariant {
     const key = askedKey(to, envelope);
     // A retry through another gateway may be rejected while the first attempt is waiting for the disk.
     if ((this.asked.get(key) ?? 'refused') !== 'refused') this.asked.set(key, 'doubtful');
-    else if (envelope.kind === POD_WRITE) this.asked.set(key, 'open');
+    else if (envelope.kind === kinds.POD_WRITE) this.asked.set(key, 'open');
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -76,15 +71,15 @@ export class RecordMergeCheck extends Invariant {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null || !machine.spec.types.includes('pod-host'))
       return;
-    if (kind === REFUSED) {
+    if (kind === kinds.REFUSED) {
       const key = askedKey(from, envelope);
-      const isDefinite = !INDEFINITE.includes((body as Refused).code);
+      const isDefinite = !INDEFINITE.includes((body as kinds.Refused).code);
       if (isDefinite && to !== from && to < world.machines.length && this.asked.get(key) === 'open')
         this.asked.set(key, 'refused');
       return;
     }
-    for (const { key, record } of (body as Store).writes) {
-      if (key.startsWith(COPY)) this.checkCopy(world, machine, key, record, body as Store);
+    for (const { key, record } of (body as kinds.Store).writes) {
+      if (key.startsWith(COPY)) this.checkCopy(world, machine, key, record, body as kinds.Store);
       else if (key.startsWith(POLICIES)) this.checkPolicies(world, machine, key, record);
     }
   }
@@ -106,7 +101,7 @@ export class RecordMergeCheck extends Invariant {
     machine: Machine,
     key: string,
     record: DiskRecord | null,
-    { writes }: Store,
+    { writes }: kinds.Store,
   ): void {
     const id = key.slice(COPY.length);
     const pod = world.podOwners.podOf(id);
@@ -231,7 +226,7 @@ export class RecordMergeCheck extends Invariant {
     { peer, spec, node }: Machine,
     pod: OwnedPod,
     { versions, receipts, taken, spent }: PodCopy,
-    writes: Store['writes'],
+    writes: kinds.Store['writes'],
   ): void {
     if (mayRegress(world, spec.name)) return;
     const past = writes.find(({ key }) => key === `${PAST}${pod.id}`)?.record?.pod?.copy.spent ?? [];
@@ -269,7 +264,7 @@ export class RecordMergeCheck extends Invariant {
     pod: OwnedPod,
     before: PodCopy,
     policies: ReturnType<typeof policiesOn>,
-    writes: Store['writes'],
+    writes: kinds.Store['writes'],
   ): void {
     this.checked++;
     if (policies !== null && policies.deletion !== null) return;
