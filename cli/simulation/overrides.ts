@@ -7,7 +7,6 @@ export function choicesOf(set: readonly string[] = []): Choice[] | null {
   return reportProblems('--set', () => set.map(parseChoice)) ?? null;
 }
 
-/** A setting, with its value as it was typed. */
 export type TypedSetting = Setting & { readonly text: string };
 
 /** Like `choicesOf`, for commands that accept one value for each path. */

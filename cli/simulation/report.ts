@@ -8,7 +8,6 @@ import { printMoney } from './money-report.ts';
 import { printFinalState, type FinalState } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
 
-/** The contents of summary.json. */
 export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */
   readonly standing?: FinalState;
@@ -91,7 +90,6 @@ function describeInvariants({ invariants }: Summary): string {
   );
 }
 
-/** Lists the violated invariants by tier. */
 function listViolated({ invariants }: Summary): string[] {
   return Object.entries({ guarantee: 'guarantees', internal: 'internal checks' }).flatMap(([tier, label]) => {
     const names = Object.keys(invariants).filter(

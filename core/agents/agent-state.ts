@@ -70,7 +70,6 @@ export const agentHostShape = record({
 });
 export type AgentHost = Of<typeof agentHostShape>;
 
-/** Returns the node's agent state, creating it on first use. */
 export function hostOf(node: Node): AgentHost {
   return (node.agents ??= { agents: new RequestTable(entryShape), nextAttempt: FIRST_ATTEMPT });
 }
@@ -138,7 +137,6 @@ export function recordOfAgent(agent: Agent): AgentRecord {
   return { owner, ownerBoot, n, desk, plan, state, code, detail, results, spentTokens, leftUs, promptTokens };
 }
 
-/** The prompt tokens of a finished step. */
 export function promptTokensOf({ promptTokens, plan }: Agent, step: number): number {
   return promptTokens?.[step] ?? plan.plan.steps[step].contextTokens;
 }

@@ -23,7 +23,6 @@ export interface Node {
   nextN: number;
   readonly epoch: number;
   readonly manifestVersion: number;
-  /** The node's signature over its manifest. */
   readonly signature: string;
   readonly random: RandomState;
   readonly presence: Presence;

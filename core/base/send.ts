@@ -4,7 +4,6 @@ import { MAX_WHY } from '../schema/device-bodies.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 
-/** The envelope fields that are needed to reply. */
 export type ReplyTarget = Pick<Envelope, 'from' | 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
 /** Replies to the sender of `envelope`, with the same request id and attempt. */
@@ -62,7 +61,6 @@ export function noteAlone(node: Node, out: Outbox, about: Peer, kind: string): v
   noteNamed(node, out, kinds.NOTE_ALONE, about, kind);
 }
 
-/** Reports that this node learned of `cluster` from the peer `teller`. */
 export function noteDiscovered(node: Node, out: Outbox, teller: Peer, cluster: string): void {
   noteNamed(node, out, kinds.NOTE_DISCOVERED, teller, cluster);
 }

@@ -95,7 +95,6 @@ export function specOfPlan({ plan, beginByWallUs }: Plan, now: Now): RequestSpec
   };
 }
 
-/** Returns the agent's storage key on its host. */
 export function agentKey(pure: Pure, owner: Peer, ownerBoot: number, n: number): string {
   return `agent/${pure.idOf(owner)}/${ownerBoot}/${n}`;
 }

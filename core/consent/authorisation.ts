@@ -26,7 +26,6 @@ import {
 import { patternHash, proposedHash } from './consent-hashes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 
-/** An intended use of a pod's data. */
 export interface PodUse {
   readonly pod: string;
   readonly owner: Peer;
@@ -49,7 +48,6 @@ export interface Limit {
   readonly most: number;
 }
 
-/** The authorisation that allows a use. */
 export interface UseGrounds {
   readonly shut: 0;
   readonly authorisation: number;

@@ -37,7 +37,6 @@ export function proposedHash(pure: Pure, terms: Proposed): string {
 
 const LOCKS = ['', 'understanding of proposal', 'decision on proposal'];
 
-/** Returns the hash to sign for a decision on one of a pod's two locks. */
 export function lockDecisionHash(
   pure: Pure,
   lock: Lock,

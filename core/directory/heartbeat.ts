@@ -7,7 +7,6 @@ import type { Node } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
 import { sendDueTestimony } from './trust-reports.ts';
 
-/** Sends a heartbeat to every index node of the cluster, if one is due. */
 export function onHeartbeatAlarm(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < node.presence.nextBeatUs) return;
   beat(node, now, out);

@@ -27,7 +27,6 @@ export class RankedSlots {
     this.size++;
   }
 
-  /** Removes a slot, if it is present. */
   remove(slot: number, rankOf: RankOfSlot): void {
     const place = this.placeOf(rankOf(slot), rankOf);
     if (place >= this.size || this.slots[place] !== slot) return;

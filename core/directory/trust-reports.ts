@@ -56,7 +56,6 @@ function ownTestimony(node: Node, now: Now): Testimony | null {
   return { speaker: node.self, attestations, vouches: said, audits: audits as Testimony['audits'] };
 }
 
-/** Sends this node's testimony, if it has any, to one index node. */
 export function sendOwnTestimony(node: Node, now: Now, out: Outbox, index: Peer): void {
   const testimony = ownTestimony(node, now);
   if (testimony !== null) sendTestimony(node, out, index, testimony, node.config.parameters.maxHops);

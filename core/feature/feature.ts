@@ -66,7 +66,6 @@ export interface Feature<State = unknown, Saved = unknown> {
   onUnknownOperators?(step: Step<State>, sponsor: Peer): void;
   /** Reports the result of `keep`. A failed write is retried automatically until it succeeds or is superseded. */
   onKept?(step: Step<State>, n: number, isKept: boolean): void;
-  /** Reports the result of `sign`. */
   onSigned?(step: Step<State>, n: number, signature: string): void;
   /** Returns the configuration overrides that apply while the feature has this state. */
   configure?(state: State, config: NodeConfig): Partial<NodeConfig>;

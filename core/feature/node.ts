@@ -34,7 +34,6 @@ export interface Node extends directory.Node {
 }
 
 export interface FeatureHooks extends AgentHooks {
-  /** Returns the node's configuration with all feature overrides applied. */
   configInForce(node: Pick<Node, 'given' | 'features'>): NodeConfig;
   /** Returns a writable version of the node's feature state. */
   ownFeatures(node: Pick<Node, 'features'>): OwnFeatures;

@@ -33,7 +33,6 @@ export const jobShape = record({
   priority: added(priorityShape),
   /** For an agent's step: the tokens that the agent has left. */
   budgetTokens: added(integer),
-  /** The latest pieces of a stream. */
   pieces: added(list(shared(pieceBody), MAX_KEPT_PIECES)),
   stop: added(upTo(STOP_AND_DISCARD)),
   /** For an agent's step: the key for which its result is encrypted. */

@@ -6,7 +6,6 @@ import { managedModels } from '../models/model-host.ts';
 import { freeBytes } from '../models/loading.ts';
 import type { Compute } from './compute.ts';
 
-/** Returns the load that a node reports in its heartbeats. */
 export function loadOf(node: Node, now: Now): Load {
   const { compute, config } = node;
   const waiting = compute === null ? 0 : compute.jobs.length - compute.running;

@@ -10,7 +10,6 @@ const NEW_PEER = 0;
 
 const FIRST_SEEN = 8;
 
-/** Encodes documents into a reused buffer. */
 export class DocumentEncoder {
   private readonly writer = new ByteWriter();
   private seen = new Map<Peer, number>();

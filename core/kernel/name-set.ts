@@ -11,7 +11,6 @@ export interface NameSet {
   /** The buckets, each sorted. */
   readonly parts: readonly (readonly string[])[];
   readonly sums: readonly number[];
-  /** The checksum of the whole set. */
   readonly sum: number;
 }
 

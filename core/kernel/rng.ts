@@ -42,7 +42,6 @@ export function mixWord(state: number, word: number): number {
   return (h ^ (h >>> 16)) | 0;
 }
 
-/** Mixes both halves of a safe integer into `state`. */
 export function mixInteger(state: number, integer: number): number {
   return mixWord(mixWord(state, integer | 0), Math.floor(integer / 4294967296) | 0);
 }

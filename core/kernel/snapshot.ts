@@ -169,7 +169,6 @@ function foldShared(shape: Shape, value: object, rank: Rank): Digest {
   return digest;
 }
 
-/** Returns the rank of a peer, or the fixed number of a device or NOBODY. */
 export function rankOrDevice(peer: Peer, rank: Rank): number {
   return peer <= DISK ? peer : rank(peer);
 }

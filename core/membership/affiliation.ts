@@ -116,7 +116,6 @@ export function certificateOf({ affiliation, config }: Node): Certificate | null
   return laterOf(affiliation?.certificate ?? null, config.certificate);
 }
 
-/** Returns the certificate that expires later. */
 function laterOf(left: Certificate | null, right: Certificate | null): Certificate | null {
   if (left === null || right === null) return left ?? right;
   return left.untilWallUs >= right.untilWallUs ? left : right;

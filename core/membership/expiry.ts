@@ -108,7 +108,6 @@ function takeRenewal(
   spread(node, membership, now, peer, accuserOf(node, membership, row) ?? peer, true);
 }
 
-/** Returns true if the node's own certificate is valid now. */
 export function isOwnAdmitted(node: Node, now: Now): boolean {
   const { pure, config, self } = node;
   return admit(pure, config.genesis, certificateOf(node), self, now) === null;

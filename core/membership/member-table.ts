@@ -37,7 +37,6 @@ const FIRST_CAPACITY = 8;
 export class MemberTable implements Own {
   count = 0;
   liveCount = 0;
-  /** The earliest certificate expiry in the table. */
   nextExpiryWallUs = NEVER_US;
   private capacity = 0;
   private narrow = new Int32Array(0);

@@ -26,7 +26,6 @@ export function addressOf({ membership }: Node, peer: Peer): string {
 
 const NO_PEERS: readonly Peer[] = [];
 
-/** Returns the cluster's index nodes that this node believes to be live. */
 export function indexNodesOf(node: Node): readonly Peer[] {
   if (node.config.detector === 'heartbeat') return node.config.indexNodes;
   return node.membership === null ? NO_PEERS : node.membership.indexNodes;

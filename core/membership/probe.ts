@@ -122,7 +122,6 @@ export function onPing(node: Node, membership: Membership, now: Now, out: Outbox
   reply(node, out, envelope, ACK, takeUpdates(node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1, true));
 }
 
-/** Returns true if a member is suspect or dead. */
 export function isSuspectOrDead(table: MemberTable, row: number): boolean {
   const state = table.stateAt(row);
   return state !== ALIVE && state !== LEFT;

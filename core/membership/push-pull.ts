@@ -195,7 +195,6 @@ export function onMembers(
   if (isLast && wantsBack && !isSame) sendTable(node, membership, out, from, false);
 }
 
-/** Merges another member's table. */
 function mergeTable(
   node: Node,
   membership: Membership,

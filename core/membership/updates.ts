@@ -78,7 +78,6 @@ export function forgetOldest(node: Node, membership: Membership): void {
   forget(node, membership, membership.departed.shift()!.peer);
 }
 
-/** Removes a member from the table and from the gossip queue. */
 export function forget(node: Node, membership: Membership, peer: Peer): void {
   const { table, probe } = membership;
   const turn = table.remove(table.find(peer), node.pure.rank(peer));

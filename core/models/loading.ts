@@ -108,7 +108,6 @@ export function onModelUnloaded(node: Node, host: ModelHost, envelope: Envelope)
   else host.loads.splice(host.loads.indexOf(load), 1);
 }
 
-/** Returns true if a running job uses the version. */
 export function hasRunningJob(node: Node, id: string): boolean {
   return node.compute?.jobs.some((job) => job.isStarted && job.version === id) === true;
 }
@@ -127,7 +126,6 @@ function reservationsOf(node: Node, { loads }: ModelHost, spared = NONE): Reserv
   return reservations;
 }
 
-/** Returns the memory of the models that the configuration pins. */
 function pinnedBytes({ config }: Node): number {
   let bytes = 0;
   for (const { name, requiredMemoryBytes } of config.models)

@@ -53,7 +53,6 @@ export function takePage(
   return true;
 }
 
-/** Returns true if all chunks have arrived. */
 export function hasAllChunks(held: Held): boolean {
   return held.pages.every((page) => page !== null && page.count === page.hashes.hashes.length);
 }
@@ -124,7 +123,6 @@ export function heldBytes(host: ModelHost): number {
   return bytes;
 }
 
-/** Returns true if the version's regions allow a copy on this node. */
 export function isAllowedHere(node: Node, entry: ModelEntry): boolean {
   return isRegionAllowed(entry.regions, node.config.manifest.region);
 }

@@ -164,7 +164,6 @@ export function onModelRound(node: Node, host: ModelHost, out: Outbox, envelope:
   sendDocuments(node, out, [envelope.from], allOf(host.registry), true);
 }
 
-/** Gossips a verdict of this node. */
 export function spreadVerdict(node: Node, out: Outbox, verdict: Verdict): void {
   const news = { entries: [], channels: [], withdrawals: [], verdicts: [verdict], asks: false };
   sendDocuments(node, out, sampleKeepers(node, node.config.parameters.gossipNodes), news, false);
@@ -198,7 +197,6 @@ export function memoryOf({ config, models }: Node, model: string): number | null
   return id === null ? null : entryOf(models!, id)!.requiredMemoryBytes;
 }
 
-/** Samples live members that keep a registry. */
 function sampleKeepers(node: Node, count: number): readonly Peer[] {
   const members = new Set(KEEPERS.flatMap((type) => liveMembersOf(node, type)));
   members.delete(node.self);

@@ -173,7 +173,6 @@ function isApproved({ config }: Node, host: ModelHost, id: string): boolean {
   );
 }
 
-/** Returns true if this node may store a copy of the version. */
 function mayStoreCopy(node: Node, host: ModelHost, id: string, now: Now): boolean {
   const entry = entryOf(host, id);
   return entry !== null && !isWithdrawn(host, id, now) && isAllowedHere(node, entry);

@@ -66,7 +66,6 @@ export function sizeOfEnvelope(envelope: Envelope): number {
   return sizeOfHead(envelope) + sizeOfValue(KINDS[envelope.kind]!.body, envelope.body);
 }
 
-/** Returns the size of the envelope's header. */
 export function sizeOfHead({ kind, originBoot, n, attempt }: Envelope): number {
   const idsBytes = 3 * 33;
   return (

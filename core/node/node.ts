@@ -90,7 +90,6 @@ export function boot(node: Node, _now: Now, { bootCount, seedWords }: Boot, out:
   setAlarm(node);
 }
 
-/** Handles one envelope. */
 export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
   // Reject device messages that come from a network peer.
   if (envelope.from >= 0 && envelope.kind >= kinds.STORE) countRefusal(node, REFUSAL_IMPOSTOR);

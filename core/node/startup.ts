@@ -160,7 +160,6 @@ function retryLater(node: Node, now: Now, out: Outbox): void {
   note(node, out, null, kinds.NOTE_UNSTORED, node.self);
 }
 
-/** Retries the disk operation that failed during startup. */
 export function retryDiskOperation(node: Node, out: Outbox): void {
   node.retryAtUs = NEVER_US;
   if (node.phase === LOADING) load(node, out, '');

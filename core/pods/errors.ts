@@ -41,7 +41,6 @@ export function noRoom(detail: string): Fault {
   return { code: OVERLOADED, detail, retryAfterUs: ROOM_AFTER_US };
 }
 
-/** Returns the error for a failed disk write. */
 export function diskFault(condition: number): Fault {
   return condition === DISK_FULL
     ? noRoom(

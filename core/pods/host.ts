@@ -81,7 +81,6 @@ import { send } from '../base/send.ts';
  * This file dispatches a pod host's messages, disk events and timers. state.ts defines its state.
  */
 
-/** Restores one disk record. */
 export function restorePods(node: Node, pods: PodHost, key: string, record: DiskRecord): void {
   if (record.circle !== null) {
     addKnownHosts(node, pods, record.circle.hosts);

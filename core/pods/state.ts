@@ -244,7 +244,6 @@ export const podHostShape = record({
   works: own(() => new RequestTable(operationShape)),
   /** The public key that others use to wrap pod keys for this host. '' until KEYS reports it. */
   agreement: agreementKey,
-  /** True once KEYS has listed all its stored keys. */
   areKeysListed: flag,
   /** True while the host withholds its replicas after a long absence; see absence.ts. */
   isQuarantined: flag,

@@ -48,7 +48,6 @@ export interface Decision {
   readonly struck: readonly RejectedCandidate[];
 }
 
-/** The caller's state that influences the choice. */
 export interface CallerState {
   readonly cluster: string;
   readonly tried: readonly Peer[];

@@ -56,7 +56,6 @@ export function cacheLookup(
   if (answers.length > node.config.parameters.maxRecalled) answers.shift();
 }
 
-/** Records that an index node timed out. */
 export function recordIndexTimeout(node: Node, cache: IndexCache, now: Now, index: Peer): void {
   cache.silentUntilUs.set(index, now.monoUs + node.config.parameters.indexRestUs);
 }

@@ -89,7 +89,6 @@ export const searchShape = record({
   /** The answer, while a feature holds it back. */
   held: added(shared(kinds.answerShape)),
   stream: added(streamShape),
-  /** True once the caller has cancelled. */
   isCancelled: added(flag),
   /** When this node accepted the request, which decides its price (R2-8). Null if the node knew of no tariff in force. */
   acceptedWallUs: added(integer),
@@ -144,7 +143,6 @@ export function sendToAsked(
   out.send(kind, node.self, search.asked, search.origin, search.originBoot, search.n, search.attempt, body);
 }
 
-/** Starts to wait for a peer, for at most `timeoutUs`. */
 export function awaitPeer(
   searcher: Searcher,
   search: Search,

@@ -200,7 +200,6 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
   return ask(node, searcher, search, now, out, bridge, CROSS, body);
 }
 
-/** Asks a bridge of another cluster. */
 function askCluster(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
   const path = [...search.path, node.config.manifest.cluster];
   const { tried, want } = search;

@@ -105,7 +105,6 @@ export function mintPeering(
   };
 }
 
-/** Signs a hash with the first `threshold` operators of a cluster. */
 export function signWith(
   { operators, threshold }: Genesis,
   hash: string,

@@ -30,7 +30,6 @@ export interface PeerAssignment {
   readonly nodes: readonly Peer[];
   readonly attestors: ReadonlyMap<string, Peer>;
   readonly operators: ReadonlyMap<string, readonly Peer[]>;
-  /** Auditors by name. */
   readonly auditors?: ReadonlyMap<string, Peer>;
   /** Trusted model publishers. */
   readonly publishers?: readonly Peer[];

@@ -26,7 +26,6 @@ export interface Held {
   readonly word: number;
 }
 
-/** The state of one fault on one link. */
 export class LinkFaultState {
   readonly armed: ArmedFault<LinkFault>;
   readonly act: number;

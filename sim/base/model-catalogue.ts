@@ -81,7 +81,6 @@ export class ModelCatalogue {
     return this.chunks.has(hash);
   }
 
-  /** Creates a signed channel pointer to a version. */
   pointTo(version: PublishedVersion, sequence: number, previous: string): Channel {
     const { model: name, id } = version;
     const terms = { name, channel: STABLE, publisher: this.publisher, sequence, id, previous };
@@ -164,7 +163,6 @@ function write(key: string, sort: Partial<ModelRecord>): Stocked {
   return { key, record: recordOf({ model: modelRecordOf(sort) }) };
 }
 
-/** Returns the simulated hash of a chunk. */
 function hashOfChunk(model: string, version: number, place: number): string {
   const word = mixWord(keyOfName(model), version);
   return `chunk-${hexWord(word)}${hexWord(mixWord(word, place))}`;

@@ -14,7 +14,6 @@ interface SealedContent {
   readonly bound: string;
 }
 
-/** Identifies a wrapped key and its recipient. */
 export interface WrappedKey {
   readonly pod: string;
   readonly keyId: number;

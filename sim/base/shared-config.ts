@@ -36,7 +36,6 @@ type ClusterWide = Pick<
   | 'hasAtomicJobs'
 >;
 
-/** The configuration that all nodes of a cluster share. */
 export interface ClusterConfig extends ClusterWide {
   readonly office: CertificateAuthority;
 }

@@ -2,7 +2,6 @@ import graphology from 'graphology';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** Returns the graph of clusters and their peerings. */
 function createPeeringGraph(scenario: ResolvedScenario): InstanceType<typeof graphology.UndirectedGraph> {
   const graph = new graphology.UndirectedGraph();
   for (const { name, region } of scenario.clusters) graph.addNode(name, { region });

@@ -56,7 +56,6 @@ const PLACES = Object.fromEntries(
   ]),
 ) as Record<Table, (number | undefined)[]>;
 
-/** Returns the names of the reachable branches that are not in `seen`. */
 export function unseenBranches(seen: ReadonlySet<number>): string[] {
   return BRANCHES.filter((name, i) => !seen.has(i) && UNREACHABLE[name] === undefined);
 }

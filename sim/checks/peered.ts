@@ -1,6 +1,5 @@
 import type { World } from '../world/world.ts';
 
-/** Returns true if two clusters have a peering in force that neither has suspended. */
 export function arePeered(world: World, left: string, right: string, atUs = world.nowUs): boolean {
   const { peerings, settlements } = world;
   const isOff = settlements.isSuspended(left, right, atUs) || settlements.isSuspended(right, left, atUs);

@@ -19,7 +19,6 @@ export interface ProposalFate {
   readonly proposal: string;
   /** The author's operator number in that body. */
   readonly by: number;
-  /** The planned submission time. */
   readonly plannedUs: number;
   /** `passed`, `rejected`, `no quorum` or `not counted`. */
   readonly fate: string;

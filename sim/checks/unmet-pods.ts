@@ -77,7 +77,6 @@ function gatewaysOf(world: World, { owner }: OwnedPod, core: readonly Machine[])
   );
 }
 
-/** Returns true if the host is honest and the pod's latest policy allows it. */
 function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean {
   const policy = policies[policies.length - 1];
   const isFit = spec.podStorage?.encryption === true || !policy.document.terms.policy.encryptionRequired;

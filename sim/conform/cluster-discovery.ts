@@ -32,7 +32,6 @@ export interface Cluster {
   readonly isOwn: boolean;
 }
 
-/** The identifying fields of a node's manifest. */
 export interface NodeManifest {
   readonly id: string;
   readonly type: readonly NodeType[];
@@ -43,7 +42,6 @@ export interface NodeManifest {
 /** A node type, or the name of a model that the node offers. */
 export type Capability = string;
 
-/** The cluster discovery API. */
 export interface ClusterDiscovery {
   discoverClusters(): Promise<Cluster[]>;
   joinCluster(clusterId: string, manifest: NodeManifest): Promise<void>;

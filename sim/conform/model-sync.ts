@@ -22,7 +22,6 @@ export interface ModelVersion {
   readonly isLoaded: boolean;
 }
 
-/** The model synchronization API. */
 export interface ModelSync {
   pullModel(modelId: string): Promise<void>;
   removeModel(modelId: string): Promise<void>;
@@ -84,7 +83,6 @@ export class NodeModels implements ModelSync {
   }
 }
 
-/** Returns the content address of a model version. */
 export function addressOf(model: string, id: string): string {
   return `${model}@sha256:${id}`;
 }

@@ -66,7 +66,6 @@ const MARKS: Readonly<Record<Outcome, string>> = {
   'not applicable': '·',
 };
 
-/** Formats a report as lines for the terminal. */
 export function formatReport({ node, suites, verdict, left, driver }: ConformanceReport): string[] {
   const lines = [
     `${node.name}, ${driver}: ${node.types.length === 0 ? 'types unknown' : node.types.join(', ')} of ${node.cluster === '' ? 'an unknown cluster' : node.cluster}${node.region === '' ? '' : ` in ${node.region}`}`,

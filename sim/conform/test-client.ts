@@ -33,7 +33,6 @@ export class TestClient {
     return n;
   }
 
-  /** Replies to a received message. */
   answer({ from, origin, originBoot, n, attempt }: ReceivedMessage, kind: number, body: unknown): void {
     this.mouth.send(from, { kind, origin, originBoot, n, attempt, body });
   }
@@ -95,7 +94,6 @@ export async function until(wire: Wire, isSo: () => boolean, withinUs: number): 
   return true;
 }
 
-/** Describes a reply for a report. */
 export function describeAnswer(heard: ReceivedMessage | null): string {
   if (heard === null) return 'no answer';
   if (heard.kind !== REFUSED) return 'accepted';

@@ -69,7 +69,6 @@ export class TestNode extends TestClient {
     this.say(kinds.FIND_MEMBERS, body);
   }
 
-  /** Announces that this node is leaving. */
   leave(): void {
     this.isLeaving = true;
     this.incarnation++;
@@ -117,7 +116,6 @@ export class TestNode extends TestClient {
     }
   }
 
-  /** Handles the messages that are not about membership. */
   private handleNonMembership(heard: ReceivedMessage): void {
     const { kind, from, body } = heard;
     const isTarget = from === this.at.target;

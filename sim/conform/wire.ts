@@ -1,7 +1,6 @@
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 
-/** A message that the tester has received. */
 export interface ReceivedMessage {
   readonly kind: number;
   readonly from: Peer;
@@ -19,7 +18,6 @@ export interface Endpoint {
   readonly address: string;
   sign(hash: string): string;
   send(to: Peer, envelope: Omit<ReceivedMessage, 'from'>): void;
-  /** Called with every received message. */
   onHear: ((heard: ReceivedMessage) => void) | null;
 }
 

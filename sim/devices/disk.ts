@@ -192,7 +192,6 @@ export function losePower(machine: Machine, nowUs: number): void {
   platter.writes = NONE;
 }
 
-/** Erases all records, keys and pending writes. */
 export function wipeDisk({ platter }: Machine): void {
   platter.records.clear();
   platter.contents.clear();

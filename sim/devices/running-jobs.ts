@@ -7,7 +7,6 @@ import type { ResolvedModel } from '../scenario/resolved.ts';
 /** A stream that has begun sends an empty piece after this long without a token. */
 const KEEP_ALIVE_US = 5_000_000;
 
-/** The result of advancing a job. */
 export interface Progress {
   readonly piece: Piece | null;
   /** The final result, if the job has ended. */

@@ -119,7 +119,6 @@ export class RecordChains {
     this.touched = mixed;
   }
 
-  /** Appends a whole chain to a bucket. */
   protected joinChain(bucket: number, end: number): void {
     let oldest = ((end - 1) >> 4) * CHUNK_WORDS + LINK;
     while (this.words[oldest] !== 0) oldest = ((this.words[oldest]! - 1) >> 4) * CHUNK_WORDS + LINK;
@@ -128,7 +127,6 @@ export class RecordChains {
     this.occupied[bucket >> 5]! |= 1 << (bucket & 31);
   }
 
-  /** Adds a copy of a record to a bucket. */
   protected appendCopy(bucket: number, record: number): void {
     let end = this.ends[bucket]!;
     if ((end & (CHUNK_RECORDS - 1)) === 0) end = this.extendChain(bucket, end);

@@ -62,7 +62,6 @@ export class Schedule extends TimingWheel {
     this.counter = 0;
   }
 
-  /** Number of pending events. */
   get size(): number {
     return this.pending;
   }

@@ -16,7 +16,6 @@ interface FaultCount {
   affected: number;
 }
 
-/** The runtime state of a fault. */
 export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends FaultCount {
   /** Index in the scenario's fault list. */
   readonly index: number;
@@ -39,7 +38,6 @@ export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends Fau
 
 /** Implements one kind of fault. A handler updates only `affected`; `Faults` keeps the other counters. */
 export interface FaultHandler<F extends ResolvedFault> {
-  /** Returns a short description. */
   label(fault: F): string;
   begin(world: World, armed: ArmedFault<F>): void;
   /** Undoes `begin`. Instantaneous faults use `endNothing`. A flapping fault calls both repeatedly. */

@@ -197,7 +197,6 @@ function keyOf(fault: ResolvedFault, taken: Set<number>): number {
   return keyOfName(text);
 }
 
-/** Returns a short description of a fault. */
 export function labelOfFault(fault: ResolvedFault): string {
   const label = handlerOf(fault).label(fault);
   return fault.name === undefined ? label : `${fault.name}: ${label}`;

@@ -103,7 +103,6 @@ function idOf({ index }: { readonly index: number }): string {
   return `r${index + 1}`;
 }
 
-/** Returns the name of a request in reports. */
 export function labelOf(asked: ContentOrigin): string {
   return 'label' in asked ? asked.label : `request ${idOf(asked)} for ${asked.want.model}`;
 }

@@ -1,7 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 
-/** The random choices from which an alteration is made. */
 export interface Choices {
   /** Returns a whole number from 0 to `most`. */
   readonly draw: (most: number) => number;

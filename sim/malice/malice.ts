@@ -47,7 +47,6 @@ export interface AdversaryContext {
   readonly indexNodes: readonly Peer[];
   /** Some nodes that are not members of the cluster. */
   readonly strangers: readonly Peer[];
-  /** The names of all models, sorted. */
   readonly models: readonly string[];
   /** Simulated time in whole seconds, for random choices that should vary over time. */
   readonly second: number;

@@ -2,7 +2,6 @@ import type { FindMembers, Members, GossipUpdates } from '../../core/membership/
 import type { Member } from '../../core/membership/member.ts';
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../core/schema/kinds.ts';
 
-/** Returns the membership records that a message carries. */
 export function membersCarriedBy(kind: number, body: unknown): readonly Member[] {
   if (kind === MEMBERS) return (body as Members).rows;
   if (kind === FIND_MEMBERS) return [(body as FindMembers).own];

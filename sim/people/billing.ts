@@ -38,7 +38,6 @@ export interface Account {
   heard: Use[] | null;
 }
 
-/** Assembles the billing records of an account with the given usage. */
 export function readAccount(
   { payers }: World,
   cluster: number,

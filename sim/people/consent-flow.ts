@@ -48,7 +48,6 @@ export interface ConsentFlow {
   readonly lastsUs: number;
   readonly begunUs: number;
   readonly rounds: ConsentRound[];
-  /** The state as the proposer sees it. */
   state: 'open' | 'permitted' | 'refused';
   permission: Permission | null;
   /** When the owner first requested the withdrawal, and when it was confirmed. */

@@ -138,7 +138,6 @@ export class DecidedSettings {
     return (values.get(`${model}@sha256:${id}`) ?? (isOtherApproved ? 0 : 1)) === 1;
   }
 
-  /** Returns true if a decision that removes the node is in force. */
   isRemoved({ spec, node }: Machine, nowUs: number): boolean {
     return this.scopes.length > 0 && this.isOff(spec.cluster, NODE, node.pure.idOf(node.self), nowUs);
   }

@@ -92,7 +92,6 @@ export class Operators implements Population {
     return this.world.scenario.clusters[cluster].operators?.termUs ?? null;
   }
 
-  /** Schedules the scenario's model rollouts. */
   private scheduleRollouts(): void {
     const { world } = this;
     world.rollouts.list.forEach(({ atUs, node }, place) => {

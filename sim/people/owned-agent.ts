@@ -4,7 +4,6 @@ import type { AgentState, Plan } from '../../core/schema/agent-plan.ts';
 import type { ConsentFlow } from './consent-flow.ts';
 import type { AgentTask } from '../checks/lineage.ts';
 
-/** One agent, as its owner sees it. */
 export interface OwnedAgent {
   /** Index in `agents`, in request order. */
   readonly index: number;

@@ -14,7 +14,6 @@ import {
 
 export type PodAction = 'write' | 'read' | 'rule' | 'delete' | 'log';
 
-/** A pod request and its outcome. */
 export interface PodRequest {
   readonly index: number;
   readonly pod: OwnedPod;
@@ -28,7 +27,6 @@ export interface PodRequest {
   readonly flow: ConsentFlow | null;
   /** The owner's device, as an index into `contexts`. */
   readonly device: number;
-  /** The content of a write. */
   content: Ref | null;
   policyVersion: number;
   /** The policy version that this request helps to bring into force, or 0. */
@@ -60,7 +58,6 @@ export function endOf({ act, code, isFragile }: PodRequest): string {
   return code === OK ? `${DONE[act]}${isFragile ? ', fragile' : ''}` : ERROR_CODES[code];
 }
 
-/** A policy, as its owner sees it. */
 export interface OwnedPolicy {
   readonly document: PodPolicy;
   readonly askedUs: number;
@@ -68,7 +65,6 @@ export interface OwnedPolicy {
   inForceUs: number;
 }
 
-/** A pod, as its owner sees it. */
 export interface OwnedPod {
   readonly index: number;
   /** Display name, e.g. `france/pod-3`. */

@@ -80,7 +80,6 @@ export class Owners implements Population {
     });
   }
 
-  /** Returns the owners in a cluster. */
   in(cluster: number): Peer[] {
     return this.groups.flatMap((group) => (group.cluster === cluster ? group.owners : []));
   }
@@ -93,7 +92,6 @@ export class Owners implements Population {
     return this.groups[this.groupOf[owner - this.firstPeer]].cluster;
   }
 
-  /** Returns the gateway that the agent's owner currently uses. */
   gatewayOf({ owner, group, gateway }: OwnedAgent): Machine {
     return this.world.client.gatewayOf(owner, this.groups[group].cluster, gateway);
   }

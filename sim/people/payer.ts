@@ -29,7 +29,6 @@ export class Payer {
     this.prepaidTokens = prepaidTokens;
   }
 
-  /** Returns the marginal price of `tokens`. */
   priceOf(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): number {
     this.rollOver(billing, wallUs);
     if (this.freeRequests < tariff.lifelineRequests) return 0;

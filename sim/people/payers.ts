@@ -101,7 +101,6 @@ export class Payers {
     return (drawKeyed(roots.users, this.world.keyOf(user), what) * MILLION) / 4294967296;
   }
 
-  /** Returns the subscribers in a cluster. */
   in(cluster: number): Payer[] {
     const { users, owners, podOwners } = this.world;
     return [...users.in(cluster), ...owners.in(cluster), ...podOwners.in(cluster)].flatMap(

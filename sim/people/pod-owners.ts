@@ -114,7 +114,6 @@ export class PodOwners implements Population {
     return this.groups[this.groupOf[person - this.firstPeer]].region;
   }
 
-  /** Returns the pod owners in a cluster. */
   in(cluster: number): Peer[] {
     return this.groups.flatMap((group) => (group.cluster === cluster ? group.owners : []));
   }
@@ -128,7 +127,6 @@ export class PodOwners implements Population {
     return this.ofPerson[origin - this.firstPeer]?.[n - 1] ?? null;
   }
 
-  /** Returns how a pod's owner responds to consent proposals. */
   consentOf({ group }: OwnedPod): ResolvedConsent {
     return this.groups[group].pods.consent ?? ALWAYS_CONSENT;
   }

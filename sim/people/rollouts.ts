@@ -31,13 +31,11 @@ export class Rollouts {
     return this.world.scenario.rollouts ?? [];
   }
 
-  /** Returns the version that a model's stable channel points at. */
   pointedAt(model: string): PublishedVersion {
     const catalogue = this.world.library!;
     return catalogue.find(this.pointers.get(model)?.id ?? '') ?? catalogue.versionOf(model, 1);
   }
 
-  /** Returns the sequence number of a model's channel. */
   sequenceOf(model: string): number {
     return this.pointers.get(model)?.sequence ?? 1;
   }

@@ -12,7 +12,6 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Identities } from '../base/identities.ts';
 
-/** A signed governance document and its hash (`name`). */
 export interface SignedDocument {
   readonly name: string;
   readonly document: GovernanceDocument;
@@ -21,7 +20,6 @@ export interface SignedDocument {
 /** A document without its signatures. */
 type Terms<T> = Omit<T, 'signature' | 'signatures'>;
 
-/** Signs a charter as all its operators. */
 export function signCharter(identities: Identities, terms: Terms<Charter>): SignedDocument {
   const name = nameOf(identities, 'charter', terms);
   const signatures = terms.tellers.map(({ operator }) => ({

@@ -5,7 +5,6 @@ import type { Identities } from '../base/identities.ts';
 
 type Signed<Sort extends keyof LedgerDocument> = NonNullable<LedgerDocument[Sort]>;
 
-/** Signs a ledger document as the given operators. */
 export function signMoney<Sort extends keyof LedgerDocument>(
   identities: Identities,
   sort: Sort,

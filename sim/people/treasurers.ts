@@ -3,7 +3,6 @@ import type { World } from '../world/world.ts';
 import type { Actor } from './population.ts';
 import { Treasurer } from './treasurer.ts';
 
-/** One `Treasurer` for each cluster that has billing. */
 export class Treasurers implements Actor {
   readonly list: readonly Treasurer[];
   private readonly world: World;

@@ -22,7 +22,6 @@ import type { ResolvedAsk, ResolvedWorkload } from '../scenario/resolved.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 
-/** One request, as its user sees it. */
 export interface UserRequest {
   /** Index in `requests`, in sending order. */
   readonly index: number;
@@ -118,7 +117,6 @@ export class Users implements Population {
     });
   }
 
-  /** Returns the users in a cluster. */
   in(cluster: number): Peer[] {
     return this.workloads.filter((group) => group.cluster === cluster).flatMap(({ users }) => users);
   }
@@ -170,7 +168,6 @@ export class Users implements Population {
     this.send(request);
   }
 
-  /** The gateway that a request was last sent to. */
   gatewayOf(request: UserRequest): Machine {
     return this.world.client.gatewayOf(request.user, request.cluster, request.gateway);
   }

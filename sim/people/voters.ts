@@ -96,7 +96,6 @@ export class Voters implements Population {
     }
   }
 
-  /** Returns an operator's signing identity. */
   operatorOf({ scope }: VotingBody, number: number): Peer {
     return this.world.identities.find(scope.nameOf(number))!;
   }

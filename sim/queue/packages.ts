@@ -11,7 +11,6 @@ export type Job = BullMQ.Job<JobData>;
 export type Queue = BullMQ.Queue<JobData>;
 export type Redis = IORedis.Redis;
 
-/** The payload of a job. */
 export interface JobData {
   /** The submitter's id. `at` is the run's index in its batch. */
   readonly asker: string;

@@ -26,7 +26,6 @@ export interface QueueConnection {
   readonly tell: (news: string) => void;
 }
 
-/** A batch of runs, addressed by index. */
 export interface RunBatch {
   readonly count: number;
   readonly runAt: (at: number) => Pick<JobData, 'kind' | 'seed' | 'scenario'>;

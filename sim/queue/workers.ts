@@ -1,7 +1,6 @@
 import { nameQueue, PREFIX } from './keys.ts';
 import type { Redis } from './packages.ts';
 
-/** The connected workers. */
 export interface Workers {
   readonly count: number;
   /** Total number of concurrent runs. */

@@ -40,7 +40,6 @@ import { shortNameOf, describeChange, describeRules, type Decided, type Naming }
 
 type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
-/** A proposal and its history so far. */
 interface TrackedProposal {
   readonly name: string;
   readonly proposal: Proposal;

@@ -30,7 +30,6 @@ export function usersStopUs(durationUs: number, deadlineUs = DEADLINE_US): numbe
   return Math.max(0, durationUs - deadlineUs - REST_US);
 }
 
-/** Returns one workload for each named cluster. */
 export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContext): ResolvedWorkload[] {
   if (value === null) return [];
   const { problems, clusters, demands, durationUs } = town;

@@ -2,7 +2,6 @@ import type { z } from 'zod';
 import { describe, type Problems } from './problems.ts';
 import { SourcePath, type Source } from './source.ts';
 
-/** One entry of a section. */
 export interface Item<T> {
   /** The entry's key, or its index in a list. */
   readonly name: string;

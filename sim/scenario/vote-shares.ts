@@ -63,7 +63,6 @@ export function findShareWarnings({ name, quorumPpm, yesPpm, passPpm }: Track): 
   return warnings;
 }
 
-/** Returns the distinct warnings for all tracks of a scenario. */
 export function findScenarioShareWarnings({ clusters, assemblies = [] }: ResolvedScenario): string[] {
   const chains = [...clusters.flatMap(({ governance }) => governance ?? []), ...assemblies];
   return [...new Set(chains.flatMap(({ tracks }) => tracks.flatMap(findShareWarnings)))];

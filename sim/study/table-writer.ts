@@ -78,7 +78,6 @@ function publish(staging: string, folder: string): void {
   for (const file of [CODEBOOK, ...FILES.toReversed()]) renameSync(join(staging, file), join(folder, file));
 }
 
-/** Removes unfinished tables whose writer was killed. */
 function removeAbandoned(folder: string): void {
   for (const name of readdirSync(folder).filter((one) => one.startsWith(STAGING))) {
     try {

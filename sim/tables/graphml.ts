@@ -15,7 +15,6 @@ const NODE_KEYS = {
 
 type Attributes = Partial<Record<keyof typeof NODE_KEYS, string | number>>;
 
-/** Exports the clusters, nodes and peerings as GraphML. */
 export function graphmlOf({ clusters, nodes, peerings, regions }: ResolvedScenario): string {
   const places = new Map(regions.map((region) => [region.path, region]));
   // GraphML ids are XML name tokens, which cannot contain the slash in `france/gateway-1`.

@@ -17,7 +17,6 @@ interface TraceEvent {
   readonly args?: object;
 }
 
-/** Exports a run's requests and faults as a timeline. */
 export function timelineOf({ world, stories, summary }: RunRecord): string {
   const { clusters } = world.scenario;
   const events: TraceEvent[] = ['faults', ...clusters.map(({ name }) => name)].map((name, pid) => ({

@@ -41,7 +41,6 @@ export class Rows {
     }
   }
 
-  /** Returns and increments a machine's event counter. */
   takeCount(index: number): number {
     return this.numbers[index * NUMBERS + COUNTER]++;
   }
@@ -324,7 +323,6 @@ export function sumChains(machines: Iterable<Machine>, users: Digest): string {
   return addChain(sumOfNodes(machines), USERS, users).hex();
 }
 
-/** Returns these machines' contribution to the digest. */
 export function sumOfNodes(machines: Iterable<Machine>): Digest {
   const sum = new Digest();
   const chain = new Digest();

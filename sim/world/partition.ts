@@ -97,7 +97,6 @@ export class PartitionedWorld {
   }
 }
 
-/** One part's contribution to the digest. */
 export interface PartSums {
   readonly nodes: Sum;
   readonly users: Sum;

@@ -318,7 +318,6 @@ export class Stepper {
     else world.pushFrom(machine.peer, atUs + answer.delayUs, ARRIVE, slot);
   }
 
-  /** Reads a node's clocks. */
   clockOf(machine: Machine): Now {
     const now: Now = { monoUs: 0, wallUs: 0 };
     readClock(machine.clock, this.world.nowUs, now);

@@ -188,7 +188,6 @@ function isQuestion(kind: number): boolean {
   return classOfKind(kind) === REQUESTS && typeOfKind(kind) !== RESPONSE;
 }
 
-/** Returns the transmission time at the node's bandwidth. */
 function transferUs({ bandwidthBytesPerSecond }: Machine, sizeBytes: number): number {
   return Math.ceil((sizeBytes * 1_000_000) / bandwidthBytesPerSecond);
 }

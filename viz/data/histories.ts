@@ -19,7 +19,6 @@ export interface PodHistory {
   deletedUs: number | null;
 }
 
-/** A model's history on one node. */
 export interface ModelHistory {
   /** The running version, or null if there is none. */
   version: string | null;

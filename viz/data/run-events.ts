@@ -14,7 +14,6 @@ export type EventKind =
   | 'decision'
   | 'contested';
 
-/** An event on the timeline and in the event list. */
 export interface RunEvent {
   readonly atUs: number;
   readonly kind: EventKind;

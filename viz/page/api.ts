@@ -126,7 +126,6 @@ export async function fetchStatus(untilUs: number): Promise<StatusView> {
   return (await fetchJson(`api/affairs?until=${Math.floor(untilUs)}`)) as StatusView;
 }
 
-/** Fetches the `watershed why` explanation of a subject. */
 export async function fetchExplanation(subject: string, name: string, untilUs: number): Promise<Explanation> {
   const query = new URLSearchParams({ subject, name, until: String(Math.floor(untilUs)) });
   return (await fetchJson(`api/why?${query}`)) as Explanation;

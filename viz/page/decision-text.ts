@@ -139,13 +139,11 @@ export const STATUS_LABELS: Readonly<Record<ProposalStatus, string>> = {
   dropped: 'dropped',
 };
 
-/** Returns the heading above the explanation of a proposal's status. */
 export function statusHeading(standing: ProposalStatus): string {
   if (standing === 'passed') return 'Why did it pass?';
   return standing === 'rejected' || standing === 'no quorum' ? 'Why did it fail?' : 'Current status';
 }
 
-/** Explains a proposal's status at the given time. */
 export function explainStatus(decisions: Decisions, proposal: ProposalHistory, atUs: number): string[] {
   const { opensUs, closesUs, droppedUs, proposedUs } = proposal;
   const standing = findStatus(proposal, atUs);

@@ -40,7 +40,6 @@ function binFrames(store: Store, spanUs: number, fromUs: number, lastUs: number)
   return bins;
 }
 
-/** Draws the stacked chart of outcomes on the timeline. */
 export function drawOutcomes(
   parent: Selection<SVGGElement, unknown, null, undefined>,
   store: Store,

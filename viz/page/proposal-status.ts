@@ -39,7 +39,6 @@ export function isContested(entry: EntryRecord, atUs: number): boolean {
   return entry.contestedUs !== null && entry.contestedUs <= atUs && !isSettled(entry, atUs);
 }
 
-/** Returns the voting deadline as it was known at `atUs`. */
 export function votingDeadline({ closesUs, extendedUs, entries }: ProposalHistory, atUs: number): number {
   const isExtended = entries.some((entry) => entry.outcome === 'extended' && entry.atUs <= atUs);
   return isExtended ? (extendedUs ?? closesUs) : closesUs;

@@ -25,7 +25,6 @@ export function drawHomeChoice(place: ViewContext): HTMLSelectElement {
   ]);
 }
 
-/** Opens a request's trace and seeks to its end. */
 export function openRequest(store: Store, { id, endedUs }: RequestRow): void {
   store.isPlaying = false;
   store.select({ kind: 'request', name: id });

@@ -228,7 +228,6 @@ export class Store {
     this.tell('position');
   }
 
-  /** Moves forward or back by `count` frames. */
   step(count: number): void {
     const index = Math.min(Math.max(this.index + count, -1), this.frames.length - 1);
     this.isPlaying = false;

@@ -21,7 +21,6 @@ export class TimeWindow {
     return true;
   }
 
-  /** Scrolls to the end. */
   follow(endUs: number): void {
     if (this.spanUs !== null) this.fromUs = endUs - this.spanUs;
   }

@@ -2,7 +2,6 @@ import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { Histories, ModelHistory } from '../data/histories.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
-/** Explains which version of a model runs on each node, and why. */
 export function explainModel(model: string, histories: Histories, { nodes }: FrameHeader): string[] {
   const byNode = histories.models.get(model) ?? new Map<string, ModelHistory>();
   const fixed = nodes.filter((node) => node.models.includes(model) && !byNode.has(node.name));

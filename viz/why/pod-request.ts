@@ -12,7 +12,6 @@ const WHAT: Readonly<Record<PodStory['what'], string>> = {
   log: 'to collect the receipts of',
 };
 
-/** Explains the outcome of a pod request. */
 export function explainPodRequest(story: PodStory): string[] {
   const { pod, what, isOwner, gateway, askedUs, outcome, detail, steps } = story;
   const who = isOwner ? 'The owner' : 'A user other than the owner';
@@ -30,7 +29,6 @@ export function explainPodRequest(story: PodStory): string[] {
   ];
 }
 
-/** Summarises a pod request in one line. */
 export function summarisePodRequest(story: PodStory): string {
   const { askedUs, what, isOwner, outcome } = story;
   const end = outcome === OPEN ? `${what}, still open` : isDone(story) ? outcome : `${what}: ${outcome}`;

@@ -2,7 +2,6 @@ import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
-/** Explains the outcome of an inference request. */
 export function explainRequest(story: RequestStory): string[] {
   const { cluster, gateway, model, askedUs, endedUs, outcome, server, servedBy, detail } = story;
   const seconds = ((endedUs - askedUs) / 1_000_000).toFixed(1);

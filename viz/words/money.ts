@@ -14,7 +14,6 @@ function formatPrice(micros: number): string {
   return `${formatCount(Math.floor(micros / 1_000_000))}.${parts.replace(/0{1,4}$/, '')}`;
 }
 
-/** Describes a tariff's prices in English. */
 export function describePrices(tariff: Omit<TariffReport, 'cluster' | 'fromUs'>, currency: string): string {
   const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
   const priced = blocks.map(({ upToTokens, microsPerThousand }, i) => {

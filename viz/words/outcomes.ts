@@ -70,7 +70,6 @@ export function colourOf(series: string): string {
   return known ? `var(--series-${series.toLowerCase().replaceAll('_', '-')})` : 'var(--series-internal)';
 }
 
-/** The series in which a request is counted. */
 export function seriesOf(outcome: string, servedBy: Place | null): string {
   return outcome === 'OK' && servedBy !== null ? servedBy : outcome;
 }

@@ -113,7 +113,6 @@ function addKey(entry: PodEntry, keyId: number): boolean {
   return true;
 }
 
-/** Returns the ids of the keys that encrypt a replica's versions. */
 export function keysOf(copy: PodCopy | null): number[] {
   const names = (copy?.versions ?? []).map(({ content }) => content.keyId);
   return [...new Set(names)].filter((keyId) => keyId !== 0);

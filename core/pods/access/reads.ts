@@ -43,7 +43,6 @@ import type {
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 import { currentVersionsOf, type Version } from '../../schema/pod-version.ts';
 
-/** The id of a read request. */
 export interface Asker {
   readonly origin: Peer;
   readonly originBoot: number;
@@ -245,7 +244,6 @@ function versionsFor({ versions }: PodCopy, { permission }: PodRead): Version[] 
   return currentVersionsOf(versions).filter(({ wallUs }) => wallUs <= byWallUs);
 }
 
-/** Finds the receipt that a host wrote for a request. */
 export function receiptFor({ receipts }: PodCopy, host: Peer, asker: Asker): Receipt | undefined {
   const { origin, originBoot, n } = asker;
   return receipts.find(
@@ -257,7 +255,6 @@ function isNamed({ versions }: Receipt, { dot: { host, epoch, n } }: Version): b
   return versions.some((dot) => dot.host === host && dot.epoch === epoch && dot.n === n);
 }
 
-/** Returns true if every version in the request's receipt has been overwritten. */
 function isOverwritten(copy: PodCopy, host: Peer, asker: Asker): boolean {
   const receipt = receiptFor(copy, host, asker);
   if (receipt === undefined || receipt.versions.length === 0) return false;

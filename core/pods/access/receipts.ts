@@ -76,7 +76,6 @@ function isSameAccount(one: SpentAtHost, other: SpentAtHost): boolean {
   return one.under === other.under && one.host === other.host && one.epoch === other.epoch;
 }
 
-/** Returns an unused receipt number for a host. */
 export function nextReceiptDot({ receipts, taken }: ReceiptState, host: Peer, epoch: number): Dot {
   return nextDotOf(
     taken,
@@ -112,7 +111,6 @@ export function shareOf(most: number, holders: readonly Peer[], host: Peer): num
   return Math.floor(most / holders.length) + (place < most % holders.length ? 1 : 0);
 }
 
-/** Returns a host's use count under one authorisation, across all its epochs. */
 export function spentAt(spent: readonly SpentAtHost[], of: string, at: Peer): number {
   return spent.reduce(
     (sum, { under, host, uses }) => (isCountedUnder(under, of) && host === at ? sum + uses : sum),

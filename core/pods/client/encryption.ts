@@ -14,7 +14,6 @@ import type { Version } from '../../schema/pod-version.ts';
  * the node's KEYS device.
  */
 
-/** Returns true if a write has plaintext that its policy requires to be encrypted. */
 export function needsEncryption(kind: number, body: unknown): boolean {
   if (kind !== POD_WRITE) return false;
   const { policy, content } = body as PodWrite;
@@ -63,7 +62,6 @@ export function requestDecrypt(
   return askKeys(node, out, OPEN, { pod, keyId, wrapped: key.wrapped, content, bound });
 }
 
-/** Returns the reply for the user, with plaintext contents and no keys. */
 export function withPlaintext({ policy, copy, leftUs }: PodFound, opened: readonly Ref[]): PodFound {
   const versions = copy.versions.map((version, i) => ({ ...version, content: opened[i] }));
   return { policy, copy: { ...copy, versions }, keys: [], leftUs };

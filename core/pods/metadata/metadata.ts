@@ -133,7 +133,6 @@ export function dropReplica(node: Node, pods: PodHost, entry: PodEntry, out: Out
   entry.destroying = send(node, out, DESTROY_KEYS, KEYS, { pod: entry.pod });
 }
 
-/** Returns true if this host has neither a replica nor a key of the pod. */
 export function isClean(pods: PodHost, { copy, keys, minting, destroying }: PodEntry): boolean {
   return copy === null && pods.areKeysListed && keys.length === 0 && minting === 0 && destroying === 0;
 }

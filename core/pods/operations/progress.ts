@@ -207,7 +207,6 @@ function expireOperation(node: Node, pods: PodHost, operation: Operation, out: O
   end(node, pods, operation, out, POD_DELETED, body);
 }
 
-/** Stores a pod's pending changes and then continues the operation. */
 export function continueWhenStored(
   node: Node,
   pods: PodHost,

@@ -24,13 +24,11 @@ function above(dot: Dot, { uses }: SpentAtHost): Dot {
   return { ...dot, n: Math.max(dot.n, uses + 1) };
 }
 
-/** Returns the version number (dot) for this host's next write. */
 export function numberWrite(node: Node, entry: PodEntry, context: Vector): Dot {
   const last = lastCount(node, entry, WRITES);
   return above(nextDot(context, entry.wanted?.versions ?? [], node.self, last.epoch), last);
 }
 
-/** Returns the number for this host's next receipt. */
 export function numberReceipt(node: Node, entry: PodEntry): Dot {
   const last = lastCount(node, entry, RECEIPTS);
   return above(nextReceiptDot(entry.wanted ?? EMPTY_COPY, node.self, last.epoch), last);

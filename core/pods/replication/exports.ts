@@ -6,7 +6,6 @@ import { mayHold, type Place } from './placement.ts';
 import type { PodCopy } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 
-/** Returns true if every version is encrypted. */
 export function isFullyEncrypted(copy: PodCopy | null): boolean {
   return (copy?.versions ?? []).every(({ content }) => content.keyId !== 0);
 }

@@ -200,7 +200,6 @@ function isAsPlanned(
   );
 }
 
-/** Returns the agent's key on its host's disk. */
 export function keyOf({ identities }: World, { owner, n }: OwnedAgent): string {
   return `${AGENT}${identities.idOf(owner)}/0/${n}`;
 }

@@ -232,7 +232,6 @@ export class PeeringUpdatesCheck extends Invariant {
   }
 }
 
-/** Returns the remote cluster of a peering. */
 function otherOf({ spec }: Machine, { peering: { left, right } }: Pick<PeeringNews, 'peering'>): string {
   return left.cluster === spec.cluster ? right.cluster : left.cluster;
 }

@@ -156,7 +156,6 @@ export class JoinAndLeaveCheck extends Invariant {
   }
 }
 
-/** Returns the node's admission with the latest expiry. */
 function admissionOf({ node }: Machine): Certificate | null {
   const [given, kept] = [node.config.certificate, node.affiliation?.certificate ?? null];
   return kept === null || (given !== null && given.untilWallUs > kept.untilWallUs) ? given : kept;

@@ -132,7 +132,6 @@ export class RejectionCodesCheck extends Invariant {
   }
 }
 
-/** Returns a key for one attempt by one caller. */
 function keyOf({ origin, originBoot, n, attempt }: Envelope, asker: number): string {
   return `${asker} ${origin} ${originBoot} ${n} ${attempt}`;
 }

@@ -14,7 +14,6 @@ const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
 
 const NONE: readonly kinds.Candidate[] = [];
 
-/** A node's routing state for one request. */
 interface RoutingState {
   readonly life: number;
   /** The number of its last lookup or attempt. Replies to earlier ones are stale. */

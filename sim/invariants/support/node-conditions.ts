@@ -137,7 +137,6 @@ export function acceptsFrom(world: World, machine: Machine, peer: Peer): boolean
   return world.stepper.clockOf(machine).wallUs < Math.min(table.untilWallUsAt(0), table.untilWallUsAt(row));
 }
 
-/** Returns true if the node considers the peer alive. */
 export function isAlive(world: World, machine: Machine, peer: Peer): boolean {
   const table = machine.node.membership?.table;
   const row = table?.find(ownPeerOf(world, machine, peer)) ?? -1;

@@ -50,7 +50,6 @@ function checkedStart(atUs: number, place: SourcePath, { durationUs, problems }:
   return atUs;
 }
 
-/** Returns the start time of each occurrence. */
 function startsOf(fault: Fault, place: SourcePath, stage: FaultContext): number[] {
   const { every, times, until } = fault;
   const { problems, durationUs } = stage;

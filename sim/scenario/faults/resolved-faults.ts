@@ -6,7 +6,6 @@ export type ResolvedFault = ResolvedLinkFault | ResolvedNodeFault;
 
 export type FaultKind = ResolvedFault['kind'];
 
-/** The timing of a fault. */
 export interface Momentary {
   /** Start time. A fault with `after` starts waiting for its event at this time. */
   readonly atUs: number;

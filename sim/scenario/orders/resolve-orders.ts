@@ -35,7 +35,6 @@ type Resolve = {
   ) => readonly Effect[];
 };
 
-/** Returns all orders, sorted by time. */
 export function resolveOrders(items: readonly Item<WrittenOrder>[], stage: OrderContext): ResolvedOrder[] {
   return items.flatMap((item) => resolveOrder(item, stage)).sort((left, right) => left.atUs - right.atUs);
 }

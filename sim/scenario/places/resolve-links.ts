@@ -5,7 +5,6 @@ import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { OTHERS, placeOfWord, resolvePlaces } from './resolve-places.ts';
 import type { SourcePath } from '../source.ts';
 
-/** The links that a fault affects. */
 export interface Links extends Shape {
   readonly only?: readonly string[];
 }

@@ -10,7 +10,6 @@ const PROMISED_PPM = 999_000;
 /** Audits that are valid for longer than a year are ignored. */
 const YEAR_US = 366 * 86_400_000_000;
 
-/** Returns one audit for each named node. */
 export function resolveAudits(items: readonly Item<Audits>[], stage: ResolveContext): ResolvedAudit[] {
   const counts = new Map<string, number>();
   return items.flatMap(({ place, value }) => {

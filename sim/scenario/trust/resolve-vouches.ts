@@ -7,7 +7,6 @@ import type { Item } from '../sections.ts';
 import { formatDuration } from '../units.ts';
 import type { Vouches } from './vouch-schema.ts';
 
-/** Returns one vouch for each pair of voucher and subject. */
 export function resolveVouches(items: readonly Item<Vouches>[], stage: ResolveContext): ResolvedVouch[] {
   const found = new Map<string, ResolvedVouch>();
   const counts = new Map<string, number>();

@@ -44,7 +44,6 @@ export function drawLink(store: Store, name: string): HTMLElement[] {
   ];
 }
 
-/** Lists nodes, given by their indexes in the header, as clickable rows. */
 function listNodes({ header, index, frames, trusts }: Store, nodes: readonly number[]): HTMLElement {
   const frame = frames[index] ?? null;
   const list = document.createElement('ol');

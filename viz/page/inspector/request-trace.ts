@@ -18,7 +18,6 @@ const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
   federation: 'In the federation',
 };
 
-/** The side panel that shows the selected request's trace. */
 export class TracePanel {
   private readonly store: Store;
   private readonly panel = document.querySelector<HTMLElement>('.story')!;

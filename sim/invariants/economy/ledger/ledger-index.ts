@@ -62,7 +62,6 @@ function addDocument(
   );
 }
 
-/** Returns a document's first signature, which identifies it. */
 export function signatureOf({
   tariff,
   subscription,

@@ -18,7 +18,6 @@ export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
 /** Longest lifetime of a request, including clock skew. */
 export const LONGEST_US = 91_000_000;
 
-/** A tariff with its effective start time. */
 export interface EffectiveTariff {
   readonly tariff: Tariff;
   readonly fromWallUs: number;

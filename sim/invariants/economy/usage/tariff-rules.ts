@@ -45,7 +45,6 @@ function priceOf(block: Tariff['blocks'][number] | undefined): number {
   return block?.microsPerThousand ?? 0;
 }
 
-/** Returns the marginal price after `tokens` tokens in a month. */
 function priceAt({ blocks }: Tariff, tokens: number): number {
   return priceOf(blocks.slice(0, -1).find(({ upToTokens }) => tokens < upToTokens) ?? blocks.at(-1));
 }

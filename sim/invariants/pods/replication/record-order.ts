@@ -89,7 +89,6 @@ export function policiesOn({ platter }: Machine, pod: string): PodMetadata | nul
   return platter.records.under('pod-law', pod)?.podLaw ?? null;
 }
 
-/** Returns the pod hosts of a cluster that have ever run. */
 export function podHostsOf({ machines }: World, cluster: number): Machine[] {
   return machines.filter(
     (machine) => machine.cluster === cluster && machine.lives > 0 && machine.spec.types.includes('pod-host'),

@@ -67,7 +67,6 @@ function isOnDisk(machine: Machine, pod: string, envelope: Envelope): boolean {
   return isWritten && machine.node.pods?.entries.get(pod)?.storing === 0;
 }
 
-/** Returns the vector's counter for a host and epoch. */
 function countIn(vector: Vector, { host, epoch }: Dot): number {
   return vector.find((dot) => dot.host === host && dot.epoch === epoch)?.n ?? 0;
 }

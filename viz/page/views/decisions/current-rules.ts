@@ -159,7 +159,6 @@ function drawOperators(
   return table;
 }
 
-/** How an operator had voted on a proposal by the given time. */
 function describeVote({ said }: ProposalHistory, operator: string, atUs: number): string {
   const own = said.filter((one) => one.operator === operator && one.atUs <= atUs);
   const choices = [...new Set(own.map(({ choice }) => choice))].filter((one) => one !== 'delegates');

@@ -81,7 +81,6 @@ function drawRing(
     .attr('r', (what === 'struck' ? 6.5 : 8) * scale);
 }
 
-/** Returns the centre of each node's marker. */
 function pointsOf(header: FrameHeader, layout: MapLayout): Map<string, Point> {
   const points = new Map<string, Point>();
   for (const { x, y, marks } of layout.places) {
