@@ -29,10 +29,7 @@ export function addFederationCommands(program: CliCommand): void {
         .argParser(wholeNumber)
         .default(64),
     )
-    .examples(
-      'live scenarios/pilot-three-clusters.yaml',
-      'live scenarios/pods-at-home.yaml --restart',
-    )
+    .examples('live scenarios/pilot-three-clusters.yaml', 'live scenarios/pods-at-home.yaml --restart')
     .action(async (file: string, options: object) => {
       const { runLive } = await import('./live.ts');
       process.exitCode = await runLive(file, options);
