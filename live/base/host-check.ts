@@ -21,7 +21,9 @@ export function isLoopback(address: string | undefined): boolean {
 
 /** Returns true if the request comes from this machine, and no proxy says that it has forwarded it. */
 export function isDirectlyLocal({ headers, socket }: Arrival): boolean {
-  return isLoopback(socket.remoteAddress) && !Object.keys(headers).some((name) => FORWARDING_HEADER.test(name));
+  return (
+    isLoopback(socket.remoteAddress) && !Object.keys(headers).some((name) => FORWARDING_HEADER.test(name))
+  );
 }
 
 /** Like the Host check of `findSiteFault`, but clients on other machines may use any name. */
@@ -37,7 +39,8 @@ export function findSiteFault(
   if (origin !== undefined) {
     const from = URL.canParse(origin) ? new URL(origin) : null;
     const isPublicName = isProxied && from?.protocol === 'https:' && names?.includes(from.host) === true;
-    if (from === null || (from.host !== host && !isPublicName)) return 'cross-origin requests are not allowed';
+    if (from === null || (from.host !== host && !isPublicName))
+      return 'cross-origin requests are not allowed';
   }
   if (names === null || isOwnHost(host, names)) return null;
   const remedy = setting === undefined ? '' : `, or add the name to ${setting}`;

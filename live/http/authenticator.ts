@@ -116,7 +116,14 @@ export class Authenticator {
     if (late !== null) throw new SignatureError(late);
     const { method, originalUrl: target } = request;
     const gateway = this.live.identity.id;
-    const text = textOf({ method, target, gateway, key: request.get('Idempotency-Key') ?? '', untilMs, bodyHash });
+    const text = textOf({
+      method,
+      target,
+      gateway,
+      key: request.get('Idempotency-Key') ?? '',
+      untilMs,
+      bodyHash,
+    });
     if (!this.live.ids.verifyRequest(publicKey, text, Buffer.from(signature, 'base64url')))
       throw new SignatureError(`the signature does not match this request to ${this.live.config.name}`);
     const verified = { ...authorization, text };
@@ -125,7 +132,11 @@ export class Authenticator {
   }
 
   /** Throws SignatureError or Refusal unless the request is new. */
-  private checkReplay({ method }: Request, { publicKey, text, untilMs }: VerifiedText, key: string | null): void {
+  private checkReplay(
+    { method }: Request,
+    { publicKey, text, untilMs }: VerifiedText,
+    key: string | null,
+  ): void {
     // A write with an idempotency key is safe to replay.
     if (key !== null && method !== 'GET' && method !== 'HEAD') return;
     this.heard ??= new ReplayGuard(this.live.folder);

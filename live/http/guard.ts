@@ -137,7 +137,8 @@ const ROLE_NAMES: Readonly<Record<Role, string>> = {
 };
 
 function describeNeed({ roles }: Principal, allowed: readonly Role[]): string {
-  if (roles.includes('key')) return "an API key allows only inference; sign this request with the owner's key";
+  if (roles.includes('key'))
+    return "an API key allows only inference; sign this request with the owner's key";
   if (roles.includes('former') && allowed.includes('user'))
     return 'your account has ended; ask an operator to renew it';
   return `this route is only for ${allowed.map((role) => ROLE_NAMES[role]).join(', ')}`;
@@ -147,5 +148,8 @@ function deny(request: Request, response: Response, { status, code, message }: D
   const isOpenAi = /^\/openai(\/|$)/i.test(request.path);
   if (status === 401) response.setHeader('WWW-Authenticate', isOpenAi ? 'Bearer' : 'Watershed');
   if (!isOpenAi) return sendError(response, status, code, message);
-  sendApiError(response, new ApiError(status, status === 401 ? 'invalid_api_key' : code.toLowerCase(), message));
+  sendApiError(
+    response,
+    new ApiError(status, status === 401 ? 'invalid_api_key' : code.toLowerCase(), message),
+  );
 }

@@ -55,8 +55,18 @@ function isUsable(file: string, keyFile: string, names: readonly string[]): bool
 }
 
 function readCertificate(file: string, keyFile: string): UserCertificate {
-  const [cert, certificate] = readPem(file, 'certificateFile', 'a certificate', (pem) => new X509Certificate(pem));
-  const [key, privateKey] = readPem(keyFile, 'keyFile', 'a private key without a passphrase', createPrivateKey);
+  const [cert, certificate] = readPem(
+    file,
+    'certificateFile',
+    'a certificate',
+    (pem) => new X509Certificate(pem),
+  );
+  const [key, privateKey] = readPem(
+    keyFile,
+    'keyFile',
+    'a private key without a passphrase',
+    createPrivateKey,
+  );
   if (!certificate.checkPrivateKey(privateKey))
     throw new Error(
       `${keyFile} is not the key of the first certificate in ${file}; put the server's certificate before its chain`,

@@ -1,5 +1,10 @@
 /** The user port: the listener for people and operators. It serves the node's routes behind the guard, and no WebSocket. */
-import { createServer as createHttpServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
+import {
+  createServer as createHttpServer,
+  type IncomingMessage,
+  type RequestListener,
+  type Server,
+} from 'node:http';
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
 import { BlockList, isIPv6, type AddressInfo, type Socket } from 'node:net';
 import type { Logger } from 'pino';
@@ -84,7 +89,11 @@ export class UserListener {
   }
 
   get site(): Site {
-    return { names: this.config.hostnames, isProxied: this.config.proxy !== undefined, setting: 'users.hostnames' };
+    return {
+      names: this.config.hostnames,
+      isProxied: this.config.proxy !== undefined,
+      setting: 'users.hostnames',
+    };
   }
 
   get port(): number {
@@ -143,7 +152,10 @@ export class UserListener {
     if (days >= WARN_DAYS) return;
     this.warnedMs = Date.now();
     const state = days < 0 ? 'has expired' : 'expires soon';
-    this.log.warn({ days, file }, `the certificate of the user port ${state}; replace it, or delete a generated one`);
+    this.log.warn(
+      { days, file },
+      `the certificate of the user port ${state}; replace it, or delete a generated one`,
+    );
   }
 }
 

@@ -37,10 +37,7 @@ export interface OpenAiOptions {
   readonly onFault: (error: unknown) => void;
 }
 
-export function openAiRouter(
-  live: LiveNode,
-  { user, metrics, open, onFault }: OpenAiOptions,
-): Router {
+export function openAiRouter(live: LiveNode, { user, metrics, open, onFault }: OpenAiOptions): Router {
   const router = Router();
   router.use((_request, _response, next) => {
     if (user === null)
