@@ -42,7 +42,7 @@ export const CONTINUE_OPERATION = 1;
 export const ACK_METADATA = 2;
 const taskShape = record({
   what: upTo(2),
-  /** For GO_ON, the operation's key. */
+  /** For CONTINUE_OPERATION, the operation's key. */
   key: integer,
   /** For the other tasks, the reply address. */
   to: peer,

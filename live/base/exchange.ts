@@ -19,7 +19,7 @@ export interface ExchangeOptions {
 
 /** The response was missing or incomplete. */
 export class ExchangeError extends Error {
-  override readonly name = 'ExchangeFault';
+  override readonly name = 'ExchangeError';
   /** The connection was refused, so the server never received the request. */
   readonly isRefused: boolean;
 
@@ -32,7 +32,7 @@ export class ExchangeError extends Error {
 /** Minimum upload rate in bytes per ms (128 kbit/s). Upload progress is invisible because the OS buffers megabytes. */
 const MIN_UPLOAD_RATE = 16;
 
-/** Throws ExchangeFault. */
+/** Throws ExchangeError. */
 export async function exchange(
   url: string,
   request: Omit<RequestInit, 'body' | 'signal'> & { readonly body?: string | Uint8Array },

@@ -69,10 +69,10 @@ export function namesOf(roster: readonly RosterEntry[]): Map<string, string> {
 
 /** A key file is missing or invalid. */
 export class KeyError extends Error {
-  override readonly name = 'KeyFault';
+  override readonly name = 'KeyError';
 }
 
-/** Reads a folder's root key, creating it on first start. Throws KeyFault if the file is not an Ed25519 key. */
+/** Reads a folder's root key, creating it on first start. Throws KeyError if the file is not an Ed25519 key. */
 export function openIdentity(folder: string): Identity {
   const path = join(folder, KEY_FILE);
   if (!existsSync(path)) {
@@ -84,7 +84,7 @@ export function openIdentity(folder: string): Identity {
   return readIdentity(folder);
 }
 
-/** Reads an existing root key. Throws KeyFault if the folder has none. */
+/** Reads an existing root key. Throws KeyError if the folder has none. */
 export function readIdentity(folder: string): Identity {
   const path = join(folder, KEY_FILE);
   if (!existsSync(path)) throw new KeyError(`${folder}: there is no ${KEY_FILE} in this folder`);

@@ -33,10 +33,10 @@ function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): un
 
 /** JSON input does not have the expected structure. */
 export class JsonError extends Error {
-  override readonly name = 'JsonFault';
+  override readonly name = 'JsonError';
 }
 
-/** Parses UTF-8 JSON. Throws JsonFault, naming the input as `what`, on bad syntax or another encoding. */
+/** Parses UTF-8 JSON. Throws JsonError, naming the input as `what`, on bad syntax or another encoding. */
 export function parseJson(bytes: Uint8Array, what: string): unknown {
   if (!isUtf8(bytes)) throw new JsonError(`${what} is not in UTF-8`);
   try {
@@ -46,7 +46,7 @@ export function parseJson(bytes: Uint8Array, what: string): unknown {
   }
 }
 
-/** Parses the output of `toJson`, in which peers are ids. Throws JsonFault with the path of the bad field. */
+/** Parses the output of `toJson`, in which peers are ids. Throws JsonError with the path of the bad field. */
 export function fromJson<T>(shape: Shape<T>, json: unknown, ids: Ids, place: string): T {
   return read(shape as Shape, json, ids, place) as T;
 }

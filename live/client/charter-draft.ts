@@ -23,7 +23,7 @@ export class CharterDraft {
   /** The file's other fields. */
   private readonly told: Record<string, unknown>;
 
-  /** @param told a node's decision log or a draft file. Throws JsonFault if neither it nor `charter` gives a charter. */
+  /** @param told a node's decision log or a draft file. Throws JsonError if neither it nor `charter` gives a charter. */
   constructor(told: unknown, ids: LiveIds, what: string, charter?: Charter) {
     this.told = fieldsOf(told, what);
     this.log = new DecisionLog(told, ids, what);

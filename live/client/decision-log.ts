@@ -51,7 +51,7 @@ export class DecisionLog {
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   private readonly names: Readonly<Record<string, unknown>>;
 
-  /** Throws JsonFault if the JSON is not a decision log. */
+  /** Throws JsonError if the JSON is not a decision log. */
   constructor(json: unknown, ids: LiveIds, what: string) {
     const { format, node, wallMs, genesis, names, documents, tariffs } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')

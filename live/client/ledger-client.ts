@@ -32,7 +32,7 @@ export interface BillingInfo {
   readonly tariffs: readonly TariffInForce[];
 }
 
-/** Throws JsonFault. */
+/** Throws JsonError. */
 export function readBillingInfo(json: unknown, ids: Ids, place: string): BillingInfo {
   const { format, node, wallMs, cluster, genesis, billing, tariffs } = fieldsOf(json, place);
   if (format !== 1 || typeof wallMs !== 'number' || !Array.isArray(tariffs))

@@ -21,7 +21,7 @@ export class PodLog {
     this.owner = owner;
   }
 
-  /** Returns the collected receipts of a pod, oldest first. Throws JsonFault with the line number if the file is corrupt. */
+  /** Returns the collected receipts of a pod, oldest first. Throws JsonError with the line number if the file is corrupt. */
   read(number: number): Receipt[] {
     const path = this.pathOf(number);
     if (!existsSync(path)) return [];

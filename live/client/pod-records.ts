@@ -40,7 +40,7 @@ export class PodRecords {
   private readonly path: string;
   private readonly owner: PodOwner;
 
-  /** Throws JsonFault if the file in the folder is invalid. */
+  /** Throws JsonError if the file in the folder is invalid. */
   constructor(folder: string, owner: PodOwner) {
     this.path = join(folder, RECORDS_FILE);
     this.owner = owner;

@@ -48,7 +48,7 @@ export class Receipts {
   }
 }
 
-/** Parses a receipt. Throws JsonFault if the gateway's signature is invalid. */
+/** Parses a receipt. Throws JsonError if the gateway's signature is invalid. */
 export function readReceipt(json: unknown, ids: LiveIds, place: string): Use {
   const use = fromJson(useShape, json, ids, place) as Use;
   if (ids.verify(use.gateway, nameOf(ids, 'use', use), use.signature)) return use;

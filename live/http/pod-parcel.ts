@@ -15,7 +15,7 @@ export interface Parcel {
 }
 
 export class ParcelError extends Error {
-  override readonly name = 'ParcelFault';
+  override readonly name = 'ParcelError';
   readonly status: 400 | 413;
 
   constructor(status: 400 | 413, message: string) {
@@ -30,7 +30,7 @@ export function packParcel(head: unknown, contents: readonly Uint8Array[]): Buff
 
 /**
  * Reads a parcel from a stream. `onHead` can throw to reject it before any content is buffered. Rejects with
- * ParcelFault if the parcel is malformed or exceeds a size limit.
+ * ParcelError if the parcel is malformed or exceeds a size limit.
  */
 export async function readParcel(
   source: AsyncIterable<Uint8Array>,

@@ -53,7 +53,7 @@ export class SignedAgents {
   }
 
   /**
-   * Starts a signed plan. A retry with the same key at this gateway refers to the same agent. Throws JsonFault for an
+   * Starts a signed plan. A retry with the same key at this gateway refers to the same agent. Throws JsonError for an
    * invalid plan, and KeyReused if the key was used for another.
    */
   async begin(visit: SignedCall, json: unknown): Promise<{ id: AgentId; said: AgentOutcome }> {

@@ -85,7 +85,7 @@ export function writeNodeConfig(config: NodeConfig, ids: Ids): unknown {
   return toJson(nodeConfigShape as Shape<NodeConfig>, config, (number) => ids.idOf(number));
 }
 
-/** Throws JsonFault with the path of the bad field. */
+/** Throws JsonError with the path of the bad field. */
 export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   const fields = fieldsOf(json, 'node');
   // Configurations from earlier versions lack the newer parameters.
@@ -98,7 +98,7 @@ export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   return { ...config, detector, upstreams: fromJson(upstreamsShape, upstreams, ids, 'node.upstreams') };
 }
 
-/** Throws JsonFault with the path of the bad field. */
+/** Throws JsonError with the path of the bad field. */
 export function readRoster(json: unknown): RosterEntry[] {
   if (!Array.isArray(json)) throw new JsonError('roster: a list is expected');
   return json.map((item: unknown, i) => {

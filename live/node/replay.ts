@@ -45,7 +45,7 @@ export interface ReplayResult {
 
 /** The file is not a valid journal. */
 export class JournalError extends Error {
-  override readonly name = 'JournalFault';
+  override readonly name = 'JournalError';
 }
 
 /** Another version wrote the journal, and this version cannot load it. */
@@ -58,7 +58,7 @@ export class OtherVersionJournal extends JournalError {
   }
 }
 
-/** Replays a journal, ignoring a truncated last line. Throws JournalFault if the file is not a journal. */
+/** Replays a journal, ignoring a truncated last line. Throws JournalError if the file is not a journal. */
 export function replayJournal(path: string): ReplayResult {
   const lines = readLines(path);
   const head = splitLine(lines[0]!);

@@ -69,7 +69,7 @@ const manifestSchema = z.strictObject({
 type Manifest = z.infer<typeof manifestSchema>;
 const NAMING: Readonly<Record<Manifest['version'], Naming>> = { 1: 'encoded', 2: 'given' };
 
-/** @throws ArchiveFault if the pod exceeds the archive limits, or the format cannot represent it */
+/** @throws ArchiveError if the pod exceeds the archive limits, or the format cannot represent it */
 export async function writeArchive(archive: PodArchive, owner: Identity, ids: LiveIds): Promise<Uint8Array> {
   const { ownerId, number, madeAt, form, contents, documents } = archive;
   if (owner.id !== ownerId) throw new ArchiveError(SIGNATURE, 'only the owner of a pod can sign its archive');
@@ -99,7 +99,7 @@ export function packSigned(manifest: Uint8Array, signature: string, files: Files
   return packFiles(new Map([[MANIFEST, manifest], [SIGNATURE, Buffer.from(`${signature}\n`)], ...files]));
 }
 
-/** Serialises a tree with the format and file naming of an existing manifest. Throws ArchiveFault. */
+/** Serialises a tree with the format and file naming of an existing manifest. Throws ArchiveError. */
 export async function filesForManifest(manifest: Uint8Array, tree: ResourceTree): Promise<Files> {
   const { form, version, containers } = readJson(manifest, MANIFEST, manifestSchema);
   // An empty container has no file, so the file list would not reveal it.
@@ -108,7 +108,7 @@ export async function filesForManifest(manifest: Uint8Array, tree: ResourceTree)
   return (await writeTreeFiles(tree, RDF_FORMATS[form], NAMING[version])).files;
 }
 
-/** Reads and fully verifies an archive. Throws ArchiveFault. */
+/** Reads and fully verifies an archive. Throws ArchiveError. */
 export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];

@@ -38,7 +38,7 @@ const DESKTOP_FILES = ['.ds_store', 'thumbs.db', 'desktop.ini'];
 
 /**
  * Turtle, JSON-LD and N-Quads files become graphs, with IRIs relative to the file. `card$.ttl` becomes the resource
- * `card`. The `output` file is skipped. Throws ArchiveFault.
+ * `card`. The `output` file is skipped. Throws ArchiveError.
  */
 export async function readFolder(folder: string, output?: string): Promise<ResourceTree> {
   const resources: Resource[] = [];

@@ -52,7 +52,7 @@ export class GraphReader {
     this.iri = iri;
   }
 
-  /** Throws ArchiveFault. */
+  /** Throws ArchiveError. */
   add({ subject, predicate, object, graph }: BaseQuad): void {
     if (this.quads.size >= MAX_TRIPLES_OF_RESOURCE)
       throw this.fault(`a resource has at most ${MAX_TRIPLES_OF_RESOURCE} triples`);
@@ -72,7 +72,7 @@ export class GraphReader {
       throw this.fault(`its expanded triples exceed ${MAX_RESOURCE_BYTES} bytes`);
   }
 
-  /** Returns the canonical text: one line per triple, sorted, each ending in `\n`. Throws ArchiveFault. */
+  /** Returns the canonical text: one line per triple, sorted, each ending in `\n`. Throws ArchiveError. */
   async canonical(): Promise<string> {
     let text: string;
     try {

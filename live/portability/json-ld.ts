@@ -47,7 +47,7 @@ function nameOf({ termType, value }: Term): string {
   return termType === 'BlankNode' ? `_:${value}` : value;
 }
 
-/** Parses a file to canonical N-Quads, resolving relative IRIs against `iri`. Throws ArchiveFault. */
+/** Parses a file to canonical N-Quads, resolving relative IRIs against `iri`. Throws ArchiveError. */
 export async function readJsonLd(text: string, iri: string, where: string): Promise<string> {
   checkJson(text, where);
   const graph = new GraphReader(where, iri);

@@ -17,12 +17,12 @@ export function writeNQuads(canonical: string, iri: string): string {
   return canonical.replace(END_OF_TRIPLE, ` <${iri}> .`);
 }
 
-/** Parses a file to canonical N-Quads. Throws ArchiveFault. */
+/** Parses a file to canonical N-Quads. Throws ArchiveError. */
 export function readNQuads(text: string, iri: string, where: string): Promise<string> {
   return readWithN3(text, 'N-Quads', iri, where);
 }
 
-/** Parses Turtle or N-Quads with the N3 library. Throws ArchiveFault. */
+/** Parses Turtle or N-Quads with the N3 library. Throws ArchiveError. */
 export async function readWithN3(text: string, format: string, iri: string, where: string): Promise<string> {
   const graph = new GraphReader(where, iri);
   const fault: { found: Error | null } = { found: null };

@@ -41,7 +41,7 @@ export function documentsToJson(documents: OwnerDocuments, ids: LiveIds): unknow
   return toJson(documentsShape, documents, (of) => ids.idOf(of));
 }
 
-/** Throws ArchiveFault unless all documents are validly signed and belong to this pod. */
+/** Throws ArchiveError unless all documents are validly signed and belong to this pod. */
 export function documentsFromJson(
   json: unknown,
   ids: LiveIds,

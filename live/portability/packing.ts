@@ -26,7 +26,7 @@ export function packFiles(files: Files): Uint8Array {
   return packed;
 }
 
-/** Returns the files in archive order. Throws ArchiveFault. */
+/** Returns the files in archive order. Throws ArchiveError. */
 export function unpackFiles(packed: Uint8Array): Files {
   if (packed.length > MAX_ARCHIVE_BYTES) throw tooLarge(packed.length);
   const names: string[] = [];

@@ -36,7 +36,7 @@ export async function contentOfTree(tree: ResourceTree): Promise<Uint8Array> {
   return packFiles(new Map([[LIST, bytesOfJson(list)], ...files]));
 }
 
-/** Returns null if the bytes are not a tree. Throws ArchiveFault for a malformed tree. */
+/** Returns null if the bytes are not a tree. Throws ArchiveError for a malformed tree. */
 export async function treeOfContent(content: Uint8Array): Promise<ResourceTree | null> {
   if (!isTree(content)) return null;
   const files = unpackFiles(content);
@@ -54,7 +54,7 @@ export function bytesOfJson(value: object): Uint8Array {
   return Buffer.from(`${JSON.stringify(value, null, 2)}\n`);
 }
 
-/** Parses and validates JSON, which must be formatted exactly as `bytesOfJson` writes it. Throws ArchiveFault. */
+/** Parses and validates JSON, which must be formatted exactly as `bytesOfJson` writes it. Throws ArchiveError. */
 export function readJson<T>(bytes: Uint8Array, where: string, schema: z.ZodType<T>): T {
   let json: unknown;
   try {

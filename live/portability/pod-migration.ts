@@ -23,7 +23,7 @@ export interface ExportOptions {
   readonly usesWith?: (held: readonly Receipt[]) => readonly Receipt[];
 }
 
-/** Returns a pod's current state as an archive, or its deletion if it was deleted. Throws GatewayRefused or ArchiveFault. */
+/** Returns a pod's current state as an archive, or its deletion if it was deleted. Throws GatewayRefused or ArchiveError. */
 export async function exportPod(
   owner: PodOwner,
   number: number,

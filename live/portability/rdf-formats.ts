@@ -53,7 +53,7 @@ export function isRdf(mediaType: string): boolean {
   );
 }
 
-/** Throws ArchiveFault unless a byte resource may have this media type. */
+/** Throws ArchiveError unless a byte resource may have this media type. */
 export function checkMediaType(mediaType: string, where: string): void {
   if (!MEDIA_TYPE.test(mediaType))
     throw new ArchiveError(
@@ -70,7 +70,7 @@ export function checkMediaType(mediaType: string, where: string): void {
     );
 }
 
-/** Throws ArchiveFault. */
+/** Throws ArchiveError. */
 export function textOf(bytes: Uint8Array, where: string): string {
   if (bytes.length > MAX_RESOURCE_BYTES)
     throw new ArchiveError(where, `has more than ${MAX_RESOURCE_BYTES} bytes`);

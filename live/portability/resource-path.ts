@@ -21,13 +21,13 @@ export function iriOfPath(path: string): string {
   return POD_ROOT + path;
 }
 
-/** Throws ArchiveFault if the resource path is invalid. */
+/** Throws ArchiveError if the resource path is invalid. */
 export function checkPath(path: string): void {
   const fault = findPathFault(path);
   if (fault !== null) throw new ArchiveError(JSON.stringify(path), fault);
 }
 
-/** Throws ArchiveFault if the container path is invalid. */
+/** Throws ArchiveError if the container path is invalid. */
 export function checkContainer(path: string): void {
   const fault = path.endsWith('/') ? findPathFault(path.slice(0, -1)) : 'a container path must end with “/”';
   if (fault !== null) throw new ArchiveError(JSON.stringify(path), fault);

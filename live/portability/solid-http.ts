@@ -12,7 +12,7 @@ export interface SolidLocation {
 
 /** A request to a Solid server failed. */
 export class SolidError extends Error {
-  override readonly name = 'SolidFault';
+  override readonly name = 'SolidError';
 }
 
 /** Idle timeout. */
@@ -20,7 +20,7 @@ const SILENT_MS = 30_000;
 const ALREADY_EXISTS = 'already exists and will not be replaced; choose an unused address';
 
 /**
- * Throws SolidFault if there is no response.
+ * Throws SolidError if there is no response.
  * @param path a path relative to the pod, or an absolute URL on the same server
  */
 export async function solidRequest(
@@ -50,7 +50,7 @@ export async function solidRequest(
   }
 }
 
-/** Like `ask`, but also throws SolidFault on an error status. */
+/** Like `ask`, but also throws SolidError on an error status. */
 export async function solidRequestOk(
   ...[place, method, path, more]: Parameters<typeof solidRequest>
 ): Promise<Answer> {
@@ -72,7 +72,7 @@ export function refused({ ok, status, statusText }: Answer, at: string): SolidEr
   );
 }
 
-/** Normalises an IRI for comparison, since servers differ in percent-encoding and doubled slashes. Throws SolidFault. */
+/** Normalises an IRI for comparison, since servers differ in percent-encoding and doubled slashes. Throws SolidError. */
 export function normalizeIri(iri: string): string {
   try {
     return iri

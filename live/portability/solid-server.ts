@@ -30,7 +30,7 @@ interface FoundResources {
   readonly notKept: readonly string[];
 }
 
-/** Throws SolidFault or ArchiveFault. The server's data is untrusted. */
+/** Throws SolidError or ArchiveError. The server's data is untrusted. */
 export async function readFromSolidServer(
   place: SolidLocation,
   form: RdfFormatName,
@@ -41,7 +41,7 @@ export async function readFromSolidServer(
   return { tree, packed: await restore(tree, own, ids), notKept };
 }
 
-/** Throws SolidFault or ArchiveFault. */
+/** Throws SolidError or ArchiveError. */
 export async function readResources(place: SolidLocation, form: RdfFormatName): Promise<FoundResources> {
   const found = {
     containers: [] as string[],

@@ -33,7 +33,7 @@ const OWN_FILES = [
 /**
  * Uploads a pod to an unused address. Access rules go first, so that the data is never exposed. Returns a warning for
  * each resource that the server altered. On failure it deletes what it created, as far as possible, and throws
- * SolidFault. It never changes existing resources.
+ * SolidError. It never changes existing resources.
  */
 export async function putOnSolidServer(
   packed: Uint8Array,
@@ -121,7 +121,7 @@ async function putAccess(place: SolidLocation, path: string, access: SolidAccess
   await solidRequestOk(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
 }
 
-/** Returns the URL and language of a container's access rules, and its IRI for use in them. Throws SolidFault. */
+/** Returns the URL and language of a container's access rules, and its IRI for use in them. Throws SolidError. */
 export async function findAccess(
   place: SolidLocation,
   path: string,

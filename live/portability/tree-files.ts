@@ -16,7 +16,7 @@ export interface ManifestEntry {
   readonly sha256: string;
 }
 
-/** Throws ArchiveFault if a graph does not survive a round trip through the format. */
+/** Throws ArchiveError if a graph does not survive a round trip through the format. */
 export async function writeTreeFiles(
   { resources }: ResourceTree,
   form: RdfFormat,
@@ -34,7 +34,7 @@ export async function writeTreeFiles(
   return { files, listed };
 }
 
-/** Reads the listed files. Throws ArchiveFault if any is missing, altered or unlisted. */
+/** Reads the listed files. Throws ArchiveError if any is missing, altered or unlisted. */
 export async function readTreeFiles(
   files: Files,
   listed: readonly ManifestEntry[],

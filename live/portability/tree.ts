@@ -30,7 +30,7 @@ export interface ResourceTree {
   readonly resources: readonly Resource[];
 }
 
-/** Builds a tree from resources and optional empty containers. Throws ArchiveFault for an invalid or duplicate path. */
+/** Builds a tree from resources and optional empty containers. Throws ArchiveError for an invalid or duplicate path. */
 export function createTree(resources: readonly Resource[], containers: readonly string[] = []): ResourceTree {
   if (resources.length > MAX_RESOURCES)
     throw new ArchiveError('tree', `has ${resources.length} resources; the limit is ${MAX_RESOURCES}`);

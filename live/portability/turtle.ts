@@ -34,7 +34,7 @@ export function writeTurtle(canonical: string): string {
   return text;
 }
 
-/** Parses a file to canonical N-Quads, resolving relative IRIs against `iri`. Throws ArchiveFault. */
+/** Parses a file to canonical N-Quads, resolving relative IRIs against `iri`. Throws ArchiveError. */
 export function readTurtle(text: string, iri: string, where: string): Promise<string> {
   return readWithN3(text, 'text/turtle', iri, where);
 }

@@ -16,7 +16,7 @@ export let runId = '';
 
 /** The server is unreachable, or now serves another run. Callers keep showing the last data received. */
 export class ServerUnreachable extends Error {
-  override readonly name = 'NotHeard';
+  override readonly name = 'ServerUnreachable';
 }
 
 let onHeard: (isHeard: boolean) => void = () => undefined;

@@ -7,7 +7,7 @@ import { kindOf } from '../../schema/kinds.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import { MAX_PER_MESSAGE, namesOf, type Ledger, type LedgerStep } from './state.ts';
 
-/** Ledger replication: members gossip new documents (LEDGER_TOLD) and run periodic anti-entropy (LEDGER_HELD). */
+/** Ledger replication: members gossip new documents (LEDGER_GOSSIP) and run periodic anti-entropy (LEDGER_SYNC). */
 export const LEDGER_GOSSIP = kindOf('REPLICATE', 5);
 export const LEDGER_SYNC = kindOf('REPLICATE', 6);
 
@@ -26,7 +26,7 @@ export type LedgerGossip = Readonly<Of<typeof ledgerGossipShape>>;
 /**
  * Anti-entropy steps. A node sends one checksum of all its documents (SUM). On a mismatch, the peer replies with a
  * checksum per bucket (SUMS), and the node then lists its hashes in the differing buckets (NAMES). The peer sends the
- * missing documents, plus its own hashes if it lacks any (NAMES_TOO). Steps only advance, so the exchange ends even if
+ * missing documents, plus its own hashes if it lacks any (NAMES_REPLY). Steps only advance, so the exchange ends even if
  * each side rejects the other's documents.
  */
 const SUM = 0;

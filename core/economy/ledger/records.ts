@@ -42,7 +42,7 @@ export function subscriberOf({ subscription, payment, spending, reversal }: Ledg
   return (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
 }
 
-/** The index in ENTRY_SORTS, or -1 for a reversal. */
+/** The index in ENTRY_KINDS, or -1 for a reversal. */
 export function entryKindOf(document: LedgerDocument): number {
   return ENTRY_KINDS.findIndex((sort) => document[sort] !== null);
 }

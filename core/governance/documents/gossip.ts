@@ -9,7 +9,7 @@ import { documentId, documentShape, type GovernanceDocument } from './documents.
 import { findDocument, type Governance, type GovernanceStep } from '../state.ts';
 import { isOfCluster } from '../rules/scopes.ts';
 
-/** Members gossip new documents (GOVERNANCE_TOLD) and run periodic anti-entropy (GOVERNANCE_HELD). */
+/** Members gossip new documents (GOVERNANCE_GOSSIP) and run periodic anti-entropy (GOVERNANCE_SYNC). */
 export const GOVERNANCE_GOSSIP = kindOf('REPLICATE', 2);
 export const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
 
