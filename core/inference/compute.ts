@@ -1,6 +1,6 @@
 import { ACCELERATOR } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { isDeparting } from '../membership/affiliation.ts';
+import { whyDraining } from '../membership/affiliation.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
@@ -289,7 +289,8 @@ interface Reason {
 
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
 function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason | null {
-  if (isDeparting(node)) return { code: NOT_READY, detail: 'the node is leaving its cluster' };
+  const draining = whyDraining(node);
+  if (draining !== null) return { code: NOT_READY, detail: draining };
   if (want.timeLeftUs === 0 || isTooLate(want, now))
     return { code: DEADLINE_EXCEEDED, detail: 'no time is left' };
   if (!isRegionAllowed(want.allowedRegions, node.config.manifest.region))

@@ -1,5 +1,5 @@
 import { type Now } from '../kernel/time.ts';
-import { isDeparting } from '../membership/affiliation.ts';
+import { whyDraining } from '../membership/affiliation.ts';
 import { MAX_MODELS, type Load } from '../schema/manifest.ts';
 import type { Node } from './node.ts';
 import { managedModels } from '../models/model-host.ts';
@@ -26,14 +26,14 @@ export function loadOf(node: Node, now: Now): Load {
         : Math.max(0, (config.manifest.compute?.gpuMemoryBytes ?? 0) - reserved),
     installedModels: withManaged(config.installedModels, moving.installed),
     loadedModels: withManaged(config.installedModels, moving.loaded),
-    draining: isDeparting(node),
+    draining: whyDraining(node) !== null,
   };
 }
 
 /** Returns true if a previously reported load is still accurate. The fields that it skips are fixed by configuration. */
 export function isLoadCurrent(node: Node, load: Load): boolean {
   const { compute } = node;
-  if (load.draining !== isDeparting(node)) return false;
+  if (load.draining !== (whyDraining(node) !== null)) return false;
   if (compute === null) return true;
   // Managed models can be installed, removed or withdrawn at any time, so always recompute the load.
   if (node.models !== null) return false;

@@ -14,7 +14,7 @@ import type { Node } from '../directory/node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { retryAffiliationStore, type Affiliation } from '../membership/affiliation.ts';
 import { onJoiningAlarm, onJoinCommand, onSeedDialled, onSponsorAnswer } from './joining.ts';
-import { onLeaveCommand } from './leaving.ts';
+import { onDrainCommand, onLeaveCommand } from './leaving.ts';
 import { onApplicantDialled, onApplication, onApprove, onSponsorAlarm } from './sponsor.ts';
 
 /** Dispatches join and leave messages. Returns false if the envelope does not apply to this node. */
@@ -28,6 +28,9 @@ export function onAffiliation(node: Node, now: Now, out: Outbox, envelope: Envel
     }
     case kinds.LEAVE:
       onLeaveCommand(node, now, out, envelope);
+      return true;
+    case kinds.DRAIN:
+      onDrainCommand(node, now, envelope);
       return true;
     case kinds.APPROVE:
       onApprove(node, now, out, envelope);

@@ -60,6 +60,17 @@ export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Enve
   node.presence.nextBeatUs = now.monoUs;
 }
 
+/** Handles the command that precedes a shutdown. The node refuses new requests until it restarts, but stays a member and keeps its pods. */
+export function onDrainCommand(node: Node, now: Now, { from }: Envelope): void {
+  // Only the owner's own keys count, because nothing but a restart undoes this.
+  if (!node.config.orderedBy.includes(from)) {
+    countRefusal(node, REFUSAL_UNADMITTED);
+    return;
+  }
+  affiliationOf(node).isStopping = true;
+  if (isStarted(node)) node.presence.nextBeatUs = now.monoUs;
+}
+
 /** Advances the departure if possible. It runs after every step of a leaving node. */
 export function progressLeaving(node: Node, now: Now, out: Outbox): void {
   const { affiliation } = node;
@@ -85,7 +96,7 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
 }
 
 /** Returns true if the node has no open requests or jobs. */
-function isDrained({ gateway, compute, bridge, podClient }: Node): boolean {
+export function isDrained({ gateway, compute, bridge, podClient }: Node): boolean {
   if (gateway !== null && gateway.searcher.searches.size > 0) return false;
   if (podClient !== null && podClient.pending.size > 0) return false;
   if (bridge !== null && bridge.outward.searches.size + bridge.inward.searches.size > 0) return false;

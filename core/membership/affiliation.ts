@@ -9,7 +9,19 @@ import { JOINED, NOTE_UNSTORED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { note } from '../base/send.ts';
 import { podId } from '../schema/pod-terms.ts';
-import { flag, integer, list, optional, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  added,
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  shared,
+  text,
+  upTo,
+  type Of,
+} from '../kernel/shape.ts';
 import {
   address,
   certificateShape,
@@ -95,6 +107,8 @@ export const affiliationShape = record({
   unanswered: list(replyAddressShape, MAX_UNANSWERED),
   candidacies: list(candidacyShape, MAX_CANDIDACIES),
   leaving: optional(leavingShape),
+  /** True if the node is about to shut down. */
+  isStopping: added(flag),
 });
 export type Affiliation = Of<typeof affiliationShape>;
 
@@ -108,6 +122,7 @@ export function affiliationOf(node: Node): Affiliation {
     unanswered: [],
     candidacies: [],
     leaving: null,
+    isStopping: null,
   });
 }
 
@@ -135,6 +150,12 @@ export function adoptCertificate(node: Node, out: Outbox, certificate: Certifica
 /** Returns true if the node is leaving or has left, and so accepts no new work. */
 export function isDeparting(node: Node): boolean {
   return node.affiliation !== null && node.affiliation.leaving !== null;
+}
+
+/** Returns why the node accepts no new requests, or null if it accepts them. */
+export function whyDraining(node: Node): string | null {
+  if (isDeparting(node)) return 'the node is leaving its cluster';
+  return node.affiliation?.isStopping === true ? 'the node is shutting down' : null;
 }
 
 export function hasLeft(node: Node): boolean {

@@ -248,6 +248,7 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
       return true;
     case kinds.JOIN:
     case kinds.LEAVE:
+    case kinds.DRAIN:
     case kinds.APPROVE:
     case kinds.JOINED:
     case kinds.PENDING:

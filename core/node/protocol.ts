@@ -88,6 +88,7 @@ import {
   RUN,
   CROSS,
   JOIN,
+  DRAIN,
   LEAVE,
   APPROVE,
   AGENT,
@@ -324,6 +325,7 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(SIGNED, 'signed', 'KEYS → node', signedBody, DEVICES, 20, 'R4-3');
   add(JOIN, 'join', 'applicant → member; operator → own node', joinShape, CONTROL, 4 * CHECK_US, 'R5.1-2');
   add(LEAVE, 'leave', 'operator → own node', record({}), CONTROL, CHECK_US + 5, 'R5.1-3');
+  add(DRAIN, 'drain', 'operator → own node', record({}), CONTROL, CHECK_US + 5, 'R5.1-3');
   add(APPROVE, 'approve', 'operator → sponsor', approveShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
   add(JOINED, 'joined', 'sponsor → applicant; node → operator', joinedShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
   add(

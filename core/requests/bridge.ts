@@ -1,6 +1,6 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { hasLeft, isDeparting } from '../membership/affiliation.ts';
+import { hasLeft, whyDraining } from '../membership/affiliation.ts';
 import { agreementsShape, agreementWith, createAgreements, peeredKeys } from '../peering/agreements.ts';
 import { onBorderAlarm, startBorder } from '../peering/border.ts';
 import { clusterDirectoryShape, createClusterDirectory, recordOf } from '../peering/cluster-directory.ts';
@@ -107,8 +107,9 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   const { origin, originBoot, n, from } = envelope;
   // A duplicate of an open request does not count against the limits.
   const isNew = !(isFromOutside ? bridge.inward : bridge.outward).searches.holds(origin, originBoot, n);
-  if (isNew && isDeparting(node)) {
-    replyOutcome(node, out, envelope, refusal(NOT_READY, 'the node is leaving its cluster', []));
+  const draining = whyDraining(node);
+  if (isNew && draining !== null) {
+    replyOutcome(node, out, envelope, refusal(NOT_READY, draining, []));
     return;
   }
   if (isNew && isFromOutside && isAtLimit(bridge, sessionWith(bridge.sessions, from)!, priority)) {

@@ -6,7 +6,7 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED } from '../base/refusals.ts';
 import { added, record, type Of } from '../kernel/shape.ts';
 import { noteRequest, reply } from '../base/send.ts';
-import { isDeparting } from '../membership/affiliation.ts';
+import { whyDraining } from '../membership/affiliation.ts';
 import {
   CONSENT_REQUIRED,
   DEADLINE_EXCEEDED,
@@ -261,7 +261,8 @@ function findFault(
   }
   const { origin, originBoot, n } = envelope;
   if (gateway.searcher.searches.holds(origin, originBoot, n)) return null;
-  if (isDeparting(node)) return refusal(NOT_READY, 'the node is leaving its cluster', []);
+  const draining = whyDraining(node);
+  if (draining !== null) return refusal(NOT_READY, draining, []);
   if (memoryOf(node, spec.model) === null)
     return refusal(UNKNOWN_MODEL, `the federation knows no model ${spec.model}`, []);
   const level = ownTrust(node, now);

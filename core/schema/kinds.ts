@@ -48,6 +48,7 @@ export const STEP = REQUEST * 32 + 8;
 /** See `cancelBody`. It is also what a node sends its ACCELERATOR to stop a job. */
 export const CANCEL = REQUEST * 32 + 13;
 export const RESEND = REQUEST * 32 + 14;
+export const DRAIN = REQUEST * 32 + 27;
 
 export const FOUND = RESPONSE * 32;
 export const OFFERED = RESPONSE * 32 + 1;

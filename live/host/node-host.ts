@@ -21,8 +21,6 @@ import { NodeRuntime } from './runtime.ts';
 import { readSettings, SETTINGS_FILE, type NodeSettings } from './settings.ts';
 
 const POLL_MS = 250;
-/** The keys of node.yaml that SIGHUP applies. */
-const RELOADED: readonly string[] = ['logLevel', 'drainTimeout'];
 
 export class NodeHost implements AdminHost {
   readonly folder: string;
@@ -76,22 +74,21 @@ export class NodeHost implements AdminHost {
   /** Applies what can change without a restart, and logs what cannot. An invalid file changes nothing. */
   async reload(): Promise<void> {
     const { log, runtime } = this;
-    await runtime?.reload();
     let settings: NodeSettings;
     try {
       settings = readSettings(this.folder);
     } catch (error) {
-      log.error(
-        { reason: (error as Error).message },
-        `${SETTINGS_FILE} is invalid; the settings are unchanged`,
-      );
+      const reason = (error as Error).message;
+      log.error({ reason }, `${SETTINGS_FILE} is invalid; the settings are unchanged`);
       return;
     }
-    const { logLevel, drainTimeout } = settings;
-    this.settings = runtime === null ? settings : { ...this.settings, logLevel, drainTimeout };
+    const { logLevel, drainTimeout, users } = settings;
     log.level = logLevel;
+    this.settings = { ...this.settings, logLevel, drainTimeout };
+    const isApplied = await runtime?.reload(users === undefined ? {} : { users });
+    if (isApplied === true && runtime?.users !== null) this.settings = { ...this.settings, users };
     log.info('reloaded');
-    const keys = changedKeys(this.settings, settings).filter((key) => !RELOADED.includes(key));
+    const keys = changedKeys(this.settings, settings);
     if (keys.length > 0) log.warn({ keys }, `these changes to ${SETTINGS_FILE} need a restart`);
   }
 
@@ -99,8 +96,8 @@ export class NodeHost implements AdminHost {
   async drain(hurry: AbortSignal): Promise<void> {
     const withinMs = this.settings.drainTimeout / 1_000;
     this.log.info({ withinMs }, 'draining');
-    const open = (await this.runtime?.drain(withinMs, hurry)) ?? 0;
-    if (open > 0) this.log.warn({ open }, 'some requests did not finish in time');
+    const isDrained = await this.runtime?.drain(withinMs, hurry);
+    if (isDrained === false) this.log.warn('some requests did not finish in time');
   }
 
   async stop(): Promise<void> {

@@ -4,8 +4,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
+import { isDrained } from '../../core/joining/leaving.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
+  DRAIN,
   NOTE_EXPIRED,
   NOTE_POD_ABSENCE,
   NOTE_POD_OVERRIDE,
@@ -38,8 +40,8 @@ export interface RuntimeEvents {
 /** A further port of the node, which lives as long as the runtime. */
 export interface Listener {
   close(): void | Promise<void>;
-  /** Called on SIGHUP to read certificate files again. If it throws, the error is logged. */
-  reload?(): void | Promise<void>;
+  /** Called on SIGHUP with the sections as they now stand in node.yaml. If it throws, the error is logged. */
+  reload?(config: Pick<LiveConfig, 'users'>): void | Promise<void>;
 }
 
 export class NodeRuntime {
@@ -123,33 +125,40 @@ export class NodeRuntime {
     this.live.start(addresses);
   }
 
-  async reload(): Promise<void> {
+  /** Returns false if a listener could not apply the change. */
+  async reload(config: Pick<LiveConfig, 'users'>): Promise<boolean> {
+    let isApplied = true;
     for (const listener of this.listeners) {
       try {
-        await listener.reload?.();
+        await listener.reload?.(config);
       } catch (error) {
+        isApplied = false;
         this.log.error({ reason: (error as Error).message }, 'a listener keeps its previous settings');
       }
     }
+    return isApplied;
   }
 
-  /** Refuses new work and waits for the open work. Resolves to the number of requests that were still open at the deadline. */
-  async drain(withinMs: number, signal?: AbortSignal): Promise<number> {
-    this.live.isDraining = true;
+  /** Refuses new work and waits for the open work. Resolves to false if some was still open after `withinMs`, or on abort. */
+  async drain(withinMs: number, signal?: AbortSignal): Promise<boolean> {
+    const { live } = this;
     const endMs = performance.now() + withinMs;
-    while (this.openCount > 0 && performance.now() < endMs && signal?.aborted !== true)
+    live.isDraining = true;
+    this.console.ask(DRAIN, {}, () => true);
+    // The pauses let the core take the command, and the last answers leave the process.
+    let wasDrained = false;
+    while (performance.now() < endMs && signal?.aborted !== true) {
       await sleep(DRAIN_POLL_MS);
-    return this.openCount;
+      if (wasDrained && isDrained(live.driver.node)) return true;
+      wasDrained = isDrained(live.driver.node);
+    }
+    return isDrained(live.driver.node);
   }
 
   async stop(): Promise<void> {
     this.health.close();
     await this.live.stop();
     for (const listener of this.listeners.splice(0)) await listener.close();
-  }
-
-  private get openCount(): number {
-    return (this.user?.openCount ?? 0) + (this.live.driver.node.compute?.jobs.length ?? 0);
   }
 
   private onNoted(envelope: Envelope, wallUs: number): void {

@@ -16,6 +16,7 @@ import {
 } from '../../sim/scenario/fields.ts';
 import { regionPath } from '../../sim/scenario/word-fields.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
+import { usersSchema } from '../node/users-config.ts';
 
 export const PEER_PORT = 7400;
 export const USERS_PORT = 7443;
@@ -116,7 +117,7 @@ export const settingsSchema = mapField('a node', {
     })
     .default({}),
   upstreams: z.unknown().optional(),
-  users: z.looseObject({ port: z.int().default(USERS_PORT) }).optional(),
+  users: usersSchema.optional(),
   metrics: mapField('the listener for metrics and health checks', {
     host: textField('its interface', 'an address such as 127.0.0.1').default('127.0.0.1'),
     port: countField('its port', 0, 65_535).default(METRICS_PORT),

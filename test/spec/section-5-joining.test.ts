@@ -303,6 +303,26 @@ describe('leaving a cluster', () => {
     expect(rig.node('compute-1').affiliation!.leaving!.stage).to.equal(GONE);
   });
 
+  it('R5.1-3: a node that drains for a shutdown finishes its jobs, refuses new ones and stays a member', () => {
+    const rig = france();
+    const isAnnounced = () => rig.node('front').index!.directory.get(rig.peer('compute-1'))!.load!.draining;
+    tell(rig, 'compute-1', kinds.DRAIN, {}, 'mallory');
+    rig.isInferring = false;
+    rig.ask('ann', 'front', 1);
+    rig.advance(2 * SECOND_US);
+    expect(isAnnounced(), 'after the command of a stranger').to.equal(false);
+    tell(rig, 'compute-1', kinds.DRAIN, {});
+    rig.advance(SECOND_US / 10);
+    expect(isAnnounced()).to.equal(true);
+    const late = envelopeOf(kinds.RUN, rig.peer('front'), rig.peer('compute-1'), rig.want(), { n: 9 });
+    expect(refusalIn(rig.deliver(late))).to.match(/NOT_READY: the node is shutting down/);
+    rig.isInferring = true;
+    rig.pump();
+    expect(namesOf(rig.outcomes('ann', 1))).to.deep.equal(['RESPONSE/answer']);
+    rig.advance(30 * SECOND_US);
+    expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);
+  });
+
   it('R5.1-3: a job that does not end holds it up for a bounded time', () => {
     const rig = france();
     rig.isInferring = false;

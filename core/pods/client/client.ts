@@ -1,6 +1,6 @@
 import { KEYS, NOBODY, type Peer } from '../../kernel/peers.ts';
 import { NEVER_US, type Now } from '../../kernel/time.ts';
-import { isDeparting } from '../../membership/affiliation.ts';
+import { whyDraining } from '../../membership/affiliation.ts';
 import type { Envelope, Outbox } from '../../kernel/envelope.ts';
 import * as kinds from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
@@ -58,12 +58,10 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
     return;
   }
   // A departing node still reads pods for its own jobs.
-  const isLeaving = isDeparting(node) && envelope.from !== node.self;
-  if (isLeaving || client.pending.size >= node.config.parameters.maxPodRequests) {
-    const code = isLeaving ? NOT_READY : OVERLOADED;
-    const detail = isLeaving
-      ? 'the node is leaving its cluster'
-      : 'as many requests about pods as it can take are open';
+  const draining = envelope.from === node.self ? null : whyDraining(node);
+  if (draining !== null || client.pending.size >= node.config.parameters.maxPodRequests) {
+    const code = draining === null ? OVERLOADED : NOT_READY;
+    const detail = draining ?? 'as many requests about pods as it can take are open';
     reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
     return;
   }

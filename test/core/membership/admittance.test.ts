@@ -71,6 +71,7 @@ const OPEN: Readonly<Record<string, string>> = {
   'REQUEST/cross': 'bridges, by their peerings; of others it is for members',
   'REQUEST/join': 'a sponsor, by the application; of orders whoever runs the node',
   'REQUEST/leave': 'whoever runs the node gives it',
+  'REQUEST/drain': 'whoever runs the node gives it',
   'REQUEST/pod-override': 'only the operator of the node may send it',
   'ANNOUNCE/pod-override': 'only operators receive it',
   'REQUEST/approve': 'operators alone sign',
