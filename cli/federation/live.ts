@@ -89,6 +89,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       ...(options.journals === undefined
         ? {}
         : { journals: { ...JOURNAL_LIMITS, bytes: options.journals * 1_000_000 } }),
+      onWarning: (problem) => printError(`warning: ${problem}`),
       onLost: (name, reason) => printError(`${name} is down: ${reason}`),
       onBack: (name) => printError(`${name} is back`),
       ...(options.restart === true ? { restartAfterMs: RESTART_MS } : {}),

@@ -211,9 +211,8 @@ class LiveFederation implements Federation {
   }
 
   private get renewable(): Renewable[] {
-    return this.members.map(({ config, id, url, report, spec: { cluster } }) => {
-      const isMember = (report?.view.members ?? null) !== null;
-      return { config, id, url, cluster, isMember };
+    return this.members.map(({ spec: { name }, folder, report }) => {
+      return { name, folder, isMember: (report?.view.members ?? null) !== null };
     });
   }
 

@@ -4,7 +4,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
-import { certify, configureNodes, operatorNames } from '../../sim/base/configure.ts';
+import { configureNodes, operatorNames } from '../../sim/base/configure.ts';
 import { plainConfig } from '../../core/schema/config.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { ModelFile, Provider } from '../devices/accelerator.ts';
@@ -23,6 +23,8 @@ import {
 import { JOURNAL_LIMITS, type JournalLimits } from '../devices/journal-ring.ts';
 import type { ModelLocation } from '../models/archive.ts';
 import type { UpstreamEntry } from '../upstream/config.ts';
+import { ADMISSION_MS, DAY_MS } from './admissions.ts';
+import { keepDocuments } from './kept-documents.ts';
 import { localModelsOf, upstreamsOf } from './model-locations.ts';
 import { HOST } from './ports.ts';
 import { withReserve } from '../devices/reserve.ts';
@@ -45,6 +47,8 @@ export interface LayoutOptions {
   readonly modelFiles?: Readonly<Record<string, string | ModelLocation>>;
   /** OpenAI-compatible servers that compute some models, as `readUpstreamsFile` returns them. */
   readonly upstreams?: readonly UpstreamEntry[];
+  /** Called with each problem that does not prevent the start. */
+  readonly onWarning?: (problem: string) => void;
 }
 
 /** A node that is ready to start. */
@@ -58,9 +62,6 @@ export interface PreparedNode {
 /** The model publisher's key folder, relative to the federation's folder. */
 export const PUBLISHER_FOLDER = join('publishers', '1');
 
-const DAY_MS = 24 * 3_600_000;
-/** Lifetime of an admission certificate. It is renewed while the nodes run. */
-export const ADMISSION_MS = 365 * DAY_MS;
 /** Lifetime of an attestation. It is long because a running node cannot receive a new one. */
 const ATTESTATION_MS = 10 * ADMISSION_MS;
 
@@ -99,7 +100,12 @@ export function layOut(
     ),
   ];
   const ids = new LiveIds(roster);
-  const configs = configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort);
+  const configs = keepDocuments(
+    configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort),
+    { federation: folder, nodes: folders },
+    ids,
+    (i, problem) => options.onWarning?.(`the admission of ${scenario.nodes[i]!.name} is due: ${problem}`),
+  );
   const assigned = upstreamsOf(scenario, options.upstreams);
   return scenario.nodes.map((spec, i): PreparedNode => {
     const upstreams = assigned.get(spec.name) ?? [];
@@ -122,7 +128,7 @@ export function layOut(
   });
 }
 
-/** Builds the node configurations, with attestations and certificates that are valid now by the local clock. */
+/** Builds the configurations of a first start. Their certificates only mark the admitted nodes; `keepDocuments` supplies the real ones. */
 function configureLive(
   scenario: ResolvedScenario,
   ids: LiveIds,
@@ -164,15 +170,6 @@ function configureLive(
     // The launcher supplies the seeds' addresses.
     seeds: config.seeds.map(({ peer }) => ({ peer, address: '' })),
     orderedBy: [...config.orderedBy, ids.peerOf(idOfConsole(ids.idOf(config.manifest.id)))],
-    certificate:
-      config.certificate === null
-        ? null
-        : certify(
-            ids,
-            config.genesis,
-            { subject: config.manifest.id, fromWallUs, untilWallUs: nowUs + ADMISSION_MS * 1_000 },
-            sign,
-          ),
     attestations: config.attestations.map((claimed) => {
       const attestation = { ...claimed, ...attested };
       const key = attestors.get(scenario.nodes[i]!.cluster)!;

@@ -2,27 +2,17 @@
  * Renews the running nodes' admission certificates before they expire, using the operator keys in the federation's
  * folder. Certificates that operators signed by hand must be renewed by hand.
  */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Logger } from 'pino';
-import type { Peer } from '../../core/kernel/peers.ts';
-import type { Join } from '../../core/membership/affiliation-bodies.ts';
-import { JOIN, JOINED } from '../../core/schema/kinds.ts';
-import { certify } from '../../sim/base/configure.ts';
-import { Caller, readFrom } from '../client/caller.ts';
-import { DecisionLog } from '../client/decision-log.ts';
-import { readNodeConfig, type LiveConfig } from '../node/config.ts';
-import { LiveIds, readIdentity, signHash, type Identity } from '../base/identity.ts';
-import { ADMISSION_MS } from './layout.ts';
-
-/** Interval between expiry checks. */
-const CHECK_MS = 24 * 3_600_000;
+import { certificateShape } from '../../core/schema/admission-documents.ts';
+import { LiveIds } from '../base/identity.ts';
+import { toJson } from '../base/json-shape.ts';
+import { callAdmin } from '../host/admin-socket.ts';
+import { readDocuments, writeDocuments } from '../host/documents.ts';
+import { ADMISSION_MS, DAY_MS, readAuthority, signAdmission } from './admissions.ts';
 
 export interface Renewable {
-  readonly config: LiveConfig;
-  readonly id: string;
-  readonly cluster: string;
-  readonly url: string;
+  readonly name: string;
+  readonly folder: string;
   /** Only current members are renewed, so that a node that has left does not rejoin. */
   readonly isMember: boolean;
 }
@@ -31,24 +21,19 @@ export class Renewals {
   private readonly folder: string;
   private readonly log: Logger;
   private readonly timer: NodeJS.Timeout;
-  /** Expiry times by node id. */
-  private readonly untilMs = new Map<string, number>();
 
   constructor(folder: string, log: Logger, nodes: () => readonly Renewable[]) {
     this.folder = folder;
     this.log = log;
-    this.timer = setInterval(() => void this.renew(nodes()), CHECK_MS);
-    this.timer.unref();
+    this.timer = setInterval(() => void this.renew(nodes()), DAY_MS).unref();
   }
 
-  /** Renews the certificates that expire within `withinMs`. Failures are retried at the next check. */
+  /** Renews the certificates that expire within `withinMs`. Failures are retried at the next daily check. */
   async renew(nodes: readonly Renewable[], withinMs = ADMISSION_MS / 2): Promise<void> {
-    for (const node of nodes) {
-      if (!node.isMember || this.leftMs(node) > withinMs) continue;
-      const { name } = node.config;
+    for (const { name, folder, isMember } of nodes) {
       try {
-        this.untilMs.set(node.id, await this.renewOne(node));
-        this.log.info({ node: name }, 'admission renewed');
+        if (isMember && (await this.renewOne(folder, withinMs)))
+          this.log.info({ node: name }, 'admission renewed');
       } catch (error) {
         this.log.error({ node: name, reason: (error as Error).message }, 'cannot renew the admission');
       }
@@ -59,42 +44,20 @@ export class Renewals {
     clearInterval(this.timer);
   }
 
-  private leftMs({ id, config }: Renewable): number {
-    let untilMs = this.untilMs.get(id);
-    if (untilMs === undefined) {
-      const { certificate } = readNodeConfig(config.node, new LiveIds(config.roster));
-      untilMs = certificate === null ? Infinity : certificate.untilWallUs / 1_000;
-      this.untilMs.set(id, untilMs);
-    }
-    return untilMs - Date.now();
-  }
-
-  private async renewOne({ id, cluster, url }: Renewable): Promise<number> {
-    const folder = join(this.folder, 'operators', cluster);
-    const keys = readdirSync(folder).map((name) => readIdentity(join(folder, name)));
-    const caller = await Caller.open(url, readIdentity(join(folder, '1')));
-    try {
-      const { ids } = caller;
-      const told = await readFrom(url, '/v1/decisions');
-      // Decisions may have changed the operators since the genesis.
-      const genesis = new DecisionLog(told, ids, url).authority;
-      const keyOf = (operator: Peer): Identity | undefined =>
-        keys.find((key) => key.id === ids.idOf(operator));
-      const signers = genesis.operators.filter((operator) => keyOf(operator) !== undefined);
-      if (signers.length < genesis.threshold)
-        throw new Error(
-          `renewal needs the keys of ${genesis.threshold} operators, but the folder has ${signers.length}`,
-        );
-      const fromMs = Date.now();
-      const untilMs = fromMs + ADMISSION_MS;
-      const sign = (signer: Peer, hash: string): string => signHash(keyOf(signer)!, hash);
-      const terms = { subject: ids.peerOf(id), fromWallUs: fromMs * 1_000, untilWallUs: untilMs * 1_000 };
-      const certificate = certify(ids, genesis, terms, sign, signers.slice(0, genesis.threshold));
-      const order: Join = { application: null, certificate, seeds: [] };
-      await caller.ask(JOIN, order, JOINED);
-      return untilMs;
-    } finally {
-      caller.close();
-    }
+  private async renewOne(folder: string, withinMs: number): Promise<boolean> {
+    const ids = new LiveIds([]);
+    const documents = readDocuments(folder, ids);
+    const old = documents?.certificate ?? null;
+    if (documents === null || old === null || old.untilWallUs / 1_000 - Date.now() > withinMs) return false;
+    const authority = readAuthority([folder], documents.genesis, ids);
+    const certificate = signAdmission(this.folder, authority, old.subject, ids);
+    await callAdmin(
+      folder,
+      'POST',
+      '/certificate',
+      toJson(certificateShape, certificate, (peer) => ids.idOf(peer)),
+    );
+    writeDocuments(folder, { ...documents, certificate }, ids);
+    return true;
   }
 }
