@@ -1,3 +1,4 @@
+import { apiKeys } from '../api-keys/api-keys.ts';
 import { ledger } from '../economy/ledger/ledger.ts';
 import { settlement } from '../economy/settlement/settlement.ts';
 import { usage } from '../economy/usage/metering.ts';
@@ -14,4 +15,5 @@ export const FEATURES: readonly Feature[] = [
   settlement,
   usage,
   storage,
+  apiKeys,
 ];

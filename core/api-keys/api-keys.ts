@@ -1,0 +1,153 @@
+/**
+ * API keys: bearer tokens with which programs run inference on an owner's account.
+ *
+ * The owner signs a grant that holds the key's limits and the hash of its secret (documents.ts). The key hosts (hosts.ts)
+ * replicate grants, revocations and token counts (replication.ts). A gateway accepts a key only while it holds a lease
+ * from a majority of them (key-status.ts). The secret never enters the core, so journals cannot contain it.
+ *
+ * The ledger's gossip cannot carry keys, because it never tells a node that it is up to date.
+ */
+import type { Feature } from '../feature/feature.ts';
+import type { Envelope } from '../kernel/envelope.ts';
+import { integer, record, text, type Of } from '../kernel/shape.ts';
+import { SECOND_US } from '../kernel/time.ts';
+import { kindOf } from '../schema/kinds.ts';
+import { CONTROL, REQUESTS } from '../schema/message-classes.ts';
+import { findSignedKeyFault, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
+import { majorityOf, otherHostsOf, updateHosts } from './hosts.ts';
+import { mayOwnKeys } from './key-status.ts';
+import {
+  KEYS_PAGE,
+  KEYS_PULL,
+  onKeyStored,
+  onPage,
+  onPull,
+  pageShape,
+  pullShape,
+  runRound,
+} from './replication.ts';
+import {
+  apiKeysShape,
+  entryOfRecord,
+  horizonOfEpoch,
+  keysOf,
+  mergeKey,
+  savedShape,
+  spentAt,
+  type ApiKeys,
+  type KeysStep,
+  type Saved,
+} from './state.ts';
+
+/** Submits a grant or a revocation. The owner repeats it until the reply says that a majority has stored it. */
+export const KEY_SUBMIT = kindOf('REQUEST', 30);
+export const KEY_SUBMITTED = kindOf('ANNOUNCE', 31);
+/** Counts the tokens of an answer. The gateway's HTTP layer sends it in the owner's name. */
+export const KEY_SPEND = kindOf('REQUEST', 31);
+
+export const MAX_KEY_LIFETIME_US = 366 * 24 * 3_600 * SECOND_US;
+/** These limits count revoked keys too, because a revocation must be kept until the key expires. */
+const MAX_KEYS_PER_OWNER = 200;
+const MAX_KEYS = 20_000;
+
+/** `fault` is '' if the document was accepted. `stored` of the `needed` hosts have it on disk. */
+const submittedShape = record({ fault: text(256), stored: integer, needed: integer });
+export type KeySubmitted = Readonly<Of<typeof submittedShape>>;
+const spendShape = record({ id: keyId, tokens: integer });
+export type KeySpend = Readonly<Of<typeof spendShape>>;
+
+export const apiKeys: Feature<ApiKeys, Saved> = {
+  name: 'api-keys',
+  state: apiKeysShape,
+  disk: savedShape,
+  messages: [
+    {
+      ...{ kind: KEY_SUBMIT, operation: 'api-key', direction: 'user → gateway' },
+      ...{ body: signedKeyShape, class: CONTROL, costUs: 200, saidBy: 'users' },
+      on: (step, key: SignedKey, envelope) => step.reply(envelope, KEY_SUBMITTED, submit(step, key)),
+    },
+    {
+      ...{ kind: KEY_SUBMITTED, operation: 'api-key', direction: 'gateway → user' },
+      ...{ body: submittedShape, class: CONTROL, costUs: 10 },
+    },
+    {
+      ...{ kind: KEY_SPEND, operation: 'api-key-spend', direction: 'user → gateway' },
+      ...{ body: spendShape, class: REQUESTS, costUs: 10, saidBy: 'users', on: onSpend },
+    },
+    {
+      ...{ kind: KEYS_PULL, operation: 'api-keys-pull', direction: 'key host → key host' },
+      ...{ body: pullShape, class: CONTROL, costUs: 100, saidBy: 'members', on: onPull },
+    },
+    {
+      ...{ kind: KEYS_PAGE, operation: 'api-keys', direction: 'key host → key host' },
+      ...{ body: pageShape, class: CONTROL, costUs: 200, saidBy: 'members', on: onPage },
+    },
+  ],
+  onRestored(step, id, { key, own }) {
+    const keys = keysOf(step);
+    if (own !== null) Object.assign(keys, own);
+    if (key === null) return;
+    keys.entries.set(id, entryOfRecord(keys, key));
+    keys.newestIssuedWallUs = Math.max(keys.newestIssuedWallUs, key.grant.issuedWallUs);
+  },
+  onReady(step) {
+    const { state: keys, node } = step;
+    if (keys === null) return;
+    // Without its list of hosts, the node would take itself for a majority.
+    if (keys.hosts.length === 0) keys.horizonWallUs = step.now.wallUs;
+    else if (keys.epoch !== node.epoch) keys.horizonWallUs = horizonOfEpoch(node.epoch);
+    keys.epoch = node.epoch;
+    runRound(step, keys);
+  },
+  nextWakeUs: ({ nextRoundUs }) => nextRoundUs,
+  onWake: (step) => runRound(step, step.state!),
+  onKept: onKeyStored,
+};
+
+function submit(step: KeysStep, key: SignedKey): KeySubmitted {
+  const { node } = step;
+  const id = idOfGrant(node.pure, key.grant);
+  const known = step.state?.entries.get(id);
+  const fault =
+    (node.gateway === null || node.membership === null
+      ? 'API keys need a gateway with the swim detector'
+      : null) ??
+    findSignedKeyFault(node.pure, node.config.genesis, key) ??
+    (known === undefined ? findNewKeyFault(step, key) : null);
+  if (fault !== null) return { fault, stored: 0, needed: 0 };
+  const keys = keysOf(step);
+  updateHosts(step, keys);
+  mergeKey(step, id, { grant: key.grant, revocation: key.revocation, spent: [] });
+  const { signedPosition = Infinity } = keys.entries.get(id) ?? {};
+  const holders = otherHostsOf(node, keys).filter(
+    (host) => (keys.links.get(host)?.acknowledged ?? 0) >= signedPosition,
+  );
+  const [stored, needed] = [holders.length + Number(!keys.storing.has(id)), majorityOf(node, keys)];
+  // The other hosts pull in return, which first fetches the document and then acknowledges it.
+  if (stored < needed) runRound(step, keys, true);
+  return { fault: '', stored, needed };
+}
+
+/** These checks depend on the time and on the node, so replication does not repeat them. */
+function findNewKeyFault({ node, now, state }: KeysStep, { grant, revocation }: SignedKey): string | null {
+  if (!mayOwnKeys(node, grant.owner, now.wallUs)) return 'you have no account; ask an operator to open one';
+  if (grant.issuedWallUs > now.wallUs) return "the key is dated after the gateway's time; check the clocks";
+  if (grant.untilWallUs <= now.wallUs) return 'the key has expired';
+  if (grant.untilWallUs - grant.issuedWallUs > MAX_KEY_LIFETIME_US) return 'a key can last at most 366 days';
+  if (revocation === null && grant.issuedWallUs < (state?.horizonWallUs ?? horizonOfEpoch(node.epoch)))
+    return "the key is older than the gateway's data, which is new or restored; check the clocks and create it again";
+  const all = [...(state?.entries.values() ?? [])]
+    .map((entry) => entry.grant)
+    .filter(({ untilWallUs }) => untilWallUs > now.wallUs);
+  if (all.filter(({ owner }) => owner === grant.owner).length >= MAX_KEYS_PER_OWNER)
+    return `an account can have ${MAX_KEYS_PER_OWNER} keys, and each counts until it expires, even if it is revoked`;
+  return all.length >= MAX_KEYS ? `the cluster has reached its limit of ${MAX_KEYS} keys` : null;
+}
+
+function onSpend(step: KeysStep, { id, tokens }: KeySpend, { from }: Envelope): void {
+  const { self, gateway } = step.node;
+  const entry = step.state?.entries.get(id);
+  if (gateway === null || entry?.grant.owner !== from) return;
+  const sum = Math.min(spentAt(entry, self) + tokens, Number.MAX_SAFE_INTEGER);
+  mergeKey(step, id, { grant: entry.grant, revocation: null, spent: [{ gateway: self, tokens: sum }] });
+}

@@ -1,0 +1,50 @@
+/**
+ * The key hosts of a cluster: its gateways, index nodes and pod hosts. Compute nodes are excluded because they come and
+ * go. The member table forgets dead nodes, which would let a partitioned gateway become its own majority. So each host
+ * stores the list, and a host is dropped from it only when it leaves or the operators remove it.
+ */
+import type { Node } from '../feature/node.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { ALIVE, LEFT } from '../membership/member.ts';
+import { membersOf, memberStateOf } from '../membership/members.ts';
+import { hasType } from '../schema/manifest.ts';
+import { isRemoved } from '../trust/genesis.ts';
+import { MAX_KEY_HOSTS, writeOwnRecord, type ApiKeys, type HostList, type KeysStep } from './state.ts';
+
+const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;
+
+export function isKeyHost({ config }: Node): boolean {
+  return HOST_TYPES.some((type) => hasType(config.manifest, type));
+}
+
+/** Returns the other hosts that count towards a majority. */
+export function otherHostsOf(node: Node, { hosts }: ApiKeys): Peer[] {
+  return hosts
+    .filter(
+      ({ host, changes }) => host !== node.self && changes % 2 === 0 && !isRemoved(node.config.genesis, host),
+    )
+    .map(({ host }) => host);
+}
+
+/** Returns how many hosts, including this node, make a majority. */
+export function majorityOf(node: Node, keys: ApiKeys): number {
+  if (keys.hosts.length >= MAX_KEY_HOSTS) return MAX_KEY_HOSTS + 1;
+  return Math.floor((otherHostsOf(node, keys).length + 1) / 2) + 1;
+}
+
+/** Merges the member table and another host's list into this node's list. */
+export function updateHosts(step: KeysStep, keys: ApiKeys, told: HostList = []): void {
+  const { node } = step;
+  const merged = new Map(keys.hosts.map(({ host, changes }) => [host, changes]));
+  for (const { host, changes } of told)
+    if (host >= 0) merged.set(host, Math.max(changes, merged.get(host) ?? 0));
+  for (const host of new Set(HOST_TYPES.flatMap((type) => membersOf(node, type)))) {
+    const changes = merged.get(host) ?? 0;
+    const hasChanged = memberStateOf(node, host) === (changes % 2 === 0 ? LEFT : ALIVE);
+    merged.set(host, Math.min(changes + Number(hasChanged), Number.MAX_SAFE_INTEGER));
+  }
+  const hosts = [...merged].slice(0, MAX_KEY_HOSTS).map(([host, changes]) => ({ host, changes }));
+  if (hosts.every(({ changes }, i) => changes === keys.hosts[i]?.changes)) return;
+  keys.hosts = hosts;
+  writeOwnRecord(step);
+}

@@ -1,0 +1,62 @@
+/** Decides whether a gateway may accept an API key now. */
+import { subscriptionOf } from '../economy/ledger/accounts.ts';
+import type { Node } from '../feature/node.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { SECOND_US, type Now } from '../kernel/time.ts';
+import { isStarted } from '../membership/members.ts';
+import { isOperatorInOffice } from '../trust/authority.ts';
+import { majorityOf, otherHostsOf } from './hosts.ts';
+import type { ApiKeys, Entry, KeyRecord } from './state.ts';
+
+/** The longest time for which a gateway accepts a key after its revocation was confirmed. */
+export const KEY_LEASE_US = 30 * SECOND_US;
+
+/** `unverified` means that the gateway cannot rule out a revocation. */
+export type KeyStatus =
+  | 'active'
+  | 'unknown'
+  | 'revoked'
+  | 'expired'
+  | 'no-account'
+  | 'used-up'
+  | 'unverified';
+
+export function apiKeysIn({ features }: Node): ApiKeys | null {
+  return features['api-keys'] as ApiKeys | null;
+}
+
+export function spentTokensOf({ spent }: KeyRecord): number {
+  return spent.reduce((sum, { tokens }) => sum + tokens, 0);
+}
+
+export function mayOwnKeys(node: Node, owner: Peer, wallUs: number): boolean {
+  return subscriptionOf(node, owner, wallUs) !== null || isOperatorInOffice(node.config, owner);
+}
+
+export function keyStatusOf(node: Node, now: Now, id: string): KeyStatus {
+  const keys = apiKeysIn(node);
+  const entry = keys?.entries.get(id);
+  if (keys === null || entry === undefined) return 'unknown';
+  const { owner, untilWallUs, quotaTokens } = entry.grant;
+  if (entry.revocation !== null) return 'revoked';
+  if (now.wallUs >= untilWallUs) return 'expired';
+  if (!mayOwnKeys(node, owner, now.wallUs)) return 'no-account';
+  if (quotaTokens !== null && spentTokensOf(entry) >= quotaTokens) return 'used-up';
+  return hasLease(node, now, keys, entry) ? 'active' : 'unverified';
+}
+
+/**
+ * Returns true if a majority of key hosts, counting this node, have sent it all their changes within the lease time. A
+ * revocation is confirmed once a majority has stored it. Majorities overlap, so the node then knows every revocation
+ * that was confirmed before the lease began. A host does not count for keys that are older than its horizon.
+ */
+function hasLease(node: Node, now: Now, keys: ApiKeys, { grant: { issuedWallUs } }: Entry): boolean {
+  if (!isStarted(node)) return false;
+  const witnesses = otherHostsOf(node, keys).filter((host) => {
+    const synced = keys.links.get(host)?.synced ?? null;
+    return (
+      synced !== null && now.monoUs < synced.askedUs + KEY_LEASE_US && synced.horizonWallUs <= issuedWallUs
+    );
+  });
+  return witnesses.length + Number(keys.horizonWallUs <= issuedWallUs) >= majorityOf(node, keys);
+}

@@ -1,0 +1,142 @@
+/**
+ * Replication of API keys. Every key host pulls from every other one the changes after a cursor. A pull also
+ * acknowledges what the sender has stored, and a reply that leaves nothing missing renews the sender's lease.
+ */
+import type { Envelope } from '../kernel/envelope.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { flag, integer, list, record, type Of } from '../kernel/shape.ts';
+import { SECOND_US } from '../kernel/time.ts';
+import { isStarted } from '../membership/members.ts';
+import { kindOf } from '../schema/kinds.ts';
+import { findSignedKeyFault, idOfGrant } from './documents.ts';
+import { isKeyHost, otherHostsOf, updateHosts } from './hosts.ts';
+import {
+  entriesAfter,
+  flushKeys,
+  hostListShape,
+  isObsolete,
+  keyRecordShape,
+  keysOf,
+  linkTo,
+  mergeKey,
+  recordOfEntry,
+  writeOwnRecord,
+  type ApiKeys,
+  type KeyRecord,
+  type KeysStep,
+} from './state.ts';
+
+export const KEYS_PULL = kindOf('REPLICATE', 30);
+export const KEYS_PAGE = kindOf('REPLICATE', 31);
+
+const ROUND_US = 5 * SECOND_US;
+const MAX_PAGE = 16;
+
+export const pullShape = record({
+  /** The receiver's boot to which the two cursors refer. If it has restarted since, they count as 0. */
+  boot: integer,
+  received: integer,
+  stored: integer,
+  /** The sender's monotonic time. The reply repeats it, so network delay can only shorten the lease. */
+  askedUs: integer,
+  /** Asks the receiver to pull in return, because the sender has a new key or revocation. */
+  hasNews: flag,
+});
+export type Pull = Readonly<Of<typeof pullShape>>;
+
+export const pageShape = record({
+  boot: integer,
+  /** The page holds the changes after `after`, up to `through`. */
+  after: integer,
+  through: integer,
+  isLast: flag,
+  keys: list(keyRecordShape, MAX_PAGE),
+  askedUs: integer,
+  horizonWallUs: integer,
+  hosts: hostListShape,
+});
+export type Page = Readonly<Of<typeof pageShape>>;
+
+export function runRound(step: KeysStep, keys: ApiKeys, hasNews = false): void {
+  keys.nextRoundUs = step.now.monoUs + ROUND_US;
+  flushKeys(step, keys);
+  if (!isStarted(step.node)) return;
+  updateHosts(step, keys);
+  for (const host of otherHostsOf(step.node, keys)) pull(step, keys, host, hasNews);
+}
+
+function pull(step: KeysStep, keys: ApiKeys, host: Peer, hasNews = false): void {
+  const link = linkTo(keys, host);
+  if (keys.storing.size === 0) link.stored = link.complete;
+  const { boot, received, stored } = link;
+  step.send(KEYS_PULL, host, { boot, received, stored, askedUs: step.now.monoUs, hasNews } satisfies Pull);
+}
+
+export function onPull(step: KeysStep, asked: Pull, envelope: Envelope): void {
+  const { node } = step;
+  if (!isKeyHost(node) || node.membership === null) return;
+  const keys = keysOf(step);
+  updateHosts(step, keys);
+  if (!otherHostsOf(node, keys).includes(envelope.from)) return;
+  const isThisBoot = asked.boot === node.bootCount;
+  linkTo(keys, envelope.from).acknowledged = isThisBoot ? Math.min(asked.stored, keys.position) : 0;
+  const after = isThisBoot ? asked.received : 0;
+  const missing = after >= keys.position ? [] : entriesAfter(keys, after).map(([, entry]) => entry);
+  const isLast = missing.length <= MAX_PAGE;
+  step.reply(envelope, KEYS_PAGE, {
+    ...{
+      boot: node.bootCount,
+      after,
+      through: isLast ? keys.position : missing[MAX_PAGE - 1].position,
+      isLast,
+    },
+    keys: missing.slice(0, MAX_PAGE).map(recordOfEntry),
+    ...{ askedUs: asked.askedUs, horizonWallUs: keys.horizonWallUs, hosts: keys.hosts },
+  } satisfies Page);
+  if (asked.hasNews) pull(step, keys, envelope.from);
+}
+
+export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }: Envelope): void {
+  const { node, now, state: keys } = step;
+  const link = keys?.links.get(from);
+  const isOwnPull = origin === node.self && originBoot === node.bootCount && page.askedUs <= now.monoUs;
+  if (keys === null || link === undefined || !isOwnPull) return;
+  if (page.after > (page.boot === link.boot ? link.received : 0)) return;
+  // A page with a forged key proves nothing about the others.
+  if (!page.keys.every((key) => acceptKey(step, keys, key))) return;
+  if (page.boot !== link.boot) Object.assign(link, { boot: page.boot, received: 0, complete: 0, stored: 0 });
+  const isProgress = page.through > link.received;
+  link.received = Math.max(link.received, page.through);
+  updateHosts(step, keys, page.hosts);
+  if (!page.isLast) return isProgress ? pull(step, keys, from) : undefined;
+  link.complete = Math.max(link.complete, page.through);
+  if (page.askedUs >= (link.synced?.askedUs ?? 0))
+    link.synced = { askedUs: page.askedUs, horizonWallUs: page.horizonWallUs };
+  lowerHorizon(step, keys);
+}
+
+/** Returns false if the key is invalid. */
+function acceptKey(step: KeysStep, keys: ApiKeys, key: KeyRecord): boolean {
+  const { pure, config } = step.node;
+  const id = idOfGrant(pure, key.grant);
+  const known = keys.entries.get(id);
+  const isSignedNews = known === undefined || (known.revocation === null && key.revocation !== null);
+  if (isSignedNews && findSignedKeyFault(pure, config.genesis, key) !== null) return false;
+  if (!isObsolete(step, key.grant.untilWallUs)) mergeKey(step, id, key);
+  return true;
+}
+
+export function onKeyStored({ state }: KeysStep, n: number, isKept: boolean): void {
+  const { storing } = state!;
+  if (isKept) for (const [id, write] of storing) if (write === n) storing.delete(id);
+}
+
+/** A node that has stored everything from all other hosts knows as much as the best of them. */
+function lowerHorizon(step: KeysStep, keys: ApiKeys): void {
+  const synced = otherHostsOf(step.node, keys).map((host) => keys.links.get(host)?.synced ?? null);
+  if (keys.storing.size > 0 || synced.includes(null)) return;
+  const lowest = Math.min(...synced.map((one) => one!.horizonWallUs));
+  if (lowest >= keys.horizonWallUs) return;
+  keys.horizonWallUs = lowest;
+  writeOwnRecord(step);
+}
