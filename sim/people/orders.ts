@@ -10,10 +10,11 @@ import type { Machine } from '../world/machine.ts';
 import { documentsOf, type SignedPeering } from '../base/peerings.ts';
 import type { ResolvedRollout } from '../scenario/resolved.ts';
 import type { ResolvedOrder } from '../scenario/orders/resolved-orders.ts';
+import { KeyOwners } from './key-owners.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 
-/** Retry delay if a pod's owner still has an open request. */
+/** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
 /** Delay after which another operator submits the previous peering version, which is stale by then. */
 const STALE_US = 5_000_000;
@@ -31,11 +32,13 @@ interface Task {
 export class Orders implements Actor {
   /** Number of executed orders, by kind. */
   readonly counts = new Map<string, number>();
+  readonly keyOwners: KeyOwners;
   private readonly world: World;
   private readonly tasks: readonly Task[];
 
   constructor(world: World) {
     this.world = world;
+    this.keyOwners = new KeyOwners(world);
     this.tasks = (world.scenario.orders ?? []).flatMap((order) => this.tasksOf(order));
   }
 
@@ -114,6 +117,12 @@ export class Orders implements Actor {
       case 'revokeAgents':
       case 'askAgents':
         owners.order(cluster, order.kind);
+        return;
+      case 'createApiKey':
+      case 'revokeApiKeys':
+        if (isFirst && order.kind === 'createApiKey') this.keyOwners.create(cluster);
+        else if (isFirst) this.keyOwners.revokeAll(cluster);
+        if (this.keyOwners.submit(cluster)) this.schedule(slot, world.nowUs + BUSY_US);
         return;
       case 'listClusters':
         for (const machine of world.machines)

@@ -80,6 +80,8 @@ const orderFields = {
   askAgents: placesField(
     'Owners in these clusters query the status and first result of their agents.',
   ).optional(),
+  createApiKey: placesField('An operator of each of these clusters creates an API key.').optional(),
+  revokeApiKeys: placesField('The API keys of these clusters are revoked by their owners.').optional(),
   listClusters: placesField(
     'A client asks each of these clusters which clusters it has discovered.',
   ).optional(),

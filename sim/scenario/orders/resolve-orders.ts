@@ -90,7 +90,7 @@ const inClusters = (
   words: readonly string[],
   place: SourcePath,
   { clusters, problems }: OrderContext,
-  kind: 'stopAgents' | 'revokeAgents' | 'askAgents' | 'listClusters',
+  kind: 'stopAgents' | 'revokeAgents' | 'askAgents' | 'listClusters' | 'createApiKey' | 'revokeApiKeys',
 ): Effect[] => [{ kind, clusters: resolvePlaces(words, place, clusters, problems) }];
 
 const ofPods = (
@@ -162,6 +162,8 @@ const RESOLVE: Resolve = {
   revokeAgents: inClusters,
   askAgents: inClusters,
   listClusters: inClusters,
+  createApiKey: inClusters,
+  revokeApiKeys: inClusters,
 };
 
 /** Pairs each cluster of the first side with each of the second, and checks that all have a bridge. */

@@ -45,6 +45,8 @@ export type ResolvedOrder =
       readonly kind: 'stopAgents' | 'revokeAgents' | 'askAgents';
       readonly clusters: readonly string[];
     } & Timed)
+  /** An operator of each of these clusters creates an API key, or revokes all keys. */
+  | ({ readonly kind: 'createApiKey' | 'revokeApiKeys'; readonly clusters: readonly string[] } & Timed)
   /** A client asks each of these clusters for the clusters that it has discovered. */
   | ({ readonly kind: 'listClusters'; readonly clusters: readonly string[] } & Timed);
 

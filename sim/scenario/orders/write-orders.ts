@@ -65,6 +65,8 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   revokeAgents: inClusters,
   askAgents: inClusters,
   listClusters: inClusters,
+  createApiKey: inClusters,
+  revokeApiKeys: inClusters,
 };
 
 /** Converts pod numbers such as `p3` to full names such as `france/pod-3`. */

@@ -251,6 +251,16 @@ const hasAgents = ({ agents = [] }: ResolvedScenario, name: string): boolean =>
 const hasGateway = ({ nodes }: ResolvedScenario, name: string): boolean =>
   nodes.some(({ cluster, types }) => cluster === name && types.includes('gateway'));
 
+/** Creates an API key, and usually revokes it later. */
+const createApiKey: DrawOrder = (scenario, ground) => {
+  const fit = scenario.clusters.map(({ name }) => name).filter((name) => hasGateway(scenario, name));
+  if (fit.length === 0) return null;
+  return fc.tuple(timesOf(ground), someOf(fit, 2)).map(([{ atUs, backUs }, clusters]) => {
+    const order: ResolvedOrder = { kind: 'createApiKey', atUs, clusters };
+    return backUs === null ? [order] : [order, { kind: 'revokeApiKeys', atUs: backUs, clusters }];
+  });
+};
+
 const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   ...{ join, leave, set, peer, unpeer, remove, release, recall, setPolicy, withdrawConsents },
   pull: onModel('pull'),
@@ -264,6 +274,9 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   revokeAgents: inClusters('revokeAgents', hasAgents),
   askAgents: inClusters('askAgents', hasAgents),
   listClusters: inClusters('listClusters', hasGateway),
+  createApiKey,
+  // A revocation needs a key, so `createApiKey` generates it.
+  revokeApiKeys: () => null,
 };
 
 /** Relative frequencies of the orders that involve many steps on many nodes. The default is 1. */
@@ -273,6 +286,7 @@ const WEIGHTS: Readonly<Partial<Record<OrderKind, number>>> = {
   deletePods: 2,
   peer: 2,
   release: 2,
+  createApiKey: 2,
 };
 
 /** Repeats one order in five, at once or within two seconds. */

@@ -1,0 +1,50 @@
+import { keyStatusOf } from '../../../core/api-keys/key-status.ts';
+import { readClock } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { Invariant } from '../invariant.ts';
+
+/** The promised 30 seconds, plus the drift of a monotonic clock. */
+const LIMIT_US = 30_010_000;
+/** Faults that make a disk lose data without the node noticing. */
+const SILENT_LOSSES: readonly string[] = ['lostWrite', 'bitRot', 'tornWrite'];
+
+export class KeyRevocationCheck extends Invariant {
+  readonly name = 'api-key-revocation';
+  readonly tier = 'guarantee';
+  readonly promise =
+    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup';
+  readonly watches = { ticks: true } as const;
+
+  override onTick(world: World): void {
+    const now = { monoUs: 0, wallUs: 0 };
+    for (const { id, cluster, grant, revokedUs } of world.orders.keyOwners.keys) {
+      if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US) continue;
+      const machines = world.machines.filter((machine) => machine.cluster === cluster);
+      if (isBeyondModel(world, machines)) continue;
+      for (const { node, spec, isUp, clock } of machines) {
+        if (!isUp || node.gateway === null) continue;
+        this.checked++;
+        readClock(clock, world.nowUs, now);
+        if (keyStatusOf(node, now, id) === 'active')
+          this.violate(world, `${spec.name} still accepts the revoked API key "${grant.label}"`);
+      }
+    }
+  }
+}
+
+/** The guarantee assumes honest key hosts, disks that keep what they acknowledge, and at most one lost disk. */
+function isBeyondModel({ scenario }: World, machines: readonly Machine[]): boolean {
+  const names = machines.map(({ spec }) => spec.name);
+  const losesSilently = scenario.faults.some(
+    (fault) =>
+      SILENT_LOSSES.includes(fault.kind) &&
+      'nodes' in fault &&
+      fault.nodes.some((name) => names.includes(name)),
+  );
+  return (
+    losesSilently ||
+    machines.some(({ adversary }) => adversary !== null) ||
+    machines.filter(({ diskLostUs }) => diskLostUs >= 0).length > 1
+  );
+}
