@@ -36,6 +36,7 @@ import {
 } from '../terminal/lines.ts';
 import { checkOutput, describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { ADDRESS_PATTERN, gatewaysAt, identityFor } from '../federation/owner.ts';
+import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';
 
@@ -50,7 +51,15 @@ const REFUSED = 1;
 /** EX_TEMPFAIL in sysexits.h. */
 const AGAIN = 75;
 
-const VERBS = { ask, account: showAccount, bill: showBill, receipts: showReceipts };
+const VERBS = {
+  createKey,
+  listKeys,
+  revokeKey,
+  ask,
+  account: showAccount,
+  bill: showBill,
+  receipts: showReceipts,
+};
 export type AccountVerb = keyof typeof VERBS;
 
 /** Returns the exit code. */

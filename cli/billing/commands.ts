@@ -1,6 +1,14 @@
 import { Option, type Command } from 'commander';
 import { operatorAction, withOperatorKey } from '../governance/commands.ts';
-import { FORCE_HELP, gatewaysOption, ownerOption, repeatable, type CliCommand } from '../terminal/command.ts';
+import {
+  FORCE_HELP,
+  gatewaysOption,
+  ownerOption,
+  positiveNumber,
+  repeatable,
+  wholeNumber,
+  type CliCommand,
+} from '../terminal/command.ts';
 import type { AccountVerb } from './account.ts';
 
 const UNDO = 'To correct a mistake, use `watershed ledger reverse`.';
@@ -41,6 +49,43 @@ export function addBillingCommands(program: CliCommand): void {
     .option('--force', FORCE_HELP)
     .examples('receipts --fetch', 'receipts --export receipts.json')
     .action(accountAction('receipts'));
+  addKeyCommands(program);
+}
+
+function addKeyCommands(program: CliCommand): void {
+  const key = program
+    .add(
+      'key',
+      'Manage API keys',
+      'An API key lets a program, such as an OpenAI client, run inference on your account. It can do nothing else.',
+    )
+    .examples('key create laptop', 'key list', 'key revoke laptop');
+  addAccountCommand(key, 'create', 'Create an API key', 'The key is printed once, and is not stored.')
+    .argument('<name>', 'your name for the key')
+    .option(
+      '--region <region>',
+      "region that may compute requests; repeatable (default: the gateway's)",
+      repeatable,
+    )
+    .option('--min-trust <level>', 'lowest trust level that may compute requests', 'community')
+    .option('--quota <tokens>', 'tokens that the key may use in all (default: no limit)', wholeNumber)
+    .option('--rate <requests>', 'requests a minute at each gateway', positiveNumber, 60)
+    .option('--expires <duration>', 'lifetime, at most 366d', '90d')
+    .examples('key create laptop', 'key create demo --region eu --quota 100000 --expires 7d')
+    .action(accountAction('createKey'));
+  addAccountCommand(
+    key,
+    'list',
+    'List your API keys',
+    'The list shows the status, limits and usage of each key.',
+  )
+    .option('--json', 'print JSON')
+    .examples('key list')
+    .action(accountAction('listKeys'));
+  addAccountCommand(key, 'revoke', 'Revoke an API key', 'All gateways refuse the key within 30 seconds.')
+    .argument('<key>', 'name of the key, or the start of its id')
+    .examples('key revoke laptop', 'key revoke 3f9a2c')
+    .action(accountAction('revokeKey'));
 }
 
 export function addAccountCommand(

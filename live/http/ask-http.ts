@@ -1,4 +1,4 @@
-/** `POST /v1/ask`: inference requests, on behalf of their signer or else the gateway's default user. */
+/** `POST /v1/ask`: inference requests, on behalf of their signer, the owner of their API key, or else the gateway's default user. */
 import type { Express, RequestHandler, Response } from 'express';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
@@ -14,6 +14,8 @@ import { isSigned } from '../base/signed-request.ts';
 import { answerToJson } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { disconnectSignal, readOutput, STREAM_HEADERS } from './answers.ts';
+import type { KeyRequests } from './api-key-access.ts';
+import { callerOf } from './guard.ts';
 import type { Client, RequestOutcome, GatewayUser, InferenceRequest } from './gateway-user.ts';
 import {
   describeRefusal,
@@ -47,9 +49,15 @@ const LATE: Pick<RequestOutcome, 'code' | 'answer' | 'refused'> = {
 export function routeAsk(
   app: Express,
   live: LiveNode,
-  gateway: { user: GatewayUser; metrics: Metrics; authenticator: Authenticator; readBody: RequestHandler },
+  gateway: {
+    user: GatewayUser;
+    keys: KeyRequests;
+    metrics: Metrics;
+    authenticator: Authenticator;
+    readBody: RequestHandler;
+  },
 ): void {
-  const { user, metrics, authenticator, readBody } = gateway;
+  const { user, keys, metrics, authenticator, readBody } = gateway;
 
   async function answer(
     response: Response,
@@ -57,7 +65,8 @@ export function routeAsk(
     key: string | null,
     ask: (question: InferenceRequest, client: Client) => Promise<RequestOutcome>,
   ): Promise<void> {
-    const question = readQuestion(body, live.driver.node.config.manifest.region);
+    const regions = callerOf(response.req)?.key?.grant.regions ?? [live.driver.node.config.manifest.region];
+    const question = readQuestion(body, regions);
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
     try {
       const beganMs = beganMsOf(response);
@@ -97,7 +106,10 @@ export function routeAsk(
   app.post('/v1/ask', readBody, async (request, response) => {
     const key = readKey(request, response);
     if (key === undefined) return;
-    await answer(response, request.body, key, (question, client) => user.ask(question, key, client));
+    const apiKey = callerOf(request)?.key;
+    await answer(response, request.body, key, (question, client) =>
+      apiKey === undefined ? user.ask(question, key, client) : keys.ask(apiKey, question, key, client),
+    );
   });
   app.all('/v1/ask', (_request, response) => {
     sendError(response.setHeader('Allow', 'POST'), 405, 'METHOD_NOT_ALLOWED', 'use POST');

@@ -5,12 +5,13 @@
  */
 import { Router, type Request, type RequestHandler, type Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
+import { tokenIn } from '../base/api-token.ts';
 import { findSiteFault } from '../base/host-check.ts';
 import { isSigned } from '../base/signed-request.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { authenticateKey, type ApiKey } from './api-key-access.ts';
 import { SignatureError, type Authenticator } from './authenticator.ts';
-import { sendError } from './http-replies.ts';
-import { ApiError, sendApiError } from './openai/errors.ts';
+import { Denied, sendDenied } from './denied.ts';
 import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
 import { userPortOf } from './user-listener.ts';
@@ -19,19 +20,8 @@ import { userPortOf } from './user-listener.ts';
 export interface Principal {
   readonly peer: Peer;
   readonly roles: readonly Role[];
-}
-
-/** The reason why a request is refused. */
-export class Denied extends Error {
-  override readonly name = 'Denied';
-  readonly status: number;
-  readonly code: string;
-
-  constructor(status: number, code: string, message: string) {
-    super(message);
-    this.status = status;
-    this.code = code;
-  }
+  /** Present if the caller used an API key, whose owner is `peer`. */
+  readonly key?: ApiKey;
 }
 
 const callers = new WeakMap<Request, Principal>();
@@ -59,15 +49,16 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
   return (request, response, next) => {
     const userPort = userPortOf(request);
     const fault = findSiteFault(request, userPort?.site ?? live.site);
-    if (fault !== null) return deny(request, response, new Denied(403, 'OTHER_SITE', fault));
-    if (!isGuarded(live, request)) return next();
+    if (fault !== null) return sendDenied(request, response, new Denied(403, 'OTHER_SITE', fault));
+    // An API key has the same limits on the anonymous listener.
+    if (!isGuarded(live, request) && tokenIn(request.get('Authorization')) === null) return next();
     const rules: RouteRule[] = [];
     matches.set(request, rules);
     const decide = (): void => {
       try {
         if (admit(live, authenticator, rules, request, response)) next();
       } catch (error) {
-        if (error instanceof Denied) deny(request, response, error);
+        if (error instanceof Denied) sendDenied(request, response, error);
         else next(error);
       }
     };
@@ -95,6 +86,8 @@ function admit(
     if (error instanceof Denied && needs.length === 0) return true;
     throw error;
   }
+  // An API key must not reveal what a public route shows only to known callers.
+  if (needs.length === 0 && caller.key !== undefined) return true;
   const unmet = needs.find((allowed) => !caller.roles.some((role) => allowed.includes(role)));
   if (unmet !== undefined) throw new Denied(403, 'NOT_ADMITTED', describeNeed(caller, unmet));
   // The replay check comes last, so that strangers cannot fill its table.
@@ -107,6 +100,11 @@ function admit(
 /** Throws Denied unless the caller has at least one role. */
 function identify(live: LiveNode, authenticator: Authenticator, request: Request): Principal {
   const { node } = live.driver;
+  const token = tokenIn(request.get('Authorization'));
+  if (token !== null) {
+    const key = authenticateKey(live, token);
+    return { peer: key.grant.owner, roles: ['key'], key };
+  }
   if (!isSigned(request.get('Authorization')))
     throw new Denied(
       401,
@@ -142,14 +140,4 @@ function describeNeed({ roles }: Principal, allowed: readonly Role[]): string {
   if (roles.includes('former') && allowed.includes('user'))
     return 'your account has ended; ask an operator to renew it';
   return `this route is only for ${allowed.map((role) => ROLE_NAMES[role]).join(', ')}`;
-}
-
-function deny(request: Request, response: Response, { status, code, message }: Denied): void {
-  const isOpenAi = /^\/openai(\/|$)/i.test(request.path);
-  if (status === 401) response.setHeader('WWW-Authenticate', isOpenAi ? 'Bearer' : 'Watershed');
-  if (!isOpenAi) return sendError(response, status, code, message);
-  sendApiError(
-    response,
-    new ApiError(status, status === 401 ? 'invalid_api_key' : code.toLowerCase(), message),
-  );
 }

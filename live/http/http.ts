@@ -13,6 +13,9 @@ import { effectiveTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { routeAccounts } from './accounts-http.ts';
 import { SignedAgents } from './signed-agents.ts';
 import { routeAgents } from './agents-http.ts';
+import { KeyRequests } from './api-key-access.ts';
+import { Denied, sendDenied } from './denied.ts';
+import { routeKeys } from './keys-http.ts';
 import { Bookkeeper } from './bookkeeper.ts';
 import { routeContents } from './contents-http.ts';
 import { routeDecisions } from './decisions-http.ts';
@@ -44,7 +47,7 @@ const BUSY: Refused = {
   detail: 'this gateway has too many open requests; retry later',
   struck: [],
 };
-const GATEWAY_PATHS = /^\/v1\/(ask|agents|messages|pods|ledger|account|bill|receipts)(\/|$)/;
+const GATEWAY_PATHS = /^\/v1\/(ask|agents|keys|messages|pods|ledger|account|bill|receipts)(\/|$)/;
 const PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
 
 /** Creates the Express app. `user` and `visitors` are null except on a gateway. `onFault` receives internal errors. */
@@ -62,7 +65,8 @@ export function createHttp(
   const metrics = new Metrics(live, user, visitors, open, bookkeeper);
   const authenticator = new Authenticator(live);
   app.use(createGuard(live, authenticator));
-  app.use(OPENAI_PATH, openAiRouter(live, { user, metrics, open, onFault }));
+  const keys = user === null ? null : new KeyRequests(live, user);
+  app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onFault }));
   app.use(
     ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods'],
     open.guard((response) => sendRefused(live, response, OVERLOADED, BUSY, {})),
@@ -81,8 +85,9 @@ export function createHttp(
   routeModels(app, live);
   routeDecisions(app, live);
   routeSettlements(app, live, authenticator);
-  if (user !== null) {
-    routeAsk(app, live, { user, metrics, authenticator, readBody: readJson });
+  if (user !== null && keys !== null) {
+    routeKeys(app, live, user, authenticator);
+    routeAsk(app, live, { user, keys, metrics, authenticator, readBody: readJson });
     routeMessages(app, live, user, readJson);
     routeAccounts(app, live, authenticator, bookkeeper);
   }
@@ -99,7 +104,7 @@ export function createHttp(
     const detail =
       isOfGateways && user === null
         ? 'this node is not a gateway; use the address of a gateway'
-        : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
+        : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/keys, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
     sendError(response, 404, 'NOT_FOUND', detail);
   });
   app.use(handleError(onFault));
@@ -148,7 +153,8 @@ function describeNode(live: LiveNode): unknown {
 
 /** Handles body parser errors. Internal errors go to `onFault`, and their details are hidden from the client. */
 function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
-  return (error: { status?: number; type?: string }, _request, response, next) => {
+  return (error: { status?: number; type?: string }, request, response, next) => {
+    if (error instanceof Denied) return sendDenied(request, response, error);
     const status = error.status ?? 500;
     if (status >= 500) onFault(error);
     if (response.headersSent) return next(error);

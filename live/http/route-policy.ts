@@ -46,6 +46,8 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'put', path: `${POD}/consent`, allow: OWNERS },
   { method: 'put', path: `${POD}/deletion`, allow: OWNERS },
 
+  { method: 'get', path: '/v1/keys', allow: OWNERS },
+  { method: 'post', path: '/v1/keys', allow: OWNERS },
   { method: 'get', path: '/v1/account', allow: OWNERS },
   { method: 'get', path: '/v1/bill', allow: OWNERS },
   { method: 'get', path: '/v1/receipts', allow: OWNERS },

@@ -91,6 +91,13 @@ export class Driver {
     return reason;
   }
 
+  /** Returns the time that a step would see now. */
+  readClocks(): Now {
+    const now = { monoUs: 0, wallUs: 0 };
+    this.clocks.read(now);
+    return now;
+  }
+
   /** Runs a bounded number of steps, so that sockets and timers are served between turns. */
   private takeTurn(): void {
     this.turn = null;

@@ -1,5 +1,6 @@
 /** The OpenAI-compatible API of a gateway. A request is made for the authenticated caller, or else for the gateway's own user. */
 import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
+import type { Grant } from '../../../core/api-keys/documents.ts';
 import { memoryOf } from '../../../core/models/registry.ts';
 import type { Answer } from '../../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
@@ -7,6 +8,8 @@ import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
 import { COMMUNITY } from '../../../core/trust/attestation.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { disconnectSignal, readOutput } from '../answers.ts';
+import type { KeyRequests } from '../api-key-access.ts';
+import { Denied, sendDenied } from '../denied.ts';
 import type { Client, GatewayUser } from '../gateway-user.ts';
 import { callerOf } from '../guard.ts';
 import { nameOf, requestIdOf } from '../http-replies.ts';
@@ -32,12 +35,13 @@ const READERS: Readonly<Record<string, (body: unknown) => ApiRequest>> = {
 export interface OpenAiOptions {
   /** Null unless the node is a gateway. */
   readonly user: GatewayUser | null;
+  readonly keys: KeyRequests | null;
   readonly metrics: Metrics;
   readonly open: OpenRequests;
   readonly onFault: (error: unknown) => void;
 }
 
-export function openAiRouter(live: LiveNode, { user, metrics, open, onFault }: OpenAiOptions): Router {
+export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onFault }: OpenAiOptions): Router {
   const router = Router();
   router.use((_request, _response, next) => {
     if (user === null)
@@ -50,7 +54,8 @@ export function openAiRouter(live: LiveNode, { user, metrics, open, onFault }: O
   const guard = open.guard((response) => sendApiError(response, busy));
   const readJson = jsonReader(BODY_LIMIT);
   for (const [path, read] of Object.entries(READERS))
-    if (user !== null) router.post(path, guard, readJson, serve(live, user, metrics, read));
+    if (user !== null && keys !== null)
+      router.post(path, guard, readJson, serve(live, user, keys, metrics, read));
   router.get(
     '/v1/models',
     (_request, response) => void response.json({ object: 'list', data: listModels(live) }),
@@ -77,13 +82,15 @@ export function openAiRouter(live: LiveNode, { user, metrics, open, onFault }: O
 function serve(
   live: LiveNode,
   user: GatewayUser,
+  keys: KeyRequests,
   metrics: Metrics,
   read: (body: unknown) => ApiRequest,
 ): RequestHandler {
   return async (request, response) => {
     const asked = read(request.body);
     const { model, task, maxTokens, isStreamed } = asked;
-    const terms = readHeaders(request, live.driver.node.config.manifest.region);
+    const caller = callerOf(request);
+    const terms = readHeaders(request, live.driver.node.config.manifest.region, caller?.key?.grant);
     const reply = new ApiResponse(response, asked);
     const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: MAX_DEADLINE_US / 1_000 };
     const client: Client = {
@@ -95,10 +102,11 @@ function serve(
         reply.write(text);
       },
     };
-    const caller = callerOf(request);
     const ending = await (caller === undefined
       ? user.ask(question, null, client)
-      : user.askFor(caller.peer, question, null, client));
+      : caller.key === undefined
+        ? user.askFor(caller.peer, question, null, client)
+        : keys.ask(caller.key, question, null, client));
     metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
     const hasStreamed = response.headersSent;
     const output = readOutput(live, ending, reply.streamed);
@@ -115,13 +123,14 @@ function serve(
   };
 }
 
-/** Without headers, a request stays in the gateway's region and goes only to nodes of `community` trust or better. */
-function readHeaders(request: Request, homeRegion: string): PlacementTerms {
+/** The default terms are those of the API key. Without a key, they are the gateway's region and `community` trust. */
+function readHeaders(request: Request, homeRegion: string, grant?: Grant): PlacementTerms {
   const regions = request
     .get(REGIONS_HEADER)
     ?.split(',')
-    .map((region) => region.trim()) ?? [homeRegion];
-  const trust = request.get(TRUST_HEADER) ?? COMMUNITY;
+    .map((region) => region.trim()) ??
+    grant?.regions ?? [homeRegion];
+  const trust = request.get(TRUST_HEADER) ?? grant?.minTrust ?? COMMUNITY;
   const terms = readPlacementTerms(/^\d$/.test(String(trust)) ? Number(trust) : trust, regions);
   if (typeof terms !== 'string') return terms;
   const header = terms.startsWith('regions') ? REGIONS_HEADER : TRUST_HEADER;
@@ -157,7 +166,8 @@ function listModels({ driver: { node } }: LiveNode): { readonly id: string }[] {
 }
 
 function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
-  return (error: { status?: number; type?: string }, _request, response, next) => {
+  return (error: { status?: number; type?: string }, request, response, next) => {
+    if (error instanceof Denied) return sendDenied(request, response, error);
     const status = error.status ?? 500;
     if (status >= 500) onFault(error);
     // Express then destroys the connection, so the client does not take a partial stream for a complete one.

@@ -1,0 +1,98 @@
+/** Creates, lists and revokes an owner's API keys through a gateway. */
+import { randomUUID } from 'node:crypto';
+import {
+  grantShape,
+  idOfGrant,
+  revocationHash,
+  signedKeyShape,
+  type Grant,
+  type SignedKey,
+} from '../../core/api-keys/documents.ts';
+import type { KeyStatus } from '../../core/api-keys/key-status.ts';
+import { createSecret, formatToken } from '../base/api-token.ts';
+import { LiveIds, signHash, type Identity } from '../base/identity.ts';
+import { fromJson, toJson } from '../base/json-shape.ts';
+import type { KeysResponse } from '../http/keys-http.ts';
+import { GatewayCalls } from './gateway-calls.ts';
+
+const PATIENCE_MS = 10_000;
+
+export interface KeyLimits extends Pick<Grant, 'label' | 'minTrust' | 'quotaTokens' | 'requestsPerMinute'> {
+  /** Null means the gateway's region. */
+  readonly regions: readonly string[] | null;
+  readonly lifetimeUs: number;
+}
+
+export interface ListedKey {
+  readonly id: string;
+  readonly status: KeyStatus;
+  readonly spentTokens: number;
+  readonly grant: Grant;
+}
+
+/** All methods reject with GatewayRefused. */
+export class ApiKeyClient {
+  private readonly ids = new LiveIds([]);
+  private readonly owner: Identity;
+  private readonly calls: GatewayCalls;
+  /** The cluster of the first gateway that answered. Keys belong to one cluster. */
+  private cluster: string | null = null;
+
+  constructor(owner: Identity, gateways: readonly string[]) {
+    this.owner = owner;
+    this.calls = new GatewayCalls(owner, gateways);
+  }
+
+  /** Resolves once the cluster has stored the key. The token cannot be recovered later. */
+  async create({
+    regions,
+    lifetimeUs,
+    ...limits
+  }: KeyLimits): Promise<{ id: string; token: string; grant: Grant }> {
+    const { genesis, region, wallMs } = await this.read();
+    const { secret, secretHash } = createSecret();
+    const issuedWallUs = wallMs * 1_000;
+    const terms = {
+      ...{ genesis, owner: this.ids.peerOf(this.owner.id), secretHash, ...limits },
+      ...{ regions: [...(regions ?? [region])], issuedWallUs, untilWallUs: issuedWallUs + lifetimeUs },
+    };
+    const id = idOfGrant(this.ids, terms);
+    const grant = { ...terms, signature: signHash(this.owner, id) };
+    await this.submit({ grant, revocation: null });
+    return { id, token: formatToken(id, secret), grant };
+  }
+
+  async list(): Promise<ListedKey[]> {
+    const { keys } = await this.read();
+    return keys.map((key) => ({ ...key, grant: fromJson(grantShape, key.grant, this.ids, 'grant') }));
+  }
+
+  /** Resolves once a majority has stored the revocation. Repeating it is harmless. */
+  revoke(grant: Grant): Promise<void> {
+    const hash = revocationHash(this.ids, idOfGrant(this.ids, grant));
+    return this.submit({ grant, revocation: signHash(this.owner, hash) });
+  }
+
+  private async read(): Promise<KeysResponse> {
+    const answer = await this.calls.ask({ method: 'GET', path: '/v1/keys', patienceMs: PATIENCE_MS });
+    const response = JSON.parse(Buffer.from(answer).toString('utf8')) as KeysResponse;
+    this.cluster = response.cluster;
+    return response;
+  }
+
+  private async submit(key: SignedKey): Promise<void> {
+    const body = Buffer.from(JSON.stringify(toJson(signedKeyShape, key, (peer) => this.ids.idOf(peer))));
+    await this.calls.ask({
+      ...{
+        method: 'POST',
+        path: '/v1/keys',
+        key: randomUUID(),
+        body,
+        patienceMs: PATIENCE_MS,
+        waitMs: 4_000,
+      },
+      findFault: ({ cluster }) =>
+        cluster === (this.cluster ?? cluster) ? null : `the key belongs to ${this.cluster}`,
+    });
+  }
+}

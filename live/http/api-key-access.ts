@@ -1,0 +1,123 @@
+/** Authenticates API keys at a gateway, and runs inference requests within their limits. */
+import { KEY_SPEND, type KeySpend } from '../../core/api-keys/api-keys.ts';
+import type { Grant } from '../../core/api-keys/documents.ts';
+import { apiKeysIn, keyStatusOf, type KeyStatus } from '../../core/api-keys/key-status.ts';
+import { Envelope } from '../../core/kernel/envelope.ts';
+import type { Answer } from '../../core/schema/kinds.ts';
+import { isRegionAllowed } from '../../core/schema/regions.ts';
+import { isSecretOf, readToken } from '../base/api-token.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { Denied } from './denied.ts';
+import type { Client, GatewayUser, InferenceRequest, RequestOutcome } from './gateway-user.ts';
+
+export interface ApiKey {
+  readonly id: string;
+  readonly grant: Grant;
+}
+
+const MINUTE_MS = 60_000;
+
+const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParameters<typeof Denied>>> = {
+  unknown: [
+    401,
+    'INVALID_API_KEY',
+    'this API key is not valid here; check that it is complete and for this cluster',
+  ],
+  revoked: [
+    401,
+    'INVALID_API_KEY',
+    'this API key has been revoked; create another with `watershed key create`',
+  ],
+  expired: [401, 'INVALID_API_KEY', 'this API key has expired; create another with `watershed key create`'],
+  'no-account': [403, 'NOT_ADMITTED', 'the account of this API key has ended; ask an operator to renew it'],
+  'used-up': [
+    429,
+    'INSUFFICIENT_QUOTA',
+    'this API key has used up its quota; create another with `watershed key create`',
+  ],
+  unverified: [
+    503,
+    'NOT_READY',
+    'this gateway cannot confirm that the API key is still valid, because it is cut off from its cluster or was restored from a backup; retry, use another gateway or create a new key',
+    1_000,
+  ],
+};
+
+/** Throws Denied unless the key may be used now. Only a caller who has the secret learns why. */
+export function authenticateKey({ driver }: LiveNode, text: string): ApiKey {
+  const token = readToken(text);
+  const grant = token === null ? undefined : apiKeysIn(driver.node)?.entries.get(token.id)?.grant;
+  if (token === null || grant === undefined || !isSecretOf(token.secret, grant.secretHash))
+    throw new Denied(...DENIALS.unknown);
+  requireActive(driver, token.id);
+  return { id: token.id, grant };
+}
+
+function requireActive(driver: LiveNode['driver'], id: string): void {
+  const status = keyStatusOf(driver.node, driver.readClocks(), id);
+  if (status !== 'active') throw new Denied(...DENIALS[status]);
+}
+
+export class KeyRequests {
+  private readonly live: LiveNode;
+  private readonly user: GatewayUser;
+  /** The start times of each key's requests in the last minute. The least recently used key comes first. */
+  private readonly recent = new Map<string, number[]>();
+  /** A retry with an Idempotency-Key gets the same answer object, which must not count twice. */
+  private readonly counted = new WeakSet<Answer>();
+
+  constructor(live: LiveNode, user: GatewayUser) {
+    this.live = live;
+    this.user = user;
+  }
+
+  /** Asks in the name of the key's owner. Rejects with Denied if the request exceeds the key's limits. */
+  async ask(
+    { id, grant }: ApiKey,
+    asked: InferenceRequest,
+    idempotencyKey: string | null,
+    client: Client,
+  ): Promise<RequestOutcome> {
+    // The guard saw only the headers. A client can hold back the body until after a revocation.
+    requireActive(this.live.driver, id);
+    const forbidden = asked.regions.find((region) => !isRegionAllowed(grant.regions, region));
+    if (forbidden !== undefined)
+      throw new Denied(
+        403,
+        'REGION_NOT_ALLOWED',
+        `this API key is limited to ${grant.regions.join(', ')}, which excludes ${forbidden}`,
+      );
+    this.countRequest(id, grant.requestsPerMinute);
+    const question = { ...asked, minTrust: Math.max(asked.minTrust, grant.minTrust) };
+    const scoped = idempotencyKey === null ? null : `${id}\n${idempotencyKey}`;
+    const outcome = await this.user.askFor(grant.owner, question, scoped, client);
+    if (outcome.answer !== null) this.countTokens(id, grant, outcome.answer);
+    return outcome;
+  }
+
+  private countRequest(id: string, perMinute: number): void {
+    const nowMs = performance.now();
+    for (const [idle, times] of this.recent) {
+      if (times.at(-1)! > nowMs - MINUTE_MS) break;
+      this.recent.delete(idle);
+    }
+    const times = this.recent.get(id) ?? [];
+    while (times.length > 0 && times[0]! <= nowMs - MINUTE_MS) times.shift();
+    if (times.length >= perMinute) {
+      const detail = `this API key is limited to ${perMinute} requests a minute; retry later`;
+      throw new Denied(429, 'RATE_LIMIT_EXCEEDED', detail, Math.ceil(times[0]! + MINUTE_MS - nowMs));
+    }
+    times.push(nowMs);
+    this.recent.delete(id);
+    this.recent.set(id, times);
+  }
+
+  private countTokens(id: string, { owner }: Grant, answer: Answer): void {
+    if (this.counted.has(answer)) return;
+    this.counted.add(answer);
+    const { driver } = this.live;
+    const body: KeySpend = { id, tokens: answer.contextTokens + answer.generatedTokens };
+    const header = { kind: KEY_SPEND, from: owner, origin: owner, to: driver.node.self };
+    driver.deliverOwn(Object.assign(new Envelope(), header, { body }));
+  }
+}
