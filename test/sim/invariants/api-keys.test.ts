@@ -7,7 +7,7 @@ const gateways = ['a', 'b', 'c'].map((name) =>
   tinyNode(`france/${name}`, 'france', 'eu/fr', ['gateway', 'index']),
 );
 
-/** Revokes a key while gateway `c` is partitioned. With `keepsLease`, that gateway's lease never ends. */
+/** Revokes a key while gateway `a` is partitioned. With `keepsLease`, that gateway's lease never ends. */
 function run(keepsLease: boolean) {
   const base = tinyScenario();
   const simulation = new Simulation({
@@ -16,7 +16,7 @@ function run(keepsLease: boolean) {
     nodes: gateways,
     peerings: [],
     workloads: [],
-    faults: [{ kind: 'cut', atUs: 18e6, untilUs: 58e6, from: ['france/c'], to: ['france'], bothWays: true }],
+    faults: [{ kind: 'cut', atUs: 18e6, untilUs: 58e6, from: ['france/a'], to: ['france'], bothWays: true }],
     orders: [
       { kind: 'createApiKey', atUs: 8e6, clusters: ['france'] },
       { kind: 'revokeApiKeys', atUs: 19e6, clusters: ['france'] },
@@ -25,7 +25,7 @@ function run(keepsLease: boolean) {
   });
   const { world } = simulation;
   while (!simulation.isDone) {
-    for (const { synced } of apiKeysIn(world.machines[2]!.node)?.links.values() ?? [])
+    for (const { synced } of apiKeysIn(world.machines[0]!.node)?.links.values() ?? [])
       if (keepsLease && synced !== null) synced.askedUs = world.nowUs;
     simulation.advance();
   }
@@ -40,6 +40,6 @@ describe('api-key-revocation', () => {
     const { revokedUs, reasons } = run(false);
     expect(revokedUs).to.be.within(19e6, 27e6);
     expect(reasons).to.equal('');
-    expect(run(true).reasons).to.match(/france\/c still accepts the revoked API key/);
+    expect(run(true).reasons).to.match(/france\/a still accepts the revoked API key/);
   });
 });
