@@ -124,6 +124,10 @@ export class Directory implements Own {
     return this.valid[slot];
   }
 
+  setValid(slot: number, valid: number): void {
+    this.valid[slot] = valid;
+  }
+
   printHighAt(slot: number): number {
     return this.prints[2 * slot];
   }

@@ -124,7 +124,7 @@ export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, enve
   const { directory } = index;
   const bringing = forwardingOf(find.minTrust);
   const refusal =
-    findLookupRefusal(index, now, envelope.from, bringing) ?? findWarmUpRefusal(node, index, now, find);
+    findLookupRefusal(node, index, now, envelope.from, bringing) ?? findWarmUpRefusal(node, index, now, find);
   if (refusal !== null) {
     const retryAfterUs = refusal.code === NOT_READY ? Math.max(1, index.warmAtUs - now.monoUs) : 0;
     reply(node, out, envelope, REFUSED, { ...refusal, retryAfterUs, struck: [] });
@@ -140,6 +140,7 @@ export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, enve
 
 /** Returns a refusal during warm-up, or if the caller's trust level is too low for this kind of request (R8.1-2). */
 function findLookupRefusal(
+  node: Node,
   index: IndexNode,
   now: Now,
   asker: Peer,
@@ -150,7 +151,7 @@ function findLookupRefusal(
   if (mayDo(EXPERIMENTAL, bringing)) return null;
   const slot = directory.slotOf(asker);
   if (slot < 0) return { code: NOT_READY, detail: 'the asker has not announced itself here yet' };
-  if (mayDo(trustAt(index, now, slot), bringing) && !directory.isQuarantinedAt(slot)) return null;
+  if (mayDo(trustAt(node, index, now, slot), bringing) && !directory.isQuarantinedAt(slot)) return null;
   return { code: TRUST_TOO_LOW, detail: 'the asker is trusted with tests only' };
 }
 
@@ -228,18 +229,18 @@ function chooseCandidates(node: Node, index: IndexNode, now: Now, find: Find): C
   const offering = directory.offeringOf(find.model);
   const requiredBytes = memoryOf(node, find.model) ?? 0;
   visitFromRandom(node, offering, (slot) => {
-    if (isEligible(index, now, find, requiredBytes, slot))
-      chosen.push(candidateAt(index, now, slot, find.model, true));
+    if (isEligible(node, index, now, find, requiredBytes, slot))
+      chosen.push(candidateAt(node, index, now, slot, find.model, true));
     else if (others.length < MAX_CANDIDATES) others.push(slot);
     return chosen.length < MAX_CANDIDATES;
   });
   for (const slot of others) {
     if (chosen.length === MAX_CANDIDATES) return chosen;
-    chosen.push(candidateAt(index, now, slot, find.model, true));
+    chosen.push(candidateAt(node, index, now, slot, find.model, true));
   }
   if (chosen.length === MAX_CANDIDATES) return chosen;
   visitFromRandom(node, directory.fittingOf(find.model), (slot) => {
-    chosen.push(candidateAt(index, now, slot, find.model, false));
+    chosen.push(candidateAt(node, index, now, slot, find.model, false));
     return chosen.length < MAX_CANDIDATES;
   });
   return chosen;
@@ -249,7 +250,7 @@ function chooseBridges(node: Node, index: IndexNode, now: Now, bringing: Operati
   const { directory } = index;
   const bridges: Peer[] = [];
   visitFromRandom(node, directory.bridgeSlots(), (slot) => {
-    if (mayDo(trustAt(index, now, slot), bringing)) bridges.push(directory.peerAt(slot));
+    if (mayDo(trustAt(node, index, now, slot), bringing)) bridges.push(directory.peerAt(slot));
     return bridges.length < MAX_BRIDGES;
   });
   return bridges;
@@ -264,6 +265,7 @@ function visitFromRandom(node: Node, slots: RankedSlots, visit: (slot: number) =
 
 /** Returns true if the node would pass the caller's filters, as far as this index node knows. */
 function isEligible(
+  node: Node,
   index: IndexNode,
   now: Now,
   { minTrust, allowedRegions }: Find,
@@ -276,17 +278,24 @@ function isEligible(
   if (load === null || load.room === 0 || load.draining) return false;
   if ((manifest.compute?.gpuMemoryBytes ?? 0) < requiredBytes) return false;
   if (!isRegionAllowed(allowedRegions, manifest.region)) return false;
-  return minTrust <= 1 || trustAt(index, now, slot) >= minTrust;
+  return minTrust <= 1 || trustAt(node, index, now, slot) >= minTrust;
 }
 
-function candidateAt(index: IndexNode, now: Now, slot: number, model: string, isOffered: boolean): Candidate {
+function candidateAt(
+  node: Node,
+  index: IndexNode,
+  now: Now,
+  slot: number,
+  model: string,
+  isOffered: boolean,
+): Candidate {
   const { directory } = index;
   const { manifest } = directory.at(slot);
   const load = directory.loadAt(slot);
   return {
     peer: manifest.id,
     region: manifest.region,
-    trust: trustAt(index, now, slot),
+    trust: trustAt(node, index, now, slot),
     gpuMemoryBytes: manifest.compute?.gpuMemoryBytes ?? 0,
     isOffered,
     isLoaded: load?.loadedModels.includes(model) ?? false,

@@ -9,7 +9,7 @@ import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED } from '../base/refusal
 import { foldValue } from '../kernel/snapshot.ts';
 import { noteLevel, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
-import { effectiveTrust, EXPERIMENTAL, keepMasked, keepValid, ownTrust } from '../trust/attestation.ts';
+import { attestedTrust, EXPERIMENTAL, keepMasked, keepValid, ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/permissions.ts';
 import {
   backingIn,
@@ -33,6 +33,7 @@ import {
 import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
 import { indexNodesOf, isIndexNode, announcementTargets } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';
+import { attestationsInForce, ceilingOf } from '../trust/ruled-levels.ts';
 
 /** Carries vouches and audits (testimony) to the index nodes, and the resulting trust levels back (R8.1-3). */
 
@@ -129,7 +130,10 @@ function filterValidTestimony(
 ): Testimony {
   const { pure, config } = node;
   const valid = keepValid(node, { id: speaker }, attestations);
-  const isRooted = mayDo(attestedLevelOf(valid, now.wallUs).level, 'vouch');
+  const isRooted = mayDo(
+    attestedLevelOf(attestationsInForce(config, speaker, valid), now.wallUs).level,
+    'vouch',
+  );
   return {
     speaker,
     attestations: valid,
@@ -185,7 +189,9 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
   const { directory } = index;
   const { parameters } = node.config;
   const isGuilty = (peer: Peer): boolean => index.evidence.has(peer);
-  const backing = backingIn(book, isGuilty, now.wallUs);
+  const backing = backingIn(book, isGuilty, now.wallUs, (voucher, all) =>
+    attestationsInForce(node.config, voucher, all),
+  );
   const isTelling = now.monoUs >= book.nextTellUs;
   if (isTelling || book.nextTellUs === NEVER_US)
     book.nextTellUs = now.monoUs + Math.floor(parameters.levelUs / 3);
@@ -200,7 +206,11 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
       continue;
     }
     const { manifest, attestations } = directory.at(slot);
-    const attested = keepMasked(attestations, directory.validAt(slot));
+    const attested = attestationsInForce(
+      node.config,
+      subject,
+      keepMasked(attestations, directory.validAt(slot)),
+    );
     const found = standingIn(
       book,
       subject,
@@ -226,15 +236,15 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
 }
 
 /** Returns a listed node's trust level: the lower of its claimed and earned levels (R4-4). */
-export function trustAt(index: IndexNode, now: Now, slot: number): number {
+export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: number): number {
   const { directory, book } = index;
   const { manifest, attestations } = directory.at(slot);
-  const attested = effectiveTrust(now, manifest, attestations, directory.validAt(slot));
+  const attested = attestedTrust(config, now, manifest, attestations, directory.validAt(slot));
   const earned = book === null ? undefined : book.earned.get(manifest.id);
   if (earned === undefined) return attested;
   // An earned level stops counting when it expires, even before it is recomputed.
   if (now.wallUs >= earned.untilWallUs) return Math.min(attested, earned.level);
-  return Math.min(Math.max(1, manifest.claimedTrust), earned.level);
+  return Math.min(Math.max(1, manifest.claimedTrust), earned.level, ceilingOf(config, manifest.id));
 }
 
 /** Records the trust level that an index node reports for this node. The report expires unless it is repeated. */

@@ -1,4 +1,4 @@
-import { integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
+import { added, flag, integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 import { MAX_OPERATORS } from '../schema/admission-documents.ts';
 import { withOperatorTerms } from '../trust/genesis.ts';
 import { withCapabilities } from '../schema/capabilities.ts';
@@ -7,6 +7,7 @@ import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
 import type { Chain } from './log/chain.ts';
 import { CHANGES, type ChangeName } from './rules/changes.ts';
 import { rulesAt } from './rules/rules.ts';
+import { type Peer } from '../kernel/peers.ts';
 
 /** Maximum settings that decisions can have in force at once. */
 const MAX_SETTLED = 1_024;
@@ -33,6 +34,8 @@ export const inForceShape = record({
   ),
   removedNodes: list(peer, MAX_SETTLED),
   untilWallUs: integer,
+  /** The keys that were named or dismissed as attestors and publishers. Null if there are none. */
+  roles: added(list(record({ what: upTo(CHANGES.length - 1), key: peer, isHeld: flag }), MAX_SETTLED)),
 });
 export type InForce = Readonly<Of<typeof inForceShape>>;
 
@@ -52,7 +55,16 @@ export function findInForce(chain: Chain, wallUs: number): InForce {
   const removedNodes = all.flatMap(({ change: { what, subject, value } }) =>
     CHANGES[what] === 'node' && value === 0 ? [subject!] : [],
   );
-  return { settled, terms: termsUntil(chain, wallUs), removedNodes, untilWallUs };
+  const roles = all.flatMap(({ change: { what, subject, value } }) =>
+    ['attestor', 'publisher'].includes(CHANGES[what]) ? [{ what, key: subject!, isHeld: value === 1 }] : [],
+  );
+  return {
+    settled,
+    terms: termsUntil(chain, wallUs),
+    removedNodes,
+    untilWallUs,
+    roles: roles.length === 0 ? null : roles,
+  };
 }
 
 const OF_TERMS: readonly ChangeName[] = ['admit-operator', 'remove-operator', 'threshold'];
@@ -73,7 +85,7 @@ function termsUntil(chain: Chain, wallUs: number): InForce['terms'] {
 
 /** Returns the configuration overrides for these decisions. `sinceWallUs` is the date of the cluster's charter. */
 export function configure(
-  { settled, terms, removedNodes }: InForce,
+  { settled, terms, removedNodes, roles }: InForce,
   { genesis, parameters }: NodeConfig,
   sinceWallUs: number,
 ): Partial<NodeConfig> {
@@ -88,7 +100,13 @@ export function configure(
   // Ignore parameters that only another release knows.
   const values = [...valuesOf('parameter')].filter(([name]) => Object.hasOwn(PARAMETERS, name));
   const tariffs = settled.filter(({ what }) => CHANGES[what] === 'tariff');
+  const keysOf = (role: ChangeName): Map<Peer, boolean> =>
+    new Map(
+      (roles ?? []).flatMap(({ what, key, isHeld }) => (CHANGES[what] === role ? [[key, isHeld]] : [])),
+    );
   const decided = {
+    attestors: keysOf('attestor'),
+    publishers: keysOf('publisher'),
     withheldModels: offOf('export'),
     suspendedClusters: offOf('peering'),
     versions: new Map([...valuesOf('model')].map(([id, value]) => [id, value === 1])),

@@ -61,6 +61,7 @@ import {
   type DocumentBatch,
 } from './documents/gossip.ts';
 import { onConsensusStored, onSigned, runValidator, UNSTORED } from './consensus/validator.ts';
+import { revalidateAttestations } from '../directory/revalidation.ts';
 
 /** Anyone may submit signed documents and get an error for each rejected one, or read all documents in pages. */
 export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
@@ -287,6 +288,7 @@ function resume(step: GovernanceStep): void {
   }
   // Assigning the state recomputes the node's configuration.
   step.state = { ...step.state };
+  revalidateAttestations(node);
   runDueWork(step);
 }
 
@@ -315,6 +317,7 @@ function runDueWorkFor(step: GovernanceStep, state: Governance): void {
       state.nextPassUs = Math.min(state.nextPassUs, now.monoUs);
       gossipDocuments(step, state);
     }
+    revalidateAttestations(step.node);
     expelRemoved(step.node, now, step.out);
   }
   if (state.inForce.untilWallUs < NEVER_US)

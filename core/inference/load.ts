@@ -5,6 +5,7 @@ import type { Node } from './node.ts';
 import { managedModels } from '../models/model-host.ts';
 import { freeBytes } from '../models/loading.ts';
 import type { Compute } from './compute.ts';
+import { approvedPinnedModels } from '../models/approval.ts';
 
 export function loadOf(node: Node, now: Now): Load {
   const { compute, config } = node;
@@ -13,6 +14,7 @@ export function loadOf(node: Node, now: Now): Load {
     (sum, model) => (config.installedModels.includes(model.name) ? sum + model.requiredMemoryBytes : sum),
     0,
   );
+  const pinned = approvedPinnedModels(config);
   const moving = managedModels(node, now);
   return {
     running: compute?.running ?? 0,
@@ -24,8 +26,8 @@ export function loadOf(node: Node, now: Now): Load {
       node.models !== null
         ? freeBytes(node, node.models)
         : Math.max(0, (config.manifest.compute?.gpuMemoryBytes ?? 0) - reserved),
-    installedModels: withManaged(config.installedModels, moving.installed),
-    loadedModels: withManaged(config.installedModels, moving.loaded),
+    installedModels: withManaged(pinned, moving.installed),
+    loadedModels: withManaged(pinned, moving.loaded),
     draining: whyDraining(node) !== null,
   };
 }
@@ -37,6 +39,8 @@ export function isLoadCurrent(node: Node, load: Load): boolean {
   if (compute === null) return true;
   // Managed models can be installed, removed or withdrawn at any time, so always recompute the load.
   if (node.models !== null) return false;
+  const pinned = approvedPinnedModels(node.config);
+  if (pinned !== load.installedModels && pinned.join() !== load.installedModels.join()) return false;
   const { running, serviceUs, jobs } = compute;
   return load.running === running && load.queued === jobs.length - running && load.serviceUs === serviceUs;
 }

@@ -33,6 +33,7 @@ import {
   type Certificate,
 } from '../schema/admission-documents.ts';
 import { replyAddressShape, type ReplyAddress, replyTo } from '../base/reply-address.ts';
+import { isOperatorInOffice } from '../trust/authority.ts';
 
 /** The state of an applicant while it joins a cluster. */
 const joiningShape = record({
@@ -164,7 +165,10 @@ export function hasLeft(node: Node): boolean {
 
 /** Returns true if `from` is authorised to send operator commands to this node. */
 export function mayCommand(node: Node, from: Peer): boolean {
-  return node.config.orderedBy.includes(from);
+  const { config } = node;
+  return (
+    config.orderedBy.includes(from) || (config.obeysOperators === true && isOperatorInOffice(config, from))
+  );
 }
 
 /** The retry delay after a failed disk write. */

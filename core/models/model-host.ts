@@ -35,6 +35,7 @@ import {
   onPullAlarm,
   onPullStored,
 } from './transfer.ts';
+import { approvedPinnedModels, mayServeVersion } from './approval.ts';
 
 /**
  * Model distribution on compute nodes, bridges and gateways. This file dispatches messages and timers.
@@ -191,8 +192,14 @@ export function nextModelsUs(node: Node): number {
 
 /** Returns the version to run for a model: '' for a pinned model, or null if the model is unavailable. */
 export function findVersion(node: Node, model: string, now: Now): string | null {
-  if (node.config.installedModels.includes(model)) return '';
-  return node.models === null ? null : versionFor(node, node.models, model, now);
+  if (node.config.installedModels.includes(model))
+    return approvedPinnedModels(node.config).includes(model) ? '' : null;
+  return node.models === null ? null : approvedVersionFor(node, node.models, model, now);
+}
+
+function approvedVersionFor(node: Node, host: ModelHost, model: string, now: Now): string | null {
+  const id = versionFor(node, host, model, now);
+  return id !== null && mayServeVersion(node.config, model, id) ? id : null;
 }
 
 /** Returns true if the version is loaded. Otherwise it starts loading the version as soon as there is room. */
@@ -235,7 +242,7 @@ export function managedModels(
   const installed: string[] = [];
   const loaded: string[] = [];
   for (const name of keysInOrder(host.currents)) {
-    const id = versionFor(node, host, name, now);
+    const id = approvedVersionFor(node, host, name, now);
     if (id === null) continue;
     installed.push(name);
     if (isLoaded(host, id)) loaded.push(name);

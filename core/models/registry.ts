@@ -30,6 +30,7 @@ import {
 import { entryOf, keysInOrder, stableOf, type ModelHost, type Registry } from './model-state.ts';
 import { storeModels } from './model-store.ts';
 import { send } from '../base/send.ts';
+import { isPublisher } from '../trust/authority.ts';
 
 /**
  * The model registry, a CRDT of signed documents (R7.1-1). Entries are keyed by hash. In a merge, the channel with the
@@ -91,7 +92,7 @@ export function mergeVerdict(node: Node, registry: Registry, verdict: Verdict): 
 }
 
 function isPublished(node: Node, publisher: Peer, hash: string, signature: string): boolean {
-  return node.config.publishers.includes(publisher) && node.pure.verify(publisher, hash, signature);
+  return isPublisher(node.config, publisher) && node.pure.verify(publisher, hash, signature);
 }
 
 /** A full table rejects new keys, but still updates existing ones. */

@@ -40,6 +40,7 @@ import { storeModels } from './model-store.ts';
 import { choosePull, isPullStalled } from './next-pull.ts';
 import { mergeVerdict, spreadVerdict } from './registry.ts';
 import { dueRelays } from './relay.ts';
+import { mayServeVersion } from './approval.ts';
 
 /**
  * Canary rollout and rollback (R7.2-1, R7.2-2).
@@ -164,6 +165,7 @@ export function isUsable(node: Node, host: ModelHost, id: string, now: Now): boo
 
 /** Applies the operators' decisions (R8.2-3). Once they have approved one version of a model, all others need approval too. */
 function isApproved({ config }: Node, host: ModelHost, id: string): boolean {
+  if (!mayServeVersion(config, entryOf(host, id)!.name, id)) return false;
   const versions = config.decided?.versions;
   if (versions === undefined) return true;
   const model = `${entryOf(host, id)!.name}@`;

@@ -14,6 +14,7 @@ import type { AnsweredRequest, Crossed, Ranking } from '../requests/node.ts';
 import type { Priority } from '../schema/priority.ts';
 import type { Node } from './node-state.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
+import { mayCommand } from '../membership/affiliation.ts';
 
 /** The feature that handles each message kind. */
 
@@ -84,7 +85,7 @@ export function receiveForFeature(node: Node, now: Now, out: Outbox, envelope: E
   if (handler === undefined) return false;
   const { feature, message } = handler;
   if (message.on === undefined) return false;
-  if (message.saidBy === 'operators' && !node.given.orderedBy.includes(envelope.from))
+  if (message.saidBy === 'operators' && !mayCommand(node, envelope.from))
     countRefusal(node, REFUSAL_UNADMITTED);
   else message.on(new Step(feature, node, now, out), envelope.body, envelope);
   return true;

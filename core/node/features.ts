@@ -4,6 +4,7 @@ import { settlement } from '../economy/settlement/settlement.ts';
 import { usage } from '../economy/usage/metering.ts';
 import { storage } from '../economy/usage/storage-metering.ts';
 import { governance } from '../governance/governance.ts';
+import { rulings } from '../rulings/rulings.ts';
 import { settings } from '../settings/settings.ts';
 import type { Feature } from './feature.ts';
 
@@ -11,6 +12,7 @@ export const FEATURES: readonly Feature[] = [
   // One feature per line. If two change the same configuration value, the later one wins.
   settings,
   governance,
+  rulings,
   ledger,
   settlement,
   usage,

@@ -11,6 +11,8 @@ import {
   rank,
 } from './feature-steps.ts';
 import { onAbsent, onMemberChanged } from './member-changes.ts';
+import { isReportedDemoted } from '../rulings/bridge-reports.ts';
+import { findAccountFault } from '../economy/usage/storage-quota.ts';
 
 /** The callbacks through which lower layers call higher ones. `createNode` gives them to every node. */
 export const HOOKS: FeatureHooks = {
@@ -23,6 +25,8 @@ export const HOOKS: FeatureHooks = {
   onCrossed,
   onStepDone,
   findExportFault,
+  isReportedDemoted,
+  findAccountFault,
   configInForce,
   ownFeatures,
 };

@@ -4,7 +4,12 @@ import {
   REFUSED,
   TYPES,
   typeOfKind,
+  AGENT,
+  AGENT_STOP,
   AGENTS,
+  POD_KEY,
+  POD_REQUESTS,
+  STEP,
   CROSS,
   FIND,
   FIND_OFFERS,
@@ -16,15 +21,19 @@ import { KINDS } from './protocol.ts';
 import type { Node } from './node-state.ts';
 import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
-import { NOT_ADMITTED, NOT_READY } from '../schema/outcomes.ts';
+import { NOT_ADMITTED, NOT_READY, TRUST_TOO_LOW } from '../schema/outcomes.ts';
 import { certificateOf, hasLeft, isCertificateExpired } from '../membership/affiliation.ts';
 import { LEFT } from '../membership/member.ts';
 import { knownContactsOf, queryUnknownSender } from '../membership/push-pull.ts';
 import { sessionWith } from '../peering/sessions.ts';
+import { ceilingOf } from '../trust/ruled-levels.ts';
+import { mayDo } from '../trust/permissions.ts';
 
 const REQUEST = TYPES.indexOf('REQUEST');
 /** The kinds other than requests whose senders expect a reply. */
 const ASKING: readonly number[] = [FIND, FIND_OFFERS, AGENTS];
+/** The kinds with which a member reads or changes personal data on a user's behalf. */
+const PERSONAL: readonly number[] = [...POD_REQUESTS, POD_KEY, AGENT, AGENT_STOP, AGENTS, STEP];
 /** The retry delay, long enough for a starting node to learn the members. */
 const AGAIN_US = 500_000;
 
@@ -36,6 +45,7 @@ export function rejectsSender(node: Node, now: Now, out: Outbox, envelope: Envel
   const { kind, from } = envelope;
   if (kind === PING && node.membership !== null && node.membership.table.find(from) < 0)
     queryUnknownSender(node, node.membership, now, out, from);
+  if (node.config.ruled !== undefined && rejectsDemoted(node, out, envelope)) return true;
   if (KINDS[kind]?.isForMembers !== true || from === node.self || node.config.detector !== 'swim')
     return false;
   if (node.membership === null) {
@@ -46,6 +56,15 @@ export function rejectsSender(node: Node, now: Now, out: Outbox, envelope: Envel
   if (isFromMember(node, envelope)) return false;
   rejectEnvelope(node, now, out, envelope, REFUSAL_STRANGER);
   if (node.membership.table.find(from) < 0) queryUnknownSender(node, node.membership, now, out, from);
+  return true;
+}
+
+/** Rejects a demoted member's requests for personal data, because a member can name any user as the origin (R8.1-5). */
+function rejectsDemoted(node: Node, out: Outbox, envelope: Envelope): boolean {
+  const { kind, from } = envelope;
+  if (mayDo(ceilingOf(node.config, from), 'process-personal') || !PERSONAL.includes(kind)) return false;
+  const detail = 'the operators have demoted the node that forwarded this request; use another gateway';
+  reply(node, out, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
   return true;
 }
 

@@ -1,8 +1,17 @@
 import type * as peering from '../peering/node.ts';
+import type { Peer } from '../kernel/peers.ts';
+import type { Now } from '../kernel/time.ts';
+import type { MembershipHooks } from '../membership/node.ts';
 import type { PodClient } from './client/state.ts';
 import type { PodHost } from './state.ts';
 
 export interface Node extends peering.Node {
   readonly pods: PodHost | null;
   podClient: PodClient | null;
+  readonly hooks: PodHooks;
+}
+
+export interface PodHooks extends MembershipHooks {
+  /** Explains why an owner may not add this many bytes and pods on this host, or returns null. */
+  findAccountFault(node: Node, now: Now, owner: Peer, bytes: number, pods: number): string | null;
 }

@@ -4,10 +4,18 @@ import type { Now } from '../kernel/time.ts';
 import type { Node } from './node.ts';
 import { isSessionLive, type Sessions, type SessionState } from '../peering/sessions.ts';
 import type { RejectedCandidate } from '../schema/kinds.ts';
-import { REJECTED_EJECTED, REJECTED_REGION, REJECTED_UNREACHABLE } from '../schema/outcomes.ts';
+import {
+  REJECTED_EJECTED,
+  REJECTED_REGION,
+  REJECTED_TRUST,
+  REJECTED_UNREACHABLE,
+} from '../schema/outcomes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { findEjected, type Targets } from './breaker.ts';
+import { ceilingOf } from '../trust/ruled-levels.ts';
+import { forwardingOf, mayDo } from '../trust/permissions.ts';
+import { EXPERIMENTAL } from '../trust/attestation.ts';
 
 /** The chosen remote bridge (or null), and the reasons why other bridges that offer the model were rejected. */
 export interface Crossing {
@@ -37,6 +45,7 @@ export function chooseCrossing(
     if (path.includes(cluster) || tried.includes(peer) || !session.models.includes(spec.model)) continue;
     if (!isRegionAllowed(spec.allowedRegions, region))
       struck.push({ peer, cluster, reason: REJECTED_REGION });
+    else if (!mayForward(node, session, spec)) struck.push({ peer, cluster, reason: REJECTED_TRUST });
     else if (!isSessionLive(node, session, now)) struck.push({ peer, cluster, reason: REJECTED_UNREACHABLE });
     else eligible.push(session);
   }
@@ -49,4 +58,12 @@ export function chooseCrossing(
   const first = eligible[drawBelow(node.random, eligible.length)];
   const second = eligible[drawBelow(node.random, eligible.length)];
   return { session: second.rttUs < first.rttUs ? second : first, struck };
+}
+
+/** A remote bridge that either cluster has demoted gets only test requests (R8.1-5). */
+function mayForward(node: Node, { peer, genesis }: SessionState, { minTrust }: RequestSpec): boolean {
+  const level = node.hooks.isReportedDemoted(node, genesis, peer)
+    ? EXPERIMENTAL
+    : ceilingOf(node.config, peer);
+  return mayDo(level, forwardingOf(minTrust));
 }

@@ -7,6 +7,8 @@ import type { Node } from './node.ts';
 import { integer, list, peer, record, shared, table, upTo, type Of } from '../kernel/shape.ts';
 import type { Search } from './search-state.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
+import { ceilingOf } from '../trust/ruled-levels.ts';
+import { EXPERIMENTAL } from '../trust/attestation.ts';
 
 /** A lookup and its most recent result. */
 const cachedAnswerShape = record({
@@ -62,7 +64,7 @@ export function recordIndexTimeout(node: Node, cache: IndexCache, now: Now, inde
 
 /** Returns the next index node to ask, or NOBODY. One that recently timed out is skipped if a cached result exists. */
 export function nextIndex(node: Node, cache: IndexCache, now: Now, search: Search): Peer {
-  const indexNodes = indexNodesOf(node);
+  const indexNodes = withoutRevoked(node, indexNodesOf(node));
   const mayPassOver = cache.silentUntilUs.size > 0 && findAnswer(node, cache, now, search.want) !== null;
   while (search.indexTries < indexNodes.length) {
     // Start at a different index node for each search, to spread the load.
@@ -72,6 +74,13 @@ export function nextIndex(node: Node, cache: IndexCache, now: Now, search: Searc
     if (!mayPassOver || !isResting) return index;
   }
   return NOBODY;
+}
+
+/** Omits revoked index nodes, which could overstate other nodes' levels, unless no other index node is left. */
+function withoutRevoked({ config }: Node, indexNodes: readonly Peer[]): readonly Peer[] {
+  if (config.ruled === undefined) return indexNodes;
+  const others = indexNodes.filter((index) => ceilingOf(config, index) > EXPERIMENTAL);
+  return others.length > 0 ? others : indexNodes;
 }
 
 /** Returns a fresh enough result for the same lookup, or else for the same model, or null. */

@@ -2,7 +2,7 @@ import type * as inference from '../inference/node.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
-import type { MembershipHooks } from '../membership/node.ts';
+import type { PodHooks } from '../pods/node.ts';
 import type { Outcome } from '../base/request-outcome.ts';
 import type { Priority } from '../schema/priority.ts';
 import type { Answer } from '../schema/request-bodies.ts';
@@ -17,7 +17,7 @@ export interface Node extends inference.Node {
   readonly hooks: RequestHooks;
 }
 
-export interface RequestHooks extends MembershipHooks {
+export interface RequestHooks extends PodHooks {
   /** Returns the priority of a user's request, and any refusal. Null means the default priority. */
   rank(node: Node, now: Now, out: Outbox, request: AnsweredRequest): Ranking | null;
   /** Called when a gateway has an answer. Returning true holds the answer back until `releaseAnswer`. */
@@ -33,6 +33,8 @@ export interface RequestHooks extends MembershipHooks {
     answer: Answer,
     crossed: Crossed,
   ): void;
+  /** Returns true if a peered cluster, given by its genesis hash, has demoted this bridge of its own. */
+  isReportedDemoted(node: Node, cluster: string, bridge: Peer): boolean;
   /** Explains why a peered cluster is not served because of its debt, or returns null. Bridges report it as REJECTED_DEBT. */
   findExportFault(
     node: Node,

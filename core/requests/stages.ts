@@ -50,6 +50,9 @@ import {
 import { chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
+import { ceilingOf } from '../trust/ruled-levels.ts';
+import { forwardingOf, mayDo } from '../trust/permissions.ts';
+import { hasApprovedVersion, needsApproval } from '../models/approval.ts';
 
 /** Advances a search through its stages: this node, its cluster, then peered clusters. Returns null while it waits. */
 export function advance(
@@ -119,13 +122,25 @@ function askOneOf(
 ): boolean {
   const required = memoryOf(node, search.want.model) ?? 0;
   const asker = callerStateOf(node, searcher, search, now);
-  const able = search.plan === null ? candidates : ableFor(search, candidates, asker.cluster);
+  const allowed = applyDecisions(node, search.want.model, candidates);
+  const able = search.plan === null ? allowed : ableFor(search, allowed, asker.cluster);
   const decision = decide(search.want, required, able, asker, node.random);
   reject(search, decision.struck);
   const chosen = chooseOrSpill(node, searcher, search, decision);
   if (chosen === null) return false;
   if (search.plan !== null) return ask(node, searcher, search, now, out, chosen.peer, AGENT, search.plan);
   return ask(node, searcher, search, now, out, chosen.peer, RUN, runOf(search, now));
+}
+
+/** Corrects what an index node or a cached lookup says about candidates, by this node's own rulings and decisions. */
+function applyDecisions(
+  { config }: Node,
+  model: string,
+  candidates: readonly Candidate[],
+): readonly Candidate[] {
+  if (needsApproval(config) && !hasApprovedVersion(config, model)) return [];
+  if (config.ruled === undefined) return candidates;
+  return candidates.map((one) => ({ ...one, trust: Math.min(one.trust, ceilingOf(config, one.peer)) }));
 }
 
 /** Returns false if a candidate has died or left while other candidates were being tried. */
@@ -182,6 +197,7 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
     .filter(
       (peer) => !search.crossed.includes(peer) && isStillMember(node, search, peer, REJECTED_UNREACHABLE),
     )
+    .filter((peer) => mayDo(ceilingOf(node.config, peer), forwardingOf(search.want.minTrust)))
     .map((peer) => ({ peer }));
   if (pool.length === 0) return false;
   const ejected = findEjected(pool, targets, monoUs, parameters);

@@ -51,6 +51,17 @@ interface Decided {
   /** The enabled protocol extensions; see `capabilities.ts`. */
   readonly capabilities: readonly string[];
   readonly tariffs: DecidedTariffs;
+  /** The keys that have been given a role (true) or have lost it (false). */
+  readonly attestors: ReadonlyMap<Peer, boolean>;
+  readonly publishers: ReadonlyMap<Peer, boolean>;
+}
+
+/** The effect of the rulings on one node (R8.1-5). */
+export interface Ruled {
+  /** The highest level that the node may have. */
+  readonly ceiling: number;
+  /** The granted level, in the form of an attestation. Null if no current attestor has ruled. */
+  readonly grant: Attestation | null;
 }
 
 /** The configuration that an operator supplies at boot. It is immutable, so nodes may share parts of it. */
@@ -64,10 +75,12 @@ export interface NodeConfig {
   readonly address: string;
   /** The contacts for joining the cluster, in addition to the members remembered on disk (R5.1-1). */
   readonly seeds: readonly Seed[];
-  /** The keys that may send operator commands, such as join and leave, to this node. */
+  /** The keys of the node's owner, which may send it orders such as join and leave. */
   readonly orderedBy: readonly Peer[];
+  /** True if the operators in office own the node together, as under `watershed live`, and so may send it orders too. */
+  readonly obeysOperators?: boolean;
   readonly attestations: readonly Attestation[];
-  /** The issuers whose attestations this cluster accepts (R4-4). */
+  /** The issuers whose attestations this cluster accepts, besides its operators in office (R4-4). */
   readonly attestors: readonly Peer[];
   /** The node's signed vouches for others, each published once it takes effect, and the audits of this node (R8.1-3). */
   readonly vouches: readonly Vouch[];
@@ -87,7 +100,7 @@ export interface NodeConfig {
   readonly models: readonly KnownModel[];
   /** The pinned models, which are on disk and in memory from the start. The list is sorted. */
   readonly installedModels: readonly string[];
-  /** The trusted model publishers (R7.1-1). If there are none, only the pinned models are available. */
+  /** The model publishers besides the operators in office (R7.1-1). If the list is empty, only the pinned models are available. */
   readonly publishers: readonly Peer[];
   /** The models that this node downloads and keeps at their publishers' stable version. */
   readonly wantedModels: readonly string[];
@@ -106,6 +119,8 @@ export interface NodeConfig {
   readonly hasAtomicJobs?: boolean;
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
+  /** Set by rulings, by subject. Absent until the first ruling. */
+  readonly ruled?: ReadonlyMap<Peer, Ruled>;
 }
 
 /** Copies a configuration into a plain object, because drivers may implement its fields as lazy getters. */
@@ -140,6 +155,7 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     queueLimit,
     parameters,
     ...(config.upstreams === undefined ? {} : { upstreams: config.upstreams }),
+    ...(config.obeysOperators === true ? { obeysOperators: true } : {}),
     ...(config.hasAtomicJobs === true ? { hasAtomicJobs: true } : {}),
   };
 }

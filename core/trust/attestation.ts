@@ -1,9 +1,12 @@
 import type { Now } from '../kernel/time.ts';
 import { name, type Attestation, type Manifest } from '../schema/manifest.ts';
 import { hashDocument, type DocumentEncoder } from '../kernel/document-codec.ts';
-import type { Pure } from '../kernel/peers.ts';
+import type { Peer, Pure } from '../kernel/peers.ts';
 import type { Node } from '../base/node.ts';
 import { integer, peer, record, upTo } from '../kernel/shape.ts';
+import { isAttestor } from './authority.ts';
+import { attestationsInForce, ceilingOf } from './ruled-levels.ts';
+import { type NodeConfig } from '../schema/config.ts';
 
 /** Trust levels (R8.1-1). The default is experimental. */
 export const EXPERIMENTAL = 1;
@@ -56,11 +59,18 @@ export function validMask(
   for (let i = 0; i < attestations.length; i++) {
     const { subject, issuer, signature } = attestations[i];
     if (subject !== id) continue;
-    if (!node.config.attestors.includes(issuer)) continue;
+    if (!isAttestor(node.config, issuer)) continue;
     const hash = hashAttestation(node.pure, attestations[i]);
     if (node.pure.verify(issuer, hash, signature)) mask |= 1 << i;
   }
   return mask;
+}
+
+/** Returns the attestations of a node that have a valid signature, whether or not their issuers are attestors. */
+export function keepSigned({ pure }: Node, id: Peer, attestations: readonly Attestation[]): Attestation[] {
+  return attestations.filter(
+    (one) => one.subject === id && pure.verify(one.issuer, hashAttestation(pure, one), one.signature),
+  );
 }
 
 export function countValid(mask: number): number {
@@ -69,7 +79,7 @@ export function countValid(mask: number): number {
   return count;
 }
 
-const ALL_VALID = 0xff;
+const ALL_VALID = -1;
 
 /** Returns the lower of the claimed level and the highest level currently attested (R4-4). */
 export function effectiveTrust(
@@ -87,10 +97,27 @@ export function effectiveTrust(
   return Math.min(Math.max(manifest.claimedTrust, EXPERIMENTAL), granted);
 }
 
+/** Like `effectiveTrust`, with the ruling on the node applied (R8.1-5). */
+export function attestedTrust(
+  config: NodeConfig,
+  now: Now,
+  manifest: Pick<Manifest, 'id' | 'claimedTrust'>,
+  attestations: readonly Attestation[],
+  validBits: number,
+): number {
+  if (config.ruled === undefined) return effectiveTrust(now, manifest, attestations, validBits);
+  return effectiveTrust(
+    now,
+    manifest,
+    attestationsInForce(config, manifest.id, keepMasked(attestations, validBits)),
+  );
+}
+
 /** Returns this node's own view of its trust level. It does nothing that this level forbids (R8.1-2). */
 export function ownTrust(node: Node, now: Now): number {
-  const { manifest, attestations } = node.config;
+  const { config } = node;
+  const { manifest, attestations } = config;
   const { valid, toldLevel, toldUntilUs } = node.presence;
-  if (now.monoUs < toldUntilUs) return Math.min(Math.max(manifest.claimedTrust, EXPERIMENTAL), toldLevel);
-  return effectiveTrust(now, manifest, attestations, valid);
+  if (now.monoUs >= toldUntilUs) return attestedTrust(config, now, manifest, attestations, valid);
+  return Math.min(Math.max(manifest.claimedTrust, EXPERIMENTAL), toldLevel, ceilingOf(config, manifest.id));
 }

@@ -1,7 +1,33 @@
+/** The keys that govern a cluster, attest trust levels and publish models. All of them follow the decisions (R8.1-4). */
 import type { Peer } from '../kernel/peers.ts';
 import type { NodeConfig } from '../schema/config.ts';
+import { termsOf } from './genesis.ts';
 
 /** Returns true if the key is an operator of the cluster now, according to the decisions that this node knows. */
 export function isOperatorInOffice({ genesis }: Pick<NodeConfig, 'genesis'>, key: Peer): boolean {
   return genesis.operators.includes(key);
+}
+
+export function isAttestor(config: NodeConfig, key: Peer): boolean {
+  return hasRole(config, config.attestors, config.decided?.attestors, key);
+}
+
+export function isPublisher(config: NodeConfig, key: Peer): boolean {
+  return hasRole(config, config.publishers, config.decided?.publishers, key);
+}
+
+/**
+ * Operators in office have every role. For other keys, a decision overrides the configuration. The configuration never
+ * gives a role to a removed operator, because it may have been written before the removal.
+ */
+function hasRole(
+  config: NodeConfig,
+  configured: readonly Peer[],
+  decided: ReadonlyMap<Peer, boolean> | undefined,
+  key: Peer,
+): boolean {
+  if (isOperatorInOffice(config, key)) return true;
+  const named = decided?.get(key);
+  if (named !== undefined) return named;
+  return configured.includes(key) && !termsOf(config.genesis).some((term) => term.operators.includes(key));
 }

@@ -163,15 +163,16 @@ export function standingIn(
   );
 }
 
-/** Returns all vouches, grouped by subject. */
+/** Returns all vouches, grouped by subject. `inForce` applies rulings to a voucher's attestations. */
 export function backingIn(
   { speakers }: StandingLog,
   isGuilty: (peer: Peer) => boolean,
   wallUs: number,
+  inForce = (_: Peer, attestations: readonly Attestation[]): readonly Attestation[] => attestations,
 ): Map<Peer, BackedVouch[]> {
   const backing = new Map<Peer, BackedVouch[]>();
   for (const [voucher, spoken] of speakers) {
-    const { level, untilWallUs, runBy } = attestedLevelOf(spoken.attestations, wallUs);
+    const { level, untilWallUs, runBy } = attestedLevelOf(inForce(voucher, spoken.attestations), wallUs);
     const behind = {
       voucherLevel: level,
       rootUntilWallUs: untilWallUs,

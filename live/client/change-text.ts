@@ -196,6 +196,8 @@ export function describeChange(change: Change, log: DecisionLog): string {
     threshold: () => `${value} of the operators must sign the admission of a node`,
     node: () =>
       `${name || log.callNode(subject!)} ${value === 1 ? 'may be a member again' : 'is no longer a member'}`,
+    attestor: () => `the key ${log.ids.idOf(subject!)} may ${value === 1 ? '' : 'not '}attest trust levels`,
+    publisher: () => `the key ${log.ids.idOf(subject!)} may ${value === 1 ? '' : 'not '}publish models`,
     parameter: () => `${keyOfParameter(name)} is ${formatChangeValue(change)}`,
     track: () => {
       const [track = '', field = ''] = name.split('.');

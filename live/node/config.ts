@@ -82,7 +82,8 @@ const nodeConfigShape = record({
 const upstreamsShape = list(record({ model: name, region: name, mayReceivePods: flag }), MAX_MODELS);
 
 export function writeNodeConfig(config: NodeConfig, ids: Ids): unknown {
-  return toJson(nodeConfigShape as Shape<NodeConfig>, config, (number) => ids.idOf(number));
+  const json = toJson(nodeConfigShape as Shape<NodeConfig>, config, (number) => ids.idOf(number));
+  return config.obeysOperators === true ? { ...(json as object), obeysOperators: true } : json;
 }
 
 /** Throws JsonError with the path of the bad field. */
@@ -90,8 +91,11 @@ export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   const fields = fieldsOf(json, 'node');
   // Configurations from earlier versions lack the newer parameters.
   const parameters = { ...DEFAULT_PARAMETERS, ...fieldsOf(fields['parameters'], 'node.parameters') };
-  const { upstreams, ...others } = fields;
-  const config = fromJson(nodeConfigShape, { ...others, parameters }, ids, 'node');
+  const { upstreams, obeysOperators, ...others } = fields;
+  const config = {
+    ...fromJson(nodeConfigShape, { ...others, parameters }, ids, 'node'),
+    ...(obeysOperators === true ? { obeysOperators } : {}),
+  };
   const detector = DETECTORS.find((one) => one === config.detector);
   if (detector === undefined) throw new JsonError(`node.detector: ${DETECTORS.join(' or ')} is expected`);
   if (upstreams === undefined) return { ...config, detector };

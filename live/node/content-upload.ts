@@ -3,6 +3,7 @@ import { pathOf } from '../net/content-fetch.ts';
 import { idOfPublicKey, type Identity } from '../base/identity.ts';
 import type { LiveNode } from './live-node.ts';
 import { authorize, readAuthorization, textOf, type RequestTerms } from '../base/signed-request.ts';
+import { isPublisher } from '../../core/trust/authority.ts';
 
 /** Validity of an upload signature. A node accepts up to twice this, to allow for clock skew. */
 const UPLOAD_MS = 5 * 60_000;
@@ -21,8 +22,7 @@ export function verifyUpload(live: LiveNode, hash: string, header: string | unde
   if (leftMs < 0 || leftMs > 2 * UPLOAD_MS)
     return 'the signature has expired or is dated in the future; check the clock';
   const publisher = live.ids.find(idOfPublicKey(publicKey));
-  const { publishers } = live.driver.node.config;
-  if (publisher === null || !publishers.includes(publisher))
+  if (publisher === null || !isPublisher(live.driver.node.config, publisher))
     return 'this key is not a model publisher of this node';
   const text = textOf(termsOf(live.identity.id, hash, untilMs));
   return bodyHash === hash && live.ids.verifyRequest(publicKey, text, Buffer.from(signature, 'base64url'))

@@ -169,7 +169,8 @@ function configureLive(
     address: '',
     // The launcher supplies the seeds' addresses.
     seeds: config.seeds.map(({ peer }) => ({ peer, address: '' })),
-    orderedBy: [...config.orderedBy, ids.peerOf(idOfConsole(ids.idOf(config.manifest.id)))],
+    orderedBy: [ids.peerOf(idOfConsole(ids.idOf(config.manifest.id)))],
+    obeysOperators: true,
     attestations: config.attestations.map((claimed) => {
       const attestation = { ...claimed, ...attested };
       const key = attestors.get(scenario.nodes[i]!.cluster)!;

@@ -116,7 +116,7 @@ describe('§8.1 Earned trust', () => {
     const levelAt = (rig: Rig): number => {
       const index = rig.node('front').index!;
       const slot = index.directory.slotOf(rig.peer('compute-1'));
-      return trustAt(index, rig.nowOf(rig.station('front')), slot);
+      return trustAt(rig.node('front'), index, rig.nowOf(rig.station('front')), slot);
     };
     const asked = (rig: Rig, n: number, minTrust: number): string => {
       rig.ask('ann', 'front', n, { minTrust });
@@ -150,7 +150,8 @@ describe('§8.1 Earned trust', () => {
       const rig = new Rig([front, steward('steward', 'north', ...subjects), newcomer]).start();
       const { index } = rig.node('front');
       const slotOf = (): number => index!.directory.slotOf(rig.peer('steward'));
-      const level = (): number => trustAt(index!, rig.nowOf(rig.station('front')), slotOf());
+      const level = (): number =>
+        trustAt(rig.node('front'), index!, rig.nowOf(rig.station('front')), slotOf());
       rig.advance(5 * SECOND_US);
       expect(level(), 'it vouches for too many').to.equal(1);
       rig.crash('steward');
@@ -301,7 +302,7 @@ describe('§8.1 Earned trust', () => {
       const index = rig.node('front').index!;
       const now = rig.nowOf(rig.station('front'));
       const levels = ['steward', ...names].map((name) =>
-        trustAt(index, now, index.directory.slotOf(rig.peer(name))),
+        trustAt(rig.node('front'), index, now, index.directory.slotOf(rig.peer(name))),
       );
       expect(levels).to.deep.equal([1, 1, 1, 1, 1, 1, 1]);
     });
@@ -327,7 +328,7 @@ describe('§8.1 Earned trust', () => {
       const good = { testimony: { ...body.testimony, audits: [sound] }, hopsLeft: 1 };
       rig.deliver(envelopeOf(kinds.TESTIMONY, speaker, self, good));
       const slot = index.directory.slotOf(speaker);
-      expect(trustAt(index, rig.nowOf(rig.station('front')), slot)).to.equal(4);
+      expect(trustAt(rig.node('front'), index, rig.nowOf(rig.station('front')), slot)).to.equal(4);
     });
 
     it('R8.1-3: index nodes come to hold the same documents, also of a voucher that is gone', () => {

@@ -5,6 +5,7 @@ import { termsOf } from '../../trust/genesis.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Account, Remittance, Statement } from './documents.ts';
 import type { SettlementStep } from './state.ts';
+import { isOperatorInOffice } from '../../trust/authority.ts';
 
 /** Access control and signature checks for accounts between clusters. */
 
@@ -20,7 +21,8 @@ function genesisOf(node: Node, cluster: string): Genesis | undefined {
   return cluster === node.bridge!.agreements.own ? node.config.genesis : recordOf(node, cluster)?.genesis;
 }
 
-function isOperatorOf(node: Node, cluster: string, peer: Peer): boolean {
+/** Returns true for a current or former operator. */
+export function isOperatorOf(node: Node, cluster: string, peer: Peer): boolean {
   const genesis = genesisOf(node, cluster);
   return genesis !== undefined && termsOf(genesis).some(({ operators }) => operators.includes(peer));
 }
@@ -34,11 +36,17 @@ export function isParty({ node }: SettlementStep, { left, right }: Account, peer
   return isBridgeOf(node, left, peer) || isBridgeOf(node, right, peer);
 }
 
-/** Returns true if the peer is a bridge or an operator of either cluster. */
+/** Returns true for a current operator. Another cluster's decisions are unknown here, so its founders count. */
+function isInOfficeAt(node: Node, cluster: string, peer: Peer): boolean {
+  const genesis = genesisOf(node, cluster);
+  return genesis !== undefined && isOperatorInOffice({ genesis }, peer);
+}
+
+/** Returns true if the peer is a bridge or a current operator of either cluster. */
 export function mayRead(step: SettlementStep, account: Account, peer: Peer): boolean {
   const { left, right } = account;
   const { node } = step;
-  return isParty(step, account, peer) || isOperatorOf(node, left, peer) || isOperatorOf(node, right, peer);
+  return isParty(step, account, peer) || isInOfficeAt(node, left, peer) || isInOfficeAt(node, right, peer);
 }
 
 /**

@@ -7,8 +7,9 @@ import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Arrears, Remittance } from './documents.ts';
 import { broadcastStatus } from './messages.ts';
-import { findRemittanceFault } from './parties.ts';
+import { isOperatorOf, findRemittanceFault } from './parties.ts';
 import { keyOf, type AccountState, type SettlementStep } from './state.ts';
+import { isOperatorInOffice } from '../../trust/authority.ts';
 
 /** Payments between clusters, and the consequences of not paying (R2-9). */
 
@@ -53,7 +54,13 @@ export function submitRemittance(step: SettlementStep, remittance: Remittance): 
   const { left, right, currency } = remittance;
   const held = step.state?.accounts.get(keyOf({ left, right, currency }));
   if (step.node.bridge === null) return 'this node is no bridge';
-  return held === undefined ? 'this cluster has no such account' : acceptRemittance(step, held, remittance);
+  if (held === undefined) return 'this cluster has no such account';
+  // Bridges still replicate what former operators signed while in office, but accept nothing new from them.
+  const { node } = step;
+  const { operator } = remittance;
+  const isRemoved =
+    isOperatorOf(node, node.bridge!.agreements.own, operator) && !isOperatorInOffice(node.config, operator);
+  return isRemoved ? 'its signer is no longer an operator' : acceptRemittance(step, held, remittance);
 }
 
 /** Recomputes the other cluster's arrears and whether it is limited to lifeline requests. */

@@ -47,6 +47,13 @@ function isControllerFull({ name }: Change, { effects }: Rules): boolean {
 const isSwitch = ({ name, value }: Change): string | null =>
   name !== '' && (value === 0 || value === 1) ? null : 'a name and 1 or 0 are needed';
 
+function findRoleFault({ subject, value }: Change, { seats }: Rules): string | null {
+  if (subject === null || (value !== 0 && value !== 1)) return 'a key and 1 or 0 are needed';
+  return seats.some(({ operator }) => operator === subject)
+    ? 'an operator has this role while in office'
+    : null;
+}
+
 const PROTOCOL = /^[a-z][a-z0-9-]{0,31}$/;
 const IMPLEMENTATION = /^[a-z][a-z0-9-]{0,31} [^ ]{1,64} [^ ]+$/;
 
@@ -63,6 +70,8 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
   },
   node: ({ subject, value }) =>
     subject !== null && (value === 0 || value === 1) ? null : 'a node and 1 or 0 are needed',
+  attestor: findRoleFault,
+  publisher: findRoleFault,
   threshold({ value }, { seats }) {
     const isPossible = value !== null && value >= 1 && value <= seats.length;
     return isPossible ? null : `1 … ${seats.length} operators can admit a node`;

@@ -47,6 +47,9 @@ export const CHANGES = [
   'objection',
   /** Adopts the tariff with hash `name` (R2-8). */
   'tariff',
+  /** Lets the key `subject` attest trust levels or publish models (1), or stops it (0). See trust/authority.ts. */
+  'attestor',
+  'publisher',
 ] as const;
 export type ChangeName = (typeof CHANGES)[number];
 

@@ -68,6 +68,9 @@ export const EMERGENCY_TRACK = 'emergency';
 
 /** Returns true if a track may decide a change. Older charters predate `ready` and `tariff`, so `join` implies them. */
 export function doesDecide({ decides }: Pick<Track, 'decides'>, what: number): boolean {
+  // The tracks that can expel a node also decide who attests and publishes.
+  if (['attestor', 'publisher'].includes(CHANGES[what]) && decides.includes(numberOfChange('node')))
+    return true;
   const isLater = ['ready', 'tariff'].includes(CHANGES[what]);
   return decides.includes(what) || (isLater && decides.includes(numberOfChange('join')));
 }

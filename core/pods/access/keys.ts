@@ -378,7 +378,7 @@ export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n,
   const isGone = entry === undefined || entry.law.policy === null || isDeletedOrExpired(entry, now);
   if (ask.what === KEY_FOR_HOST) {
     if (isGone || wrapped === null) return;
-    const place = placesOfPeerHosts(pods.peerHosts, now).find(({ peer }) => peer === ask.to);
+    const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === ask.to);
     if (place === undefined || !mayHaveKey(place)) return;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) return;
     replyTo(node, out, ask, POD_KEY_COPY, {

@@ -25,7 +25,7 @@ export function candidatesFor(
   { kind, pod }: { readonly kind: number; readonly pod: string },
   body: unknown,
 ): Place[] {
-  const places = placesOfPeerHosts(peerHosts, now).filter(({ peer }) => isAlive(node, peer));
+  const places = placesOfPeerHosts(node, peerHosts, now).filter(({ peer }) => isAlive(node, peer));
   if (node.pods !== null && node.podClient !== null) places.push(ownPlace(node, now));
   const ranked = rankPlaces(node, pod, places);
   if (kind !== POD_WRITE) return ranked;
@@ -42,7 +42,7 @@ export function explainNoHost(
   kind: number,
   body: unknown,
 ): Fault {
-  const known = placesOfPeerHosts(peerHosts, now);
+  const known = placesOfPeerHosts(node, peerHosts, now);
   const unheard = countUnreported(node, peerHosts);
   if (kind !== POD_WRITE || known.length === 0)
     return known.length + unheard === 0

@@ -9,7 +9,7 @@ import type { Node } from '../node.ts';
 import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { EXPERIMENTAL, keepValid, ownTrust } from '../../trust/attestation.ts';
+import { EXPERIMENTAL, keepSigned, ownTrust } from '../../trust/attestation.ts';
 import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
 import {
@@ -220,7 +220,8 @@ export function updatePeerHost(
   peerHost.region = region;
   peerHost.trust = trust;
   // A host sends its attestations only until the caller knows its boot, so they are verified once per boot.
-  if (boot !== peerHost.boot) peerHost.attestations = keepValid(node, { id: envelope.from }, attestations);
+  // Their issuers are checked on each use, because a decision can change the attestors.
+  if (boot !== peerHost.boot) peerHost.attestations = keepSigned(node, envelope.from, attestations);
   peerHost.agreement = agreement;
   peerHost.isLeaving = isLeaving;
   peerHost.isQuarantined = isQuarantined === true ? true : null;

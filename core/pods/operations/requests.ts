@@ -58,7 +58,7 @@ import {
 } from '../../schema/pod-version.ts';
 import { createOperation } from './operations.ts';
 import { continueWhenStored, isAloneWith } from './progress.ts';
-import { findLegalHoldFault, findWriterFault, openPod } from './write-checks.ts';
+import { findLegalHoldFault, findNewPodFault, findWriterFault, openPod } from './write-checks.ts';
 import { replyAddressOf } from '../../base/reply-address.ts';
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
@@ -85,7 +85,7 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
     reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
     return;
   }
-  const refusal = known === null ? findRoomFault(node, pods, entry, version) : null;
+  const refusal = known === null ? findRoomFault(node, pods, now, entry, version) : null;
   if (refusal !== null) {
     refuse(node, out, envelope, refusal);
     return;
@@ -116,7 +116,7 @@ function findWriteFault(
   return null;
 }
 
-function findRoomFault(node: Node, pods: PodHost, entry: PodEntry, version: Version): Fault | null {
+function findRoomFault(node: Node, pods: PodHost, now: Now, entry: PodEntry, version: Version): Fault | null {
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   const next = withVersion(node, entry, version);
   const isOld = next.versions.length > currentVersionsOf(next.versions).length;
@@ -127,6 +127,9 @@ function findRoomFault(node: Node, pods: PodHost, entry: PodEntry, version: Vers
     return fault(NO_ELIGIBLE_NODE, `a pod may have ${MAX_VERSIONS} versions${kept}`);
   if (usedBytes(pods) - bytesOf(entry.wanted) + bytesOf(next) > availableBytes)
     return noRoom('there is no room for so many bytes');
+  const addedBytes = bytesOf(next) - bytesOf(entry.wanted);
+  const unpaid = node.hooks.findAccountFault(node, now, entry.law.policy!.terms.owner, addedBytes, 0);
+  if (unpaid !== null) return noRoom(unpaid);
   if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
     return noRoom('there are too many concurrent versions: read them, and write what is to follow them');
   if (version.context.length >= MAX_VECTOR) return noRoom('too many hosts have taken writes of the pod');
@@ -212,7 +215,8 @@ export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, en
     );
   else {
     const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
-    const entry = learnMetadata(node, pods, now, out, metadata);
+    const isRefused = findNewPodFault(node, pods, now, pod, deletion.owner) !== null;
+    const entry = isRefused ? null : learnMetadata(node, pods, now, out, metadata);
     if (entry !== null) addWitnessed(entry, circle);
     startMetadataUpdate(node, pods, now, out, envelope, metadata, DELETING, time);
   }
@@ -323,9 +327,15 @@ function startMetadataUpdate(
   what: number,
   time: { readonly timeLeftUs: number; readonly notAfterWallUs: number },
 ): void {
-  const entry = learnMetadata(node, pods, now, out, metadata);
+  const unpaid = findNewPodFault(node, pods, now, metadata.pod, envelope.origin);
+  const entry = unpaid === null ? learnMetadata(node, pods, now, out, metadata) : null;
   if (entry === null) {
-    refuse(node, out, envelope, noRoom('it is not signed by the owner, or there is no room for it'));
+    refuse(
+      node,
+      out,
+      envelope,
+      unpaid ?? noRoom('it is not signed by the owner, or there is no room for it'),
+    );
     return;
   }
   const operation = createOperation(pods, now, envelope, what, metadata.pod, time);

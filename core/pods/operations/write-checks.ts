@@ -44,6 +44,12 @@ export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undef
   );
 }
 
+/** Refuses a pod that this host does not know yet if its owner has no account and the shared quota is used up (R2-5). */
+export function findNewPodFault(node: Node, pods: PodHost, now: Now, pod: string, owner: Peer): Fault | null {
+  const unpaid = pods.entries.has(pod) ? null : node.hooks.findAccountFault(node, now, owner, 0, 1);
+  return unpaid === null ? null : noRoom(unpaid);
+}
+
 /** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
 export function openPod(
   node: Node,
@@ -53,6 +59,8 @@ export function openPod(
   pod: string,
   policy: PodPolicy,
 ): PodEntry | Fault {
+  const unpaid = findNewPodFault(node, pods, now, pod, policy.terms.owner);
+  if (unpaid !== null) return unpaid;
   const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
   const entry = learnMetadata(node, pods, now, out, metadata);
   if (entry === null) return noRoom('there is no room for another pod');

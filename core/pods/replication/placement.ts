@@ -9,6 +9,7 @@ import { allowsStorage, isDurablePlace, type PlaceRule } from '../../schema/loca
 import { effectiveTrust, ownTrust } from '../../trust/attestation.ts';
 import { mayDo } from '../../trust/permissions.ts';
 import { holdersRuleOf, type PeerHosts, type PodEntry, type PodHost } from '../state.ts';
+import { attestationsInForce } from '../../trust/ruled-levels.ts';
 
 /** A pod host with the properties that placement depends on. */
 export interface Place {
@@ -44,11 +45,15 @@ export function ownPlace(node: Node, now: Now): Place {
   };
 }
 
-/** Returns the hosts that have reported their region. Attestations cap their claimed trust levels (R4-4). */
-export function placesOfPeerHosts(peerHosts: PeerHosts, now: Now): Place[] {
+/** Returns the hosts that have reported their region. Attestations and rulings cap their claimed trust levels (R4-4). */
+export function placesOfPeerHosts({ config }: Node, peerHosts: PeerHosts, now: Now): Place[] {
   const places: Place[] = [];
   for (const [peer, { region, trust, attestations, agreement, isLeaving }] of peerHosts) {
-    const level = effectiveTrust(now, { claimedTrust: trust }, attestations);
+    const level = effectiveTrust(
+      now,
+      { claimedTrust: trust },
+      attestationsInForce(config, peer, attestations),
+    );
     if (region !== '') places.push({ peer, region, level, seals: agreement !== '', isLeaving });
   }
   return places;
@@ -64,7 +69,7 @@ export function countUnreported(node: Node, peerHosts: PeerHosts): number {
 
 /** Returns this host and all hosts that have reported their region. */
 export function placesOf(node: Node, peerHosts: PeerHosts, now: Now): Place[] {
-  return [ownPlace(node, now), ...placesOfPeerHosts(peerHosts, now)];
+  return [ownPlace(node, now), ...placesOfPeerHosts(node, peerHosts, now)];
 }
 
 /** Returns true if the policy, trust level and encryption support allow a replica there (R6.1-1, R6.1-4, R8.1-2). */

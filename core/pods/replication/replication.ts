@@ -171,7 +171,8 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   }
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   const addedBytes = bytesOf(joined) - bytesOf(entry.wanted);
-  const isRoom = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
+  const fits = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
+  const isRoom = fits && node.hooks.findAccountFault(node, now, policy.terms.owner, addedBytes, 0) === null;
   const task = replyTask(ACK_REPLICA, envelope.from, envelope.originBoot, envelope.n, revision);
   if (!isRoom || !queueTask(entry, task)) {
     const why = isRoom ? 'the disk queue is full' : `no space for ${bytesOf(joined)} bytes`;
@@ -275,7 +276,7 @@ export function onPodKept(
   const toldUs = isSure && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - RESEND_US) : other.toldUs;
   const idleUs = isSure && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
   entry.others.set(envelope.from, { ...other, revision: surely, toldUs, idleUs, keys: [...keys] });
-  const place = placesOfPeerHosts(pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
+  const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
   const byWallUs = waitingUntil(pods, entry);
   if (isSure) {
     if (place !== undefined) pushKeys(node, pods, entry, now, out, [place], byWallUs);

@@ -1,0 +1,36 @@
+import type { Node } from '../../feature/node.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import { bytesOf } from '../../pods/state.ts';
+import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
+
+/**
+ * Explains why an owner may not add this many bytes and pods on this host, or returns null. While a tariff is in force,
+ * all owners without an account share a fraction of the host's space and of its pod count, because keys cost nothing
+ * (R2-5). A pod may always shrink.
+ */
+export function findAccountFault(
+  node: Node,
+  now: Now,
+  owner: Peer,
+  bytes: number,
+  pods: number,
+): string | null {
+  const hasAccount = (peer: Peer): boolean => subscriptionOf(node, peer, now.wallUs) !== null;
+  if ((bytes <= 0 && pods === 0) || tariffAt(node, now.wallUs) === null || hasAccount(owner)) return null;
+  let [usedBytes, usedPods] = [bytes, pods];
+  for (const { law, copy, wanted } of node.pods!.entries.values()) {
+    // A deleted pod leaves a tombstone, which counts against `maxPods` too.
+    if (hasAccount(law.policy?.terms.owner ?? law.deletion!.owner)) continue;
+    usedBytes += Math.max(bytesOf(copy), bytesOf(wanted));
+    usedPods++;
+  }
+  const { manifest, parameters } = node.config;
+  const shareOf = (all: number): number => Math.floor((all * parameters.strangerStoragePpm) / 1_000_000);
+  const isFull =
+    (bytes > 0 && usedBytes > shareOf(manifest.podStorage!.availableBytes)) ||
+    (pods > 0 && usedPods > shareOf(parameters.maxPods));
+  return isFull
+    ? 'the storage that users without an account share is full; ask an operator for an account'
+    : null;
+}

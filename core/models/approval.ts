@@ -1,0 +1,31 @@
+/** Applies the operators' decisions about models (R8.2-3, R8.2-11). */
+import type { NodeConfig } from '../schema/config.ts';
+
+/** The version name of a pinned model, whether it is installed locally or served by an upstream server. */
+export const LOCAL_VERSION = 'local';
+
+/** Returns true if every model needs a decision before it may run. */
+export function needsApproval({ parameters }: NodeConfig): boolean {
+  return parameters.modelApproval > 0;
+}
+
+/** Returns true if the operators have approved any version of a model. */
+export function hasApprovedVersion({ decided }: NodeConfig, model: string): boolean {
+  for (const [version, mayRun] of decided?.versions ?? [])
+    if (mayRun && version.startsWith(`${model}@`)) return true;
+  return false;
+}
+
+/** Returns false if a published version must not serve requests, even on a node that has no other. */
+export function mayServeVersion(config: NodeConfig, model: string, id: string): boolean {
+  return !needsApproval(config) || config.decided?.versions.get(`${model}@sha256:${id}`) === true;
+}
+
+/** Returns the pinned models that may run. They have no signed hash, so they are approved by name. */
+export function approvedPinnedModels(config: NodeConfig): readonly string[] {
+  const { installedModels, decided } = config;
+  if (decided === undefined && !needsApproval(config)) return installedModels;
+  return installedModels.filter(
+    (model) => decided?.versions.get(`${model}@${LOCAL_VERSION}`) ?? !needsApproval(config),
+  );
+}

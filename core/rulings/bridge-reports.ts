@@ -1,0 +1,45 @@
+/**
+ * Tells peered clusters which bridges have been demoted. A peered cluster does not follow this cluster's decisions, so
+ * it cannot verify a ruling. It avoids a bridge while any bridge of the same cluster reports it as demoted.
+ */
+import type { Node } from '../feature/node.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { recordOf } from '../peering/cluster-directory.ts';
+import { isSessionLive, sessionWith } from '../peering/sessions.ts';
+import { kindOf } from '../schema/kinds.ts';
+import { mayDo } from '../trust/permissions.ts';
+import { ceilingOf } from '../trust/ruled-levels.ts';
+import { NO_RECORD, updateRulings, type BridgeReport, type Rulings, type RulingsStep } from './state.ts';
+
+export const DEMOTED_BRIDGES = kindOf('ANNOUNCE', 13);
+
+/** Sends this bridge's report to every peered bridge, if any of the cluster's bridges has a ruling. */
+export function reportBridges({ node, now, send }: RulingsStep): void {
+  const { bridge, config } = node;
+  if (bridge === null) return;
+  const own = recordOf(bridge.directory, bridge.agreements.own)?.bridges.map(({ peer }) => peer) ?? [];
+  if (!own.some((peer) => config.ruled?.has(peer))) return;
+  const demoted = own.filter((peer) => !mayDo(ceilingOf(config, peer), 'bring-request'));
+  for (const session of bridge.sessions.sessions)
+    if (isSessionLive(node, session, now))
+      send(DEMOTED_BRIDGES, session.peer, { wallUs: now.wallUs, demoted });
+}
+
+export function onBridgeReport(step: RulingsStep, reporter: Peer, report: BridgeReport): void {
+  const { bridge, pure } = step.node;
+  if (bridge === null || sessionWith(bridge.sessions, reporter) === null) return;
+  const known = step.state?.reports.get(reporter);
+  if (known !== undefined && known.wallUs >= report.wallUs) return;
+  updateRulings(step, ({ reports }) => reports.set(reporter, report));
+  if ((known?.demoted ?? []).join() !== report.demoted.join())
+    step.keep(`report/${pure.idOf(reporter)}`, { ...NO_RECORD, report: { reporter, report } });
+}
+
+/** Returns true if a bridge that is still in the cluster's record has reported this one as demoted. */
+export function isReportedDemoted({ features, bridge }: Node, cluster: string, peer: Peer): boolean {
+  const reports = (features['rulings'] as Rulings | null)?.reports;
+  if (reports === undefined || reports.size === 0) return false;
+  return bridge!.sessions.sessions.some(
+    (session) => session.genesis === cluster && reports.get(session.peer)?.demoted.includes(peer) === true,
+  );
+}

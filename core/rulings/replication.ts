@@ -1,0 +1,104 @@
+/** Replicates rulings among all members: new ones are pushed at once, and anti-entropy repairs what was missed. */
+import type { Node } from '../feature/node.ts';
+import { nameSetOf } from '../kernel/name-set.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { flag, integer, list, record, shared, type Of } from '../kernel/shape.ts';
+import { kindOf } from '../schema/kinds.ts';
+import { isAttestor } from '../trust/authority.ts';
+import { findRulingFault, hashRuling, outranks, rulingShape, type Ruling } from './ruling.ts';
+import {
+  MAX_ISSUERS,
+  MAX_RULED,
+  NO_RECORD,
+  putRuling,
+  updateRulings,
+  type Rulings,
+  type RulingsStep,
+} from './state.ts';
+
+export const RULINGS_GOSSIP = kindOf('REPLICATE', 12);
+export const RULINGS_SYNC = kindOf('REPLICATE', 13);
+
+const MAX_PER_MESSAGE = 32;
+export const gossipShape = record({
+  rulings: list(shared(rulingShape), MAX_PER_MESSAGE),
+  /** True if the receiver should forward the rulings that are new to it. */
+  isNews: flag,
+});
+export type Gossip = Readonly<Of<typeof gossipShape>>;
+/** A checksum of the sender's rulings. On a mismatch, the receiver sends all of its own. */
+export const syncShape = record({ sum: integer, isReply: flag });
+export type Sync = Readonly<Of<typeof syncShape>>;
+
+/** Returns the rulings of current attestors in a deterministic order. Other nodes would reject the rest. */
+export function currentRulings({ config, features }: Pick<Node, 'config' | 'features'>): Ruling[] {
+  const all = [...((features['rulings'] as Rulings | null)?.rulings.values() ?? [])].flat();
+  return all
+    .filter(({ issuer }) => isAttestor(config, issuer))
+    .sort((left, right) => (left.signature < right.signature ? -1 : 1));
+}
+
+/** Returns the stored ruling of the same issuer on the same node. */
+export function storedVersionOf({ state }: RulingsStep, { subject, issuer }: Ruling): Ruling | undefined {
+  return state?.rulings.get(subject)?.find((one) => one.issuer === issuer);
+}
+
+/** Returns the reason why a ruling cannot be stored, or null. */
+export function findMergeFault(step: RulingsStep, ruling: Ruling): string | null {
+  const { pure, config } = step.node;
+  const known = storedVersionOf(step, ruling);
+  if (known !== undefined && outranks(known, ruling))
+    return 'its signer has made a later ruling on this node';
+  const fault = findRulingFault(pure, config, step.now.wallUs, ruling);
+  if (fault !== null || known !== undefined || step.state === null) return fault;
+  const { rulings } = step.state;
+  const count = [...rulings.values()].filter((all) => all.some((one) => one.issuer === ruling.issuer)).length;
+  const isFull = count >= MAX_RULED || (rulings.get(ruling.subject)?.length ?? 0) >= MAX_ISSUERS;
+  return isFull ? `one key may rule on at most ${MAX_RULED} nodes` : null;
+}
+
+/** Applies a valid ruling at once, and returns the id of its write. */
+export function storeRuling(step: RulingsStep, ruling: Ruling): number {
+  const { pure } = step.node;
+  updateRulings(step, (state) => putRuling(state, ruling));
+  return step.keep(pure.idOf(ruling.subject) + pure.idOf(ruling.issuer).slice(0, 32), {
+    ...NO_RECORD,
+    ruling,
+  });
+}
+
+/** Merges received rulings. Returns true if any was new. */
+export function onGossip(step: RulingsStep, { rulings, isNews }: Gossip): boolean {
+  const learnt = rulings.filter((ruling) => {
+    const isKnown = storedVersionOf(step, ruling)?.signature === ruling.signature;
+    if (isKnown || findMergeFault(step, ruling) !== null) return false;
+    storeRuling(step, ruling);
+    return true;
+  });
+  if (isNews && learnt.length > 0) pushRulings(step, learnt, step.node.config.parameters.gossipNodes);
+  return learnt.length > 0;
+}
+
+export function pushRulings(step: RulingsStep, rulings: readonly Ruling[], members: number): void {
+  for (const to of step.drawMembers(members)) step.send(RULINGS_GOSSIP, to, { rulings, isNews: true });
+}
+
+export function startSync(step: RulingsStep): void {
+  const rulings = currentRulings(step.node);
+  if (rulings.length === 0) return;
+  for (const to of step.drawMembers(1))
+    step.send(RULINGS_SYNC, to, { sum: sumOf(step, rulings), isReply: false });
+}
+
+export function onSync(step: RulingsStep, from: Peer, { sum, isReply }: Sync): void {
+  const all = currentRulings(step.node);
+  const own = sumOf(step, all);
+  if (own === sum) return;
+  for (let i = 0; i < all.length; i += MAX_PER_MESSAGE)
+    step.send(RULINGS_GOSSIP, from, { rulings: all.slice(i, i + MAX_PER_MESSAGE), isNews: false });
+  if (!isReply) step.send(RULINGS_SYNC, from, { sum: own, isReply: true });
+}
+
+function sumOf({ node }: RulingsStep, rulings: readonly Ruling[]): number {
+  return nameSetOf(rulings.map((ruling) => hashRuling(node.pure, ruling))).sum;
+}

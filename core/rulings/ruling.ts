@@ -1,0 +1,82 @@
+import { nameBy } from '../kernel/document-names.ts';
+import type { Peer, Pure } from '../kernel/peers.ts';
+import { integer, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
+import { HOUR_US } from '../kernel/time.ts';
+import type { NodeConfig, Ruled } from '../schema/config.ts';
+import { name } from '../schema/manifest.ts';
+import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
+import { EXPERIMENTAL, VERIFIED } from '../trust/attestation.ts';
+import { isAttestor } from '../trust/authority.ts';
+import { genesisHash } from '../trust/genesis.ts';
+
+/** The longest time for which a ruling or a vouch made on a running node may grant a level. */
+export const MAX_GRANT_US = 366 * 24 * HOUR_US;
+
+const terms = {
+  /** The hash of the cluster's genesis record. */
+  genesis: text(128),
+  subject: peer,
+  issuer: peer,
+  /** The time of signing. The latest ruling on a node applies. */
+  wallUs: integer,
+  /** The level that is granted until `untilWallUs`. */
+  level: upTo(VERIFIED),
+  untilWallUs: integer,
+  /** The highest level that the node may have from any source. It does not expire. */
+  ceiling: upTo(VERIFIED),
+  /** The organisation that runs the node, as in an attestation. */
+  runBy: name,
+};
+const termsShape = record(terms);
+export type RulingTerms = Readonly<Of<typeof termsShape>>;
+export const rulingShape = record({ ...terms, signature: text(256) });
+/** An attestor's signed statement that promotes, demotes or revokes a running node (R8.1-5). */
+export type Ruling = Readonly<Of<typeof rulingShape>>;
+
+const nameOf = nameBy({ ruling: termsShape });
+
+/** Returns the hash that the issuer signs. */
+export function hashRuling(pure: Pure, ruling: RulingTerms): string {
+  return nameOf(pure, 'ruling', ruling);
+}
+
+/** Returns the reason to reject a ruling, or null. */
+export function findRulingFault(
+  pure: Pure,
+  config: NodeConfig,
+  wallUs: number,
+  ruling: Ruling,
+): string | null {
+  const { issuer, level, ceiling } = ruling;
+  if (!isAttestor(config, issuer)) return 'its signer is neither an operator in office nor an attestor';
+  if (ruling.genesis !== genesisHash(pure, config.genesis)) return 'it was signed for another cluster';
+  if (ruling.subject < 0) return 'its subject is not a node';
+  if (level < EXPERIMENTAL || level > ceiling) return 'its level must be between 1 and its ceiling';
+  // A ruling from the future would outrank every ruling until then.
+  if (ruling.wallUs > wallUs + WALL_SKEW_BOUND_US) return 'it is dated in the future; check the clocks';
+  if (ruling.untilWallUs > ruling.wallUs + MAX_GRANT_US) return 'it grants a level for more than a year';
+  return pure.verify(issuer, hashRuling(pure, ruling), ruling.signature) ? null : 'its signature is invalid';
+}
+
+/** A total order of rulings. Of two with the same date, the stricter one wins. */
+export function outranks(one: Ruling, other: Ruling): boolean {
+  if (one.wallUs !== other.wallUs) return one.wallUs > other.wallUs;
+  if (one.ceiling !== other.ceiling) return one.ceiling < other.ceiling;
+  return one.signature < other.signature;
+}
+
+/**
+ * Returns the effect of the rulings on one node. The latest ruling of a current attestor applies. A later ruling of a
+ * former attestor grants nothing, but its ceiling stays, so that removing an attestor never restores a revoked node.
+ */
+export function resolveRulings(config: NodeConfig, subject: Peer, all: readonly Ruling[]): Ruled {
+  let latest: Ruling | null = null;
+  for (const one of all)
+    if (isAttestor(config, one.issuer) && (latest === null || outranks(one, latest))) latest = one;
+  let ceiling = latest?.ceiling ?? VERIFIED;
+  for (const one of all)
+    if (latest === null || outranks(one, latest)) ceiling = Math.min(ceiling, one.ceiling);
+  if (latest === null) return { ceiling, grant: null };
+  const { level, issuer, untilWallUs, runBy, signature } = latest;
+  return { ceiling, grant: { subject, level, issuer, fromWallUs: 0, untilWallUs, runBy, signature } };
+}

@@ -1,0 +1,178 @@
+/**
+ * Changes of trust on running nodes (R8.1-5). An attestor signs a ruling that promotes, demotes or revokes a node
+ * (ruling.ts). Every member stores it (replication.ts) and enforces it, so the node itself need not cooperate. Bridges
+ * tell peered clusters about demoted bridges (bridge-reports.ts). A node's owner can also make the node vouch for another.
+ */
+import { replyAddressOf, replyTo } from '../base/reply-address.ts';
+import type { Feature } from '../feature/feature.ts';
+import type { Envelope } from '../kernel/envelope.ts';
+import { record, text, type Of } from '../kernel/shape.ts';
+import { NEVER_US } from '../kernel/time.ts';
+import { kindOf } from '../schema/kinds.ts';
+import { CONTROL } from '../schema/message-classes.ts';
+import { MAX_SUBJECTS, vouchShape, type Vouch } from '../schema/standing-documents.ts';
+import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
+import { mayDo } from '../trust/permissions.ts';
+import { hashVouch } from '../trust/standing-hashes.ts';
+import { DEMOTED_BRIDGES, onBridgeReport, reportBridges } from './bridge-reports.ts';
+import {
+  findMergeFault,
+  gossipShape,
+  onGossip,
+  onSync,
+  pushRulings,
+  RULINGS_GOSSIP,
+  RULINGS_SYNC,
+  startSync,
+  storeRuling,
+  syncShape,
+  type Gossip,
+  type Sync,
+} from './replication.ts';
+import { MAX_GRANT_US, resolveRulings, rulingShape, type Ruling } from './ruling.ts';
+import {
+  bridgeReportShape,
+  NO_RECORD,
+  putRuling,
+  ROUND_US,
+  rulingsRecordShape,
+  rulingsShape,
+  updateRulings,
+  type BridgeReport,
+  type Rulings,
+  type RulingsRecord,
+  type RulingsStep,
+} from './state.ts';
+
+export const RULE = kindOf('REQUEST', 29);
+export const VOUCH = kindOf('REQUEST', 28);
+/** The reply to both: an error, or '' once the document is on disk. */
+export const TRUST_RESULT = kindOf('ANNOUNCE', 12);
+
+const ruleShape = record({ ruling: rulingShape });
+const vouchBodyShape = record({ vouch: vouchShape });
+const resultShape = record({ fault: text(256) });
+export type TrustResult = Readonly<Of<typeof resultShape>>;
+
+/** The number of members to which a submitted ruling is sent directly. */
+const FIRST_PUSH = 64;
+const MAX_WAITING = 64;
+const common = { section: 'R8.1-5', class: CONTROL } as const;
+
+export const rulings: Feature<Rulings, RulingsRecord> = {
+  name: 'rulings',
+  state: rulingsShape,
+  disk: rulingsRecordShape,
+  messages: [
+    {
+      ...{ ...common, kind: RULE, operation: 'ruling', direction: 'attestor → node' },
+      ...{ body: ruleShape, costUs: 200, saidBy: 'anybody' },
+      on: (step, { ruling }: Of<typeof ruleShape>, envelope) => onRule(step, ruling, envelope),
+    },
+    {
+      ...{ ...common, kind: VOUCH, operation: 'vouch', direction: 'operator → own node' },
+      ...{ body: vouchBodyShape, costUs: 200, saidBy: 'operators' },
+      on: (step, { vouch }: Of<typeof vouchBodyShape>, envelope) => onVouch(step, vouch, envelope),
+    },
+    {
+      ...{ ...common, kind: TRUST_RESULT, operation: 'trust', direction: 'node → attestor or operator' },
+      ...{ body: resultShape, costUs: 10 },
+    },
+    {
+      ...{ ...common, kind: RULINGS_GOSSIP, operation: 'rulings', direction: 'member → member' },
+      ...{ body: gossipShape, costUs: 200, saidBy: 'members' },
+      on: (step, gossip: Gossip) => {
+        if (onGossip(step, gossip)) reportBridges(step);
+      },
+    },
+    {
+      ...{ ...common, kind: RULINGS_SYNC, operation: 'rulings-sum', direction: 'member → member' },
+      ...{ body: syncShape, costUs: 30, saidBy: 'members' },
+      on: (step, sync: Sync, { from }) => onSync(step, from, sync),
+    },
+    {
+      ...{ ...common, kind: DEMOTED_BRIDGES, operation: 'demoted', direction: 'bridge → peered bridge' },
+      ...{ body: bridgeReportShape, costUs: 20, saidBy: 'bridges' },
+      on: (step, report: BridgeReport, { from }) => onBridgeReport(step, from, report),
+    },
+  ],
+  onRestored(step, _, { ruling, vouch, report }) {
+    updateRulings(step, (state) => {
+      if (ruling !== null) putRuling(state, ruling);
+      if (vouch !== null) state.vouches.set(vouch.subject, vouch);
+      if (report !== null) state.reports.set(report.reporter, report.report);
+    });
+  },
+  nextWakeUs: (state) => (state.rulings.size === 0 ? NEVER_US : state.nextRoundUs),
+  onWake(step) {
+    step.state!.nextRoundUs = step.now.monoUs + ROUND_US;
+    startSync(step);
+    reportBridges(step);
+  },
+  onKept({ node, out, state }, n, isKept) {
+    const sender = state!.waiting.get(n);
+    if (sender === undefined) return;
+    state!.waiting.delete(n);
+    const fault = isKept
+      ? ''
+      : 'it applies now, but the node could not write it to disk; free space and repeat';
+    replyTo(node, out, sender, TRUST_RESULT, { fault });
+  },
+  configure(state, config) {
+    const ruled = [...state.rulings].map(([peer, all]) => [peer, resolveRulings(config, peer, all)] as const);
+    const made = [...state.vouches.values()].sort((left, right) =>
+      left.signature < right.signature ? -1 : 1,
+    );
+    const configured = config.vouches.filter(({ subject }) => !state.vouches.has(subject));
+    return { ruled: new Map(ruled), vouches: [...configured, ...made] };
+  },
+};
+
+function onRule(step: RulingsStep, ruling: Ruling, envelope: Envelope): void {
+  // Only the issuer may submit a ruling, so that a stranger cannot cause disk writes by replaying one.
+  const isOwn = envelope.from === ruling.issuer;
+  const fault = isOwn
+    ? (findMergeFault(step, ruling) ?? findBusyFault(step))
+    : 'only its signer may submit it';
+  if (fault !== null) return step.reply(envelope, TRUST_RESULT, { fault });
+  const n = storeRuling(step, ruling);
+  step.state!.waiting.set(n, replyAddressOf(envelope));
+  pushRulings(step, [ruling], FIRST_PUSH);
+  reportBridges(step);
+}
+
+function onVouch(step: RulingsStep, vouch: Vouch, envelope: Envelope): void {
+  const fault = findVouchFault(step, vouch) ?? findBusyFault(step);
+  if (fault !== null) return step.reply(envelope, TRUST_RESULT, { fault });
+  const { node } = step;
+  updateRulings(step, ({ vouches }) => vouches.set(vouch.subject, vouch));
+  const n = step.keep(`vouch/${node.pure.idOf(vouch.subject)}`, { ...NO_RECORD, vouch });
+  step.state!.waiting.set(n, replyAddressOf(envelope));
+  // Make the next heartbeat send the node's vouches to the index nodes.
+  node.presence.vouched = 0;
+}
+
+function findBusyFault({ state }: RulingsStep): string | null {
+  return (state?.waiting.size ?? 0) >= MAX_WAITING ? 'the node is waiting for its disk; try again' : null;
+}
+
+function findVouchFault({ node, now }: RulingsStep, vouch: Vouch): string | null {
+  const { pure, self, config } = node;
+  if (vouch.voucher !== self || !pure.verify(self, hashVouch(pure, vouch), vouch.signature))
+    return 'this node has not signed it';
+  if (vouch.subject === self || vouch.subject < 0) return 'a node can vouch only for other nodes';
+  const level = ownTrust(node, now);
+  if (!mayDo(level, 'vouch'))
+    return `a node must be community or verified to vouch, and this one is ${TRUST_LEVELS[level]}`;
+  if (config.vouches.some((one) => one.subject === vouch.subject && one.version > vouch.version))
+    return 'this node has made a later vouch for that node';
+  if (vouch.untilWallUs > now.wallUs + MAX_GRANT_US) return 'a vouch lasts at most a year';
+  const others = config.vouches.filter(({ subject }) => subject !== vouch.subject);
+  if (others.length >= MAX_SUBJECTS)
+    return `a node can vouch for at most ${MAX_SUBJECTS} different nodes in all`;
+  // Exceeding the limit would cost this node its own trust.
+  const { maxVouches } = config.parameters;
+  const inForce = others.filter((one) => one.level > 0 && now.wallUs < one.untilWallUs).length;
+  const isOver = vouch.level > 0 && inForce >= maxVouches;
+  return isOver ? `this node already vouches for ${maxVouches} nodes; withdraw one vouch first` : null;
+}
