@@ -130,10 +130,8 @@ function filterValidTestimony(
 ): Testimony {
   const { pure, config } = node;
   const valid = keepValid(node, { id: speaker }, attestations);
-  const isRooted = mayDo(
-    attestedLevelOf(attestationsInForce(config, speaker, valid), now.wallUs).level,
-    'vouch',
-  );
+  const inForce = attestationsInForce(config, speaker, valid);
+  const isRooted = mayDo(attestedLevelOf(inForce, now.wallUs).level, 'vouch');
   return {
     speaker,
     attestations: valid,

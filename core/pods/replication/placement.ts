@@ -49,11 +49,8 @@ export function ownPlace(node: Node, now: Now): Place {
 export function placesOfPeerHosts({ config }: Node, peerHosts: PeerHosts, now: Now): Place[] {
   const places: Place[] = [];
   for (const [peer, { region, trust, attestations, agreement, isLeaving }] of peerHosts) {
-    const level = effectiveTrust(
-      now,
-      { claimedTrust: trust },
-      attestationsInForce(config, peer, attestations),
-    );
+    const inForce = attestationsInForce(config, peer, attestations);
+    const level = effectiveTrust(now, { claimedTrust: trust }, inForce);
     if (region !== '') places.push({ peer, region, level, seals: agreement !== '', isLeaving });
   }
   return places;
