@@ -2,7 +2,7 @@
 import { recordsOf, subscriptionOf } from '../../core/economy/ledger/accounts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import { isOperatorInOffice } from '../../core/trust/authority.ts';
+import { isOperatorInOffice, isPublisher } from '../../core/trust/authority.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 
 /**
@@ -24,6 +24,6 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   if (subscriptionOf(node, peer, wallUs) !== null) roles.push('user');
   else if (subscriptions.some(({ fromWallUs }) => fromWallUs <= wallUs)) roles.push('former');
   if (isOperatorInOffice(node.config, peer)) roles.push('operator');
-  if (node.config.publishers.includes(peer)) roles.push('publisher');
+  if (isPublisher(node.config, peer)) roles.push('publisher');
   return roles;
 }

@@ -194,13 +194,19 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
     laws: told.map(({ law }) => law),
     region: node.config.manifest.region,
     trust: ownTrust(node, now),
-    attestations: boot === node.bootCount ? [] : (node.config.attestations as Leased['attestations']),
+    attestations:
+      boot === node.bootCount && !isRenewed(node) ? [] : (node.config.attestations as Leased['attestations']),
     agreement: storage.encryption ? pods.agreement : '',
     isLeaving: isDeparting(node),
     isQuarantined: pods.isQuarantined ? true : null,
     clock: wantsClock ? { wallUs: now.wallUs, isUnconfirmed: hasUnconfirmedClock(pods) } : null,
   };
   reply(node, out, envelope, LEASED, body);
+}
+
+/** Returns true if the node has received new attestations since it was configured. */
+function isRenewed({ config, given }: Node): boolean {
+  return config.attestations !== given.attestations;
 }
 
 /** Records a pod host's status from its lease reply. Returns null if the reply is stale. */
@@ -219,9 +225,12 @@ export function updatePeerHost(
   peerHost.heardUs = now.monoUs;
   peerHost.region = region;
   peerHost.trust = trust;
-  // A host sends its attestations only until the caller knows its boot, so they are verified once per boot.
+  // A host sends its attestations until the caller knows its boot, and after a renewal. They are verified once.
   // Their issuers are checked on each use, because a decision can change the attestors.
-  if (boot !== peerHost.boot) peerHost.attestations = keepSigned(node, envelope.from, attestations);
+  const isNew = attestations.some((one) =>
+    peerHost.attestations.every(({ signature }) => signature !== one.signature),
+  );
+  if (boot !== peerHost.boot || isNew) peerHost.attestations = keepSigned(node, envelope.from, attestations);
   peerHost.agreement = agreement;
   peerHost.isLeaving = isLeaving;
   peerHost.isQuarantined = isQuarantined === true ? true : null;
