@@ -21,7 +21,6 @@ interface Source {
   readonly name: string;
   readonly scenario: ResolvedScenario;
   readonly hash: string;
-  /** The recorded summary of a run folder. */
   readonly summary: ReturnType<typeof readSummary>;
 }
 

@@ -23,7 +23,6 @@ export function parseQueueOption({
   }
 }
 
-/** Prints a message above the progress line. */
 function printNotice(news: string): void {
   if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
   printError(news);

@@ -72,7 +72,6 @@ export async function runScenario(file: string, options: RunOptions): Promise<nu
   }
 }
 
-/** Runs a scenario and writes its output files. */
 async function record(
   scenario: ResolvedScenario,
   folder: RunFolder,

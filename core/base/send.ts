@@ -32,7 +32,6 @@ interface RequestId {
   readonly attempt: number;
 }
 
-/** Reports the progress of a request to the observer. */
 export function noteRequest(
   node: Node,
   out: Outbox,

@@ -172,7 +172,6 @@ export class Directory implements Own {
     return slot;
   }
 
-  /** Records when a member was last heard from, and its load if one is given. */
   hear(ids: Ranks, slot: number, load: Load | null, heardUs: number): void {
     this.heardUs[slot] = heardUs;
     const before = this.loads[slot];

@@ -57,7 +57,6 @@ export interface Feature<State = unknown, Saved = unknown> {
   readonly messages?: readonly FeatureMessage<State, unknown>[];
   /** Called during startup for each stored record. */
   onRestored?(step: Step<State>, key: string, saved: Saved): void;
-  /** Called when startup is complete. */
   onReady?(step: Step<State>): void;
   /** Returns the monotonic time at which to call `onWake`. */
   nextWakeUs?(state: State): number;

@@ -35,6 +35,5 @@ export interface Node extends directory.Node {
 
 export interface FeatureHooks extends AgentHooks {
   configInForce(node: Pick<Node, 'given' | 'features'>): NodeConfig;
-  /** Returns a writable version of the node's feature state. */
   ownFeatures(node: Pick<Node, 'features'>): OwnFeatures;
 }

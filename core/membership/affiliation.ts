@@ -39,7 +39,6 @@ import { isOperatorInOffice } from '../trust/authority.ts';
 const joiningShape = record({
   /** The reply address of the operator's join command. */
   order: replyAddressShape,
-  /** The certificate that came with the command, if any. */
   certificate: optional(shared(certificateShape)),
   /** The nodes to try, the index of the next one, and the number of completed passes. */
   contacts: shared(list(seedShape, MAX_SEEDS)),
@@ -141,7 +140,6 @@ export function isCertificateExpired({ untilWallUs }: Certificate, now: Now): bo
   return now.wallUs >= untilWallUs;
 }
 
-/** Adopts a new certificate and writes it to disk. */
 export function adoptCertificate(node: Node, out: Outbox, certificate: Certificate): void {
   const affiliation = affiliationOf(node);
   affiliation.certificate = certificate;
@@ -163,7 +161,6 @@ export function hasLeft(node: Node): boolean {
   return node.affiliation?.leaving?.stage === GONE;
 }
 
-/** Returns true if `from` is authorised to send operator commands to this node. */
 export function mayCommand(node: Node, from: Peer): boolean {
   const { config } = node;
   return (

@@ -63,7 +63,6 @@ export class GossipQueue implements Own {
     return isNew;
   }
 
-  /** Removes all items about other peers. */
   keepOnly(peer: Peer): void {
     this.keep((place) => this.items[place + PEER] === peer);
   }

@@ -257,7 +257,6 @@ export class MemberTable implements Own {
     this.observed = mixWord(this.observed, probed);
   }
 
-  /** Updates the smoothed and the minimum round-trip time. */
   noteRoundTrip(row: number, rttUs: number): void {
     const at = row * NARROW + RTT;
     const before = this.narrow[at];

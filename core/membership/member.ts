@@ -17,7 +17,6 @@ export const memberShape = record({
   state: upTo(MEMBER_STATES.length - 1),
   /** A bit mask of the member's node types. */
   types: upTo(31),
-  /** The member's network address, which is opaque to the core. */
   address,
   /** The node that reported the member as suspect or dead. */
   from: optional(peer),
@@ -53,7 +52,6 @@ export function isLiveState(state: number): boolean {
   return state <= SUSPECT;
 }
 
-/** Estimates the encoded size of an update. */
 export function roughSizeBytes({ address, from, certificate }: Member): number {
   const sizeBytes = 45 + address.length + (from === null ? 0 : 33);
   return sizeBytes + (certificate === null ? 0 : 120 + 130 * certificate.signatures.length);

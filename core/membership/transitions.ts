@@ -186,7 +186,6 @@ function confirm(node: Node, membership: Membership, now: Now, peer: Peer, accus
   spread(node, membership, now, peer, accuser);
 }
 
-/** Formats accusers for a note to the observer. */
 function namesOf(...accusers: readonly Peer[]): RejectedCandidate[] {
   return accusers.filter((peer) => peer !== NOBODY).map((peer) => ({ peer, cluster: '', reason: 0 }));
 }

@@ -60,7 +60,6 @@ export function spreadNewcomer(node: Node, membership: Membership, now: Now, pee
   membership.nextSyncUs = Math.min(membership.nextSyncUs, now.monoUs + joinUs);
 }
 
-/** Returns true if the gossip queue has room for another new member. */
 export function hasRoom(node: Node, { queue }: Membership): boolean {
   return queue.size < node.config.parameters.maxNewcomers;
 }
@@ -108,7 +107,6 @@ function listIndexNodes(node: Node, membership: Membership, peer: Peer, isLive: 
   indexNodes.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
-/** Gossips this node's refutation and reports it to the observer. */
 export function spreadRefutation(node: Node, membership: Membership, now: Now, out: Outbox): void {
   const isNew = membership.queue.drop(node.self);
   spread(node, membership, now, node.self, node.self, isNew);

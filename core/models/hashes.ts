@@ -29,7 +29,6 @@ export const withdrawalHash = hasherOf<RevocationTerms>('withdrawal', revocation
 export const verdictHash = hasherOf<VerdictTerms>('verdict', verdictTermsShape);
 export const hashOfPage = hasherOf<Page>('page', pageShape);
 
-/** Splits a version's chunk hashes into pages. */
 export function pagesOf(hashes: readonly string[]): Page[] {
   const pages: Page[] = [];
   for (let from = 0; from < hashes.length; from += MAX_PAGE)

@@ -18,7 +18,6 @@ export function refOfChunk(entry: ModelEntry, page: number, place: number, hash:
   return { hash, sizeBytes: chunkBytesAt(entry, page * MAX_PAGE + place), keyId: 0 };
 }
 
-/** Returns references to all chunks of a complete local copy. */
 export function chunksOf(host: ModelHost, id: string): Ref[] {
   const entry = entryOf(host, id);
   const held = host.held.get(id);
@@ -102,7 +101,6 @@ export function checkRestored(node: Node, host: ModelHost): void {
   }
 }
 
-/** Deletes a complete or partial copy. */
 export function deleteLocalCopy(node: Node, host: ModelHost, out: Outbox, id: string): void {
   const held = host.held.get(id);
   if (held === undefined) return;

@@ -105,7 +105,6 @@ function put<V>(node: Node, into: Map<string, V>, key: string, value: V): boolea
   return true;
 }
 
-/** Merges received documents, and gossips the new ones. */
 export function onModelNews(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const news = envelope.body as ModelNews;
   const { registry } = host;

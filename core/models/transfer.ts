@@ -36,7 +36,6 @@ export function onPullAlarm(node: Node, host: ModelHost, now: Now, out: Outbox):
   if (late.length > 0 || now.monoUs >= pull.nextAskUs) proceed(node, host, pull, now, out);
 }
 
-/** Handles a node's reply about whether it holds the version. */
 export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { pull } = host;
   const { id, region, isWhole, busy } = envelope.body as Holder;

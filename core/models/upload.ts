@@ -79,7 +79,6 @@ export function onModelUpload(node: Node, host: ModelHost, now: Now, out: Outbox
   host.nextLookUs = Math.min(host.nextLookUs, now.monoUs);
 }
 
-/** Handles the disk's reply for an uploaded page. */
 export function onUploadStored(
   node: Node,
   host: ModelHost,

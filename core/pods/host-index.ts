@@ -14,7 +14,6 @@ export class PodIndex implements Own {
     this.stored.set(n, pod);
   }
 
-  /** Returns the pod of a completed write and removes it from the index. */
   takeStored(n: number): string | undefined {
     const pod = this.stored.get(n);
     this.stored.delete(n);

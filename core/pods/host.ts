@@ -268,7 +268,6 @@ function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
   else if (queueTask(entry, task) && entry.destroying === 0) save(node, entry, out);
 }
 
-/** Handles a completed disk write. */
 export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const pods = node.pods!;
   const isFine = condition === DISK_FINE;
@@ -294,7 +293,6 @@ function finishDeletions(node: Node, pods: PodHost, entry: PodEntry, now: Now, o
       finishMetadata(node, pods, operation, entry, now, out);
 }
 
-/** Dispatches replies from the KEYS device. */
 export function onPodKeys(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   switch (envelope.kind) {
     case kinds.AGREED:

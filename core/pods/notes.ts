@@ -23,7 +23,6 @@ import { awaitedFor, CONTINUE_OPERATION, ruleOf, type PodEntry, type PodHost, ty
 
 /** Reports pod placement and its reasons to the observer. Nothing here affects the host's behaviour. */
 
-/** Reports a pod's intended placement when it changes. */
 export function notePlacement(
   node: Node,
   pods: PodHost,
@@ -128,7 +127,6 @@ export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, w
   noteWhy(node, out, kinds.NOTE_POD_DECLINED, pod, from, why);
 }
 
-/** Reports the hosts that a deletion is waiting for. */
 export function notePending(
   node: Node,
   pods: PodHost,

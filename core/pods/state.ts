@@ -119,7 +119,6 @@ const podEntryShape = record({
   /** For a deletion: the hosts that confirmed it, and extra hosts that gateways named (see witness.ts). */
   confirmed: list(peer, MAX_KNOWN_HOSTS),
   witnessed: list(peer, MAX_KNOWN_HOSTS),
-  /** True once the deletion has been certified. */
   isCertified: flag,
 });
 export type PodEntry = Of<typeof podEntryShape>;
@@ -357,7 +356,6 @@ export function bytesOf(copy: PodCopy | null): number {
   return bytes;
 }
 
-/** Returns the storage in use, including pending writes. */
 export function usedBytes({ entries }: PodHost): number {
   let bytes = 0;
   for (const { copy, wanted } of entries.values()) bytes += Math.max(bytesOf(copy), bytesOf(wanted));

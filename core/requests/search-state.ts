@@ -70,7 +70,6 @@ export const searchShape = record({
   askedUs: integer,
   /** The shortest retry delay that an overloaded peer has recommended, or 0. */
   retryAfterUs: integer,
-  /** True while the search is waiting for an index lookup. */
   isFinding: flag,
   indexTries: integer,
   tries: integer,
@@ -98,7 +97,6 @@ export type Search = Of<typeof searchShape>;
 /** The open searches of one role, and the state that they share. */
 export const searcherShape = record({
   searches: own(() => new RequestTable(searchShape)),
-  /** The number of in-flight requests per peer. */
   inFlight: table(peer, integer),
   /** The circuit breakers. */
   targets: targetsShape,

@@ -212,7 +212,6 @@ function forwardedAnswer(told: kinds.Answer, { want, stage }: Search): kinds.Ans
   };
 }
 
-/** Handles a host's confirmation that it has stored and started an agent. */
 export function onAgentStarted(searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
   if (search.isFinding) return null;
   noteSuccess(searcher.targets, search.asked);
@@ -334,7 +333,6 @@ export function onSearcherAlarm(node: Node, searcher: Searcher, now: Now, out: O
   }
 }
 
-/** Removes a search and sends the outcome to its caller. */
 export function closeSearch(
   node: Node,
   searcher: Searcher,

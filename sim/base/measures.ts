@@ -2,7 +2,6 @@ import { measureText, measureVarint } from '../../core/kernel/bytes.ts';
 import { sizeOfValue } from '../../core/kernel/document-codec.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 
-/** Returns the encoded size of a value in bytes. */
 export type Measure = (value: unknown) => number;
 
 const measures = new WeakMap<Shape, Measure>();

@@ -9,7 +9,6 @@ import type { ResolvedNode } from '../scenario/resolved.ts';
 const UNLIMITED_BYTES = 2 ** 50;
 const NONE: never[] = [];
 
-/** Creates and signs the documents that are specific to one node. */
 export interface CertificateAuthority {
   manifestOf(node: ResolvedNode, peer: Peer): Manifest;
   attestationsOf(node: ResolvedNode, peer: Peer): readonly Attestation[];

@@ -60,7 +60,6 @@ export function unseenBranches(seen: ReadonlySet<number>): string[] {
   return BRANCHES.filter((name, i) => !seen.has(i) && UNREACHABLE[name] === undefined);
 }
 
-/** Records which protocol branches a run has covered. */
 export class Coverage {
   private readonly seen = new Set<number>();
 

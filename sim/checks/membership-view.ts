@@ -62,7 +62,6 @@ export class MembershipViews {
   }
 }
 
-/** Computes the differences between successive membership views. */
 export class MembershipChanges {
   private before: ReadonlyMap<number, MembershipView> = new Map();
 

@@ -76,7 +76,6 @@ export class RecoveryWatch {
     this.isPending = [...unmet.values()].some((sinceUs) => sinceUs < world.nowUs);
   }
 
-  /** Returns one line per overdue condition. */
   late(): readonly string[] {
     return this.overdue;
   }

@@ -25,7 +25,6 @@ export const SYNC_US = 1_000;
 const READ_US = 200;
 const CONTENT_BYTES_PER_US = 500;
 
-/** A write that has not been synced yet. */
 interface PendingWrite {
   readonly n: number;
   readonly writes: readonly DiskWrite[];
@@ -106,7 +105,6 @@ export class SimulatedDisk {
     return (this.ownRest ??= new RareDiskState());
   }
 
-  /** Removes and returns the replies that a stall was holding. */
   takeHeld(): readonly number[] {
     const { held } = this;
     this.held = NONE;

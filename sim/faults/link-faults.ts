@@ -84,7 +84,6 @@ function linkStatesOf(world: World, armed: ArmedFault<LinkFault>): AppliedFaults
   return [...ends].map(([link, pairs]) => [link, new LinkFaultState(armed, kinds, pairs)] as const);
 }
 
-/** Returns a function that groups cluster and node names by cluster. */
 function sideReader({ scenario, machines }: World): (names: readonly string[]) => Side[] {
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const nodes = new Map<string, number>();

@@ -13,7 +13,6 @@ export function machinesOf(world: World, { nodes }: ResolvedNodeFault, isForAll 
   return isForAll ? named : named.filter((machine) => world.owns(machine));
 }
 
-/** Marks a fault as active on its machines, and returns them. */
 export function attachFault<F extends ResolvedNodeFault>(
   world: World,
   armed: ArmedFault<F>,

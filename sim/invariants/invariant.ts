@@ -98,7 +98,6 @@ export abstract class Invariant {
   }
 }
 
-/** Returns the id under which a run records the request. */
 function idOf({ index }: { readonly index: number }): string {
   return `r${index + 1}`;
 }
@@ -154,7 +153,6 @@ export function hadFullDisk(world: World, name: string): boolean {
   return diskFaultsOf(world).full.has(name);
 }
 
-/** Returns true if the node's disk may lose stored data or return old data. */
 export function mayLoseData(world: World, name: string): boolean {
   return diskFaultsOf(world).forgetting.has(name);
 }

@@ -61,7 +61,6 @@ export interface AdversaryContext {
   draw(first: number, second: number, third?: number): number;
   /** Returns true with the probability `sharePpm`, and always the same result for the same arguments. */
   isInShare(first: number, second: number): boolean;
-  /** Signs with the node's own key. */
   sign(hash: string): string;
   /** Signs with an operator's key. Only the role `key-thief` has such keys. */
   signWithStolenKey(operator: Peer, hash: string): string;

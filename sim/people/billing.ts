@@ -125,7 +125,6 @@ export class Billing {
     this.asked.set(world.operators.say(speaker, machine, USES_QUERY, body), [gateway, account]);
   }
 
-  /** Handles a gateway's reply to an operator. */
   hear(key: string, { kind, body }: Envelope): void {
     const asked = this.asked.get(key);
     if (asked === undefined || kind !== USES_PAGE) return;

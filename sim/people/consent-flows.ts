@@ -133,7 +133,6 @@ export class ConsentFlows implements Actor {
     else this.decideLater(flow);
   }
 
-  /** Handles a reply to either party. */
   receive(envelope: Envelope): void {
     const request = this.requests.close(envelope);
     if (request === null) return;

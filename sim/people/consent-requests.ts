@@ -118,7 +118,6 @@ export class ConsentRequests {
     return request;
   }
 
-  /** Fails over to the next gateway. */
   onConnectionRefused({ origin, n }: Envelope): void {
     const request = this.ofPerson.get(origin)?.[n - 1];
     if (request !== undefined) request.gateway++;

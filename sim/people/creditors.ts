@@ -114,7 +114,6 @@ export class Creditors implements Actor {
     claim.saidAs = this.world.operators.say(creditor, bridges[place % bridges.length], kind, body);
   }
 
-  /** Handles a node's reply to an operator. */
   hear(key: string, { kind, body }: Envelope): void {
     const claim = this.claims.find(({ saidAs }) => saidAs === key);
     if (claim === undefined) return;

@@ -65,7 +65,6 @@ export class Operators implements Population {
     }
   }
 
-  /** Returns true if the node has ever been admitted. */
   hasAdmitted(index: number): boolean {
     return this.outside.size === 0 || !this.outside.has(index);
   }
@@ -134,7 +133,6 @@ export class Operators implements Population {
     this.world.schedulePlan(this, atUs, this.operatorOf(machine), TASKS * machine.index + task);
   }
 
-  /** Schedules the renewal of a node's admission, if the scenario has renewals. */
   private planRenewal(machine: Machine): void {
     const { operators } = this.world.scenario.clusters[machine.cluster];
     const heldUntilUs = this.heldUntilUs.get(machine.index);
@@ -192,7 +190,6 @@ export class Operators implements Population {
       this.renewing.set(this.join(machine), machine.index);
   }
 
-  /** Records the certificate that a node has confirmed. */
   private hearHeld(index: number, { kind, body }: Readonly<Envelope>): void {
     if (kind !== JOINED) return;
     const untilUs = (body as Joined).certificate.untilWallUs - WALL_EPOCH_US;
@@ -228,7 +225,6 @@ export class Operators implements Population {
     this.send(this.operatorOf(machine), machine, LEAVE, {}, listener);
   }
 
-  /** Has all operators of the node's cluster sign its admission ticket. */
   approve({ ticket, sponsor, terms }: Pending): void {
     const { identities, machines } = this.world;
     const subject = machines[terms.subject];

@@ -33,7 +33,6 @@ export interface Forgone {
   readonly why: 'too dear' | 'no money';
 }
 
-/** Simulates the subscribers in clusters that have billing. */
 export class Payers {
   readonly forgone: Forgone[] = [];
   private readonly world: World;

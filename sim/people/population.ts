@@ -9,9 +9,7 @@ import { Voters } from './voters.ts';
 
 /** A participant that schedules its own actions with `World.schedulePlan`. */
 export interface Actor {
-  /** Called before the first event. */
   start?(): void;
-  /** Called when a scheduled action is due. */
   act(slot: number): void;
 }
 

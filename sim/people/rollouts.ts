@@ -65,7 +65,6 @@ export class Rollouts {
     return this.removed.has(`${node} ${model}`);
   }
 
-  /** Handles a node's reply to an operator. */
   hear({ from, kind, body }: Envelope): void {
     if (kind === MODEL_STATE || kind === REFUSED) this.answers.push({ from, kind, body });
     if (kind !== MODEL_STATE) return;

@@ -171,7 +171,6 @@ export class Treasurer {
     return signMoney(world.identities, 'tariff', terms, operators);
   }
 
-  /** Signs a payment and schedules its submission for `atUs`. */
   enterPayment(subscriber: Peer, micros: number, atUs: number, reference: string): Payment {
     const { world, genesis, speaker } = this;
     const terms = { genesis, subscriber, micros, wallUs: WALL_EPOCH_US + atUs, reference };
@@ -202,7 +201,6 @@ export class Treasurer {
     this.bring({ payment }, atUs);
   }
 
-  /** Signs and submits an expense. */
   enterSpending(
     { purpose, payee, isImport, signers }: ResolvedSpending,
     micros: number,
@@ -278,7 +276,6 @@ export class Treasurer {
     return own[place % own.length];
   }
 
-  /** Handles a node's reply to an operator. */
   hear(key: string, envelope: Envelope): void {
     this.billing.hear(key, envelope);
     if (key === this.askedAs && envelope.kind === LEDGER_PAGE) {

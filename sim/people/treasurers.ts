@@ -40,7 +40,6 @@ export class Treasurers implements Actor {
     this.list[slot % this.list.length].act(Math.floor(slot / this.list.length));
   }
 
-  /** Passes a node's reply to all treasurers. */
   hear(key: string, envelope: Envelope): void {
     for (const treasurer of this.list) treasurer.hear(key, envelope);
   }

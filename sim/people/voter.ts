@@ -138,7 +138,6 @@ export class Voter {
     }
   }
 
-  /** Decides whether to vote on a proposal, and schedules the ballot. */
   private consider(name: string, proposal: Proposal): void {
     const { nowUs } = this.voters.world;
     const chain = this.read.chain!;

@@ -1,4 +1,3 @@
-/** An error in distributed execution, with a message for the user. */
 export class QueueFault extends Error {
   override readonly name = 'QueueFault';
 }

@@ -3,7 +3,6 @@ import { QueueFault } from './errors.ts';
 import { PREFIX } from './keys.ts';
 import { loadPackages, type Redis } from './packages.ts';
 
-/** The address and credentials of a Redis or Valkey server. */
 export interface RedisAddress {
   /** Host and port, for messages. Never print `options`, which may contain a password. */
   readonly name: string;

@@ -130,7 +130,6 @@ function wordsOf(message: string): string[] {
   return message.startsWith('one of ') ? message.slice(7).split(/, |\s/) : message.split(/[\s,"]+/);
 }
 
-/** Describes a value briefly for an error message. */
 export function describe(value: unknown): string {
   if (value === null) return 'empty';
   if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : `a list of ${value.length}`;

@@ -18,7 +18,6 @@ const AGREED_US = 10 * SECOND_US;
 type Clusters = ReadonlyMap<string, ResolvedGovernance>;
 type Common = Pick<VotingBody, keyof ResolveContext | 'scopes' | 'countVersions'>;
 
-/** Returns the scope of each configured region and of the council, by name. */
 export function findScopes(
   { regions = {}, council }: Partial<FederationGovernance>,
   { clusters }: ResolveContext,

@@ -18,7 +18,6 @@ import { formatDuration } from './units.ts';
 /** Default time limit for goals and for the recovery phase. */
 const WITHIN_US = 60 * SECOND_US;
 
-/** The parts of the scenario that expectations refer to. */
 interface ExpectContext {
   readonly durationUs: number;
   readonly clusters: Items<Cluster>;

@@ -60,7 +60,6 @@ export function resolveGovernance(
   return { clusters: found, assemblies };
 }
 
-/** Assigns a distinct validator (teller) node to each operator. */
 function resolveTellers(
   all: readonly Written[],
   operators: number,

@@ -110,7 +110,6 @@ export function decidedUs({ fromUs, tracks }: ResolvedGovernance): number {
   return fromUs + discussionUs + ballotUs + timelockUs;
 }
 
-/** Returns the default tracks and the scenario's custom tracks. */
 function resolveTracks(
   all: readonly Written[],
   usualTracks: readonly Track[],

@@ -17,7 +17,6 @@ import { didYouMean } from '../../core/kernel/did-you-mean.ts';
 
 export type Path = readonly (string | number)[];
 
-/** A parsed YAML file with source positions. */
 export interface Source {
   readonly file: string;
   readonly text: string;

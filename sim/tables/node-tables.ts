@@ -10,7 +10,6 @@ interface NodeTime {
   readonly why: string;
 }
 
-/** Returns each node's up and down intervals, ordered by node and time. */
 export function nodeTimes({ world, facts }: RunRecord): NodeTime[] {
   const changes = new Map(world.scenario.nodes.map(({ name }) => [name, [] as NodeTime[]]));
   for (const { what, node, timeUs, why } of facts) {

@@ -54,7 +54,6 @@ export function columnsOf<Row>({ columns }: Table<Row>): Column<Row>[] {
   return [RUN as Column<Row>, ...columns];
 }
 
-/** Returns a run's rows as CSV, without the header. */
 export function rowsOf<Row>(table: Table<Row>, record: RunRecord): string {
   const columns = columnsOf(table);
   let written = '';

@@ -71,7 +71,6 @@ export class Computer {
     return work === undefined ? -1 : nowUs - work.begunUs;
   }
 
-  /** Discards the jobs of a crashed node. */
   dropWorks(machine: number, nowUs: number): void {
     this.count(nowUs);
     for (const [slot, work] of this.works) if (work.machine === machine) this.works.delete(slot);
@@ -95,7 +94,6 @@ export class Computer {
 /** Tolerance for floating-point error in the shares. */
 const ROUNDING_US = 1e-3;
 
-/** Assigns machines to the scenario's shared computers. */
 export function placeOnComputers(machines: readonly Machine[], computers: readonly ResolvedComputer[]): void {
   const byName = new Map(machines.map((machine) => [machine.spec.name, machine]));
   for (const { nodes, cores, models } of computers) {

@@ -86,7 +86,6 @@ export class Network {
     return this.links[fromCluster * this.clusters + toCluster] ?? HEALTHY_LINK;
   }
 
-  /** Returns a mutable link, creating it if necessary. */
   linkToHarm(fromCluster: number, toCluster: number): Link {
     return (this.links[fromCluster * this.clusters + toCluster] ??= { harms: [] });
   }
@@ -105,7 +104,6 @@ export class Network {
     return mixInteger(mixWord(word, envelope.attempt), Math.floor(nowUs / 1_000_000));
   }
 
-  /** Returns the minimum latency between two regions. */
   leastDelayUs(fromRegion: number, toRegion: number): number {
     return this.fixedUs[fromRegion * this.regions + toRegion];
   }

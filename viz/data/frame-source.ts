@@ -28,7 +28,6 @@ export interface MemoryBounds {
 
 const DEFAULT_BOUNDS: MemoryBounds = { maxFrames: 7_200, maxStories: 20_000 };
 
-/** An in-memory source, fed by the live recorder. */
 export class MemoryFrameSource implements FrameSource {
   readonly header: FrameHeader;
   decisions: Decisions = { proposals: [], rules: [] };

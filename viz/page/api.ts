@@ -82,7 +82,6 @@ export async function fetchRows(wanted: RowQuery, limit: number): Promise<Reques
   return (await fetchJson(`api/requests?${query}`)) as RequestRow[];
 }
 
-/** Fetches latency percentiles for `parts` equal buckets of a time range. */
 export async function fetchLatencyParts(
   [fromUs, untilUs]: readonly [number, number],
   parts: number,

@@ -241,7 +241,6 @@ function explainResult(
   return outcome === 'passed' ? [...whys, describeEffect(decisions, proposal, atUs)] : whys;
 }
 
-/** Describes whether a passed proposal is in force at the given time. */
 function describeEffect(
   decisions: Decisions,
   { id, cluster, changes }: ProposalHistory,

@@ -49,7 +49,6 @@ export function headingOf(text: string, count: number, what = ''): HTMLElement {
   return item;
 }
 
-/** Replaces an element's children, and restores the focus if the focused item is still listed. */
 export function redraw(parent: Element, content: readonly Node[]): void {
   const focused = parent.contains(document.activeElement) ? document.activeElement : null;
   parent.replaceChildren(...content);

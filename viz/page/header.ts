@@ -53,7 +53,6 @@ function factOf(name: string, value: string): HTMLElement {
   return fact;
 }
 
-/** Shows the state of the connection to a live federation's server. */
 export function showConnection(isUp: boolean): void {
   const verdict = document.querySelector<HTMLElement>('.verdict')!;
   verdict.className = `verdict ${isUp ? 'live' : 'interrupted'}`;

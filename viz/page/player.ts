@@ -52,7 +52,6 @@ export class Player {
     return choice;
   }
 
-  /** Creates the timeline zoom dropdown. */
   private drawSpan(): HTMLElement[] {
     const { store } = this;
     const spans = SPANS.filter(

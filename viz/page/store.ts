@@ -261,7 +261,6 @@ export class Store {
     this.open(subject, story);
   }
 
-  /** Returns to the previous selection, or to the lists. */
   goBack(): void {
     this.open(this.openBefore.pop() ?? null, null);
   }
@@ -329,7 +328,6 @@ export class Store {
     for (const frame of frames) this.count(frame);
   }
 
-  /** Appends a frame and updates the cumulative counts. */
   private count(frame: Frame): void {
     const i = this.held.push(frame) - 1;
     const counts = { ...frame.servedBy, ...frame.outcomes } as Record<string, number>;

@@ -1,7 +1,6 @@
 import type { Fact } from '../../sim/record/frame.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
-/** Explains an agent's history and current state. */
 export function explainAgent(facts: readonly Fact[]): string[] {
   if (facts.length === 0) return ['The agent had not been requested by then.'];
   return facts.flatMap((fact) => [`${at(fact.timeUs)}  ${describeStep(fact)}`, ...describeOwners(fact)]);

@@ -5,7 +5,6 @@ import { at, groupByReason, listOf } from './format.ts';
 /** Maximum number of removed replicas shown. */
 const MAX_REMOVED = 6;
 
-/** Explains a pod's placement, replication and deletion status. */
 export function explainPod(pod: PodHistory | undefined, histories: Histories, copies: number): string[] {
   if (pod === undefined) return ['The pod had not been written by then, so no host had a replica.'];
   const lines = [...describeDeletion(pod, histories), ...describeReplicas(pod)];

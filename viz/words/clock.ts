@@ -18,7 +18,6 @@ export function formatSpan(spanUs: number): string {
   return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
-/** Formats a time for screen readers. */
 export function speakClock(timeUs: number): string {
   const seconds = Math.max(0, Math.floor(timeUs / 1_000_000));
   const minutes = Math.floor(seconds / 60);

@@ -367,7 +367,6 @@ export function onKeyed(node: Node, pods: PodHost, out: Outbox, { n, body }: Env
   return entry;
 }
 
-/** Sends a newly wrapped key to its recipient. */
 export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n, body }: Envelope): void {
   const ask = pods.keyAsks.get(n);
   if (ask === undefined) return;

@@ -212,7 +212,6 @@ export function queueTask(entry: PodEntry, task: Task): boolean {
 
 const MAX_QUEUED = 128;
 
-/** Creates a task that replies to another host. */
 export function replyTask(what: number, to: Peer, boot: number, n: number, revision: number): Task {
   return { what, key: 0, to, boot, n, revision };
 }

@@ -18,7 +18,6 @@ function isWitness({ config, pods }: Node): boolean {
   return hasType(config.manifest, 'gateway') && pods === null;
 }
 
-/** Records a pod host that has become a live member. */
 export function witnessPodHost(node: Node, peer: Peer, out: Outbox): void {
   if (!isWitness(node)) return;
   const client = (node.podClient ??= createPodClient());

@@ -56,7 +56,6 @@ export function proceedOperation(
   finishOperation(node, pods, operation, entry, now, out);
 }
 
-/** Replies to the caller if the operation is complete. */
 function finishOperation(
   node: Node,
   pods: PodHost,

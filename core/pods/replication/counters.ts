@@ -40,7 +40,6 @@ export function baseOf({ wanted, counted }: PodEntry): PodCopy | null {
   return wanted !== null || spent.length === 0 ? wanted : { ...EMPTY_COPY, spent };
 }
 
-/** Saves this host's counters before its replica is erased. */
 export function saveCounters(node: Node, entry: PodEntry, copy: PodCopy): void {
   const held = { ...entry, wanted: copy as PodEntry['copy'] };
   const own = [

@@ -17,7 +17,6 @@ export const SEALED_FROM_AGENTS =
 /** The same refusal as a pod host sends it. Its text is part of the digests of published scenarios, so it must not change. */
 export const SEALED_AT_HOST = 'the data are sealed, and what an agent makes of them lies open on a disk';
 
-/** Returns true if any version is encrypted. */
 export function hasCiphertext({ versions }: PodCopy): boolean {
   return versions.some(({ content }) => content.keyId !== 0);
 }

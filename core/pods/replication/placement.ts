@@ -136,7 +136,6 @@ export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule
     .map(({ peer }) => peer);
 }
 
-/** Returns true if membership considers the host alive and not suspect. */
 export function isAlive(node: Node, host: Peer): boolean {
   return host === node.self || memberStateOf(node, host) === ALIVE;
 }

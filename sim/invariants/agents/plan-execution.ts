@@ -49,7 +49,6 @@ export class AgentPlanExecutionCheck extends Invariant {
     }
   }
 
-  /** Checks a step that the host is about to run. */
   private checkStep(world: World, machine: Machine, agent: OwnedAgent, spec: RequestSpec): void {
     this.checked++;
     const say = (what: string): void =>

@@ -21,7 +21,6 @@ export class KnownPeerings {
   /** Keyed by bridge and remote cluster, in chronological order. */
   private readonly told = new Map<string, Told[]>();
 
-  /** Call this for every PEERING message that is handled. */
   onHandled(world: World, { from, to, body }: Envelope): void {
     const bridge = world.machines[to];
     if (bridge === undefined || from < world.machines.length) return;

@@ -230,7 +230,6 @@ class Sorted {
     this.open = open;
   }
 
-  /** Returns true if the document is stored or superseded. */
   has(document: GovernanceDocument): boolean {
     const own = kindOf(document);
     if (own === null || (own.about !== '' && !this.open.has(own.about))) return true;

@@ -111,7 +111,6 @@ export class MemberAdmissionCheck extends Invariant {
       this.violate(world, `${spec.name} grants an admission that is not yet valid on slow clocks`);
   }
 
-  /** Checks that enough operators have signed the certificate. */
   private checkCertificate(
     world: World,
     machine: Machine,

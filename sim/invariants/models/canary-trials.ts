@@ -30,7 +30,6 @@ export class Trials {
   /** Versions that have failed to load since they were adopted. */
   readonly unloadable = new Set<string>();
 
-  /** Records a job's success or failure. */
   countJob(
     machine: Machine,
     number: number,

@@ -103,7 +103,6 @@ export class BreakerTransitionsCheck extends Invariant {
     this.outUntilUs.set(due, due.ejectedUntilUs);
   }
 
-  /** Checks that failure and ejection counts are consistent. */
   override onTick(world: World): void {
     const [least, most] = parameterRangesOf(world);
     for (const machine of world.machines) {

@@ -103,7 +103,6 @@ export class ContentReferencesCheck extends Invariant {
       if (field !== 'shape') this.search(world, item, seen, say);
   }
 
-  /** Returns true if the content was created or is a chunk of a published model. */
   private isThere({ library }: World, hash: string): boolean {
     return this.lineage.isMinted(hash) || library?.hasChunk(hash) === true;
   }

@@ -18,7 +18,6 @@ export function agentsStopUs(durationUs: number, budgetUs = TIME_US): number {
   return Math.max(0, durationUs - budgetUs - REST_US);
 }
 
-/** Returns one group of agent owners for each named cluster. */
 export function resolveAgents({ place, value }: Item<Agents>, town: WorkloadContext): ResolvedAgents[] {
   if (value === null) return [];
   const { problems, clusters, durationUs, models } = town;

@@ -6,7 +6,6 @@ import type { Cluster } from '../schema.ts';
 import type { Items } from '../sections.ts';
 import type { SourcePath } from '../source.ts';
 
-/** The clusters and nodes that faults can target. */
 export interface ResolveContext {
   readonly durationUs: number;
   readonly clusters: Items<Cluster>;

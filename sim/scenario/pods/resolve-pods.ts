@@ -17,7 +17,6 @@ export function podsStopUs(durationUs: number): number {
   return Math.max(0, durationUs - REST_US);
 }
 
-/** Returns one group of pod owners for each named cluster. */
 export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext): ResolvedPods[] {
   if (value === null) return [];
   const { problems, clusters, nodes, durationUs } = town;

@@ -7,7 +7,6 @@ import { describeNode, nodesOf, MEMBERSHIP_LABELS, membershipIn, STATE_LABELS } 
 import { countOf, shortOf } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 
-/** Describes a cluster and lists its nodes. */
 export function drawCluster(store: Store, name: string): HTMLElement[] {
   const { header, index, frames, positionUs } = store;
   const cluster = header.clusters.find((one) => one.name === name);

@@ -46,7 +46,6 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
   'pod-request': { tell: (store, name) => drawExplanation(store, 'request', name) },
 };
 
-/** Renders the output of `watershed why` for a subject. */
 async function drawExplanation(store: Store, subject: string, name: string): Promise<HTMLElement[]> {
   const { lines, asked = [] } = await fetchExplanation(subject, name, store.positionUs);
   // The first line gives the time. An indented line belongs to the line above it.

@@ -86,7 +86,6 @@ function keyOf({ origin, n }: Envelope): string {
   return `${origin} ${n}`;
 }
 
-/** Returns the name under which the node stores a document. */
 function findHeld(machine: Machine, document: LedgerDocument): string | undefined {
   return indexOfLedger(machine)?.names.get(signatureOf(document));
 }

@@ -257,7 +257,6 @@ export class RecordMergeCheck extends Invariant {
       this.violate(world, `${nameOf(pod)}: ${spec.name} drops its replica and forgets its use counts`);
   }
 
-  /** Checks the removal of a replica from a disk. */
   private checkParting(
     world: World,
     machine: Machine,

@@ -78,7 +78,6 @@ function drawLaggingNodes({ header, frames, index }: Store, cluster: string): HT
   return [message];
 }
 
-/** Lists the council decisions that the cluster overrides. */
 function drawOverrides(refused: readonly SettingRecord[]): HTMLElement[] {
   if (refused.length === 0) return [];
   const message = messageOf('This cluster overrides these council decisions: ');

@@ -103,7 +103,6 @@ class DecisionsPage {
     this.draw();
   }
 
-  /** Switches to the cluster that the selection belongs to. */
   private followSelection(): void {
     const { store } = this.place;
     const { selection } = store;

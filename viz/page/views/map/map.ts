@@ -22,7 +22,6 @@ const LAND = feature(topology, topology.objects.land);
 
 type Layer = Selection<SVGGElement, unknown, null, undefined>;
 
-/** Draws clusters, nodes and links on a world map. */
 export class WorldMap {
   private readonly store: Store;
   private readonly section: HTMLElement;

@@ -207,7 +207,6 @@ class MoneyPage {
   }
 }
 
-/** Returns a table of the month's flows and closing balances. */
 function listMonth(month: BillingMonth): HTMLTableElement {
   const flows = flowsOf(month).map(({ means, micros }) => [means, micros] as const);
   const { reserveMicros } = month;

@@ -157,7 +157,6 @@ function drawOutcome({ id, outcome, servedBy }: RequestRow): HTMLElement {
   return button;
 }
 
-/** Returns the legend for the latency breakdown. */
 function nameShares(): HTMLElement {
   const names = document.createElement('span');
   for (const name of ['in transit', 'waiting', 'computing']) {
