@@ -8,7 +8,7 @@ import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';
 import { CLOCKS_APART_US, healthyForUs } from '../invariants/support/node-conditions.ts';
-import { hadFullDisk, Invariant, mayLoseData } from '../invariants/invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { persistentFacts, PARTLY } from './persistent-facts.ts';
@@ -28,9 +28,8 @@ const MAX_WORDS = 6;
  * Boots a second node from a running node's disk, outside the simulation, and compares their state. This tests many
  * more crash points than random faults do. Unlike the checks in `sim/invariants/`, it runs the core.
  */
-export class RestartConsistency extends Invariant {
+export class RestartConsistency extends InternalCheck {
   readonly name = 'restarts-alike';
-  readonly tier = 'internal';
   readonly promise =
     'a node restarted from its disk has the same persistent state, except for pending writes';
   readonly watches = { handled: [SET], ticks: true } as const;

@@ -32,10 +32,7 @@ export interface Watches {
 /** Optional features of a scenario. `releases` means models that are distributed during the run. */
 export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
 
-/**
- * A `guarantee` is a property that users and operators rely on. An `internal` check tests a mechanism of this
- * implementation, and finds bugs closer to their cause.
- */
+/** See `Guarantee` and `InternalCheck`. */
 export type Tier = 'guarantee' | 'internal';
 
 /** One violation of an invariant. */
@@ -96,6 +93,16 @@ export abstract class Invariant {
     const request = asked === undefined || 'label' in asked ? {} : { request: idOf(asked) };
     this.breaches.push({ atUs: nowUs, event: events, what, ...request });
   }
+}
+
+/** An invariant that users and operators rely on. */
+export abstract class Guarantee extends Invariant {
+  readonly tier = 'guarantee';
+}
+
+/** An invariant that tests a mechanism of this implementation, and so finds bugs closer to their cause. */
+export abstract class InternalCheck extends Invariant {
+  readonly tier = 'internal';
 }
 
 function idOf({ index }: { readonly index: number }): string {

@@ -6,7 +6,7 @@ import type { World } from '../../world/world.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { mayBeShut } from './status-reports.ts';
 import { isHonest, SECOND_US } from '../support/node-conditions.ts';
-import { Invariant, isCovered, labelOf } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf } from '../invariant.ts';
 import {
   BEGUN,
   CONSENT_REQUIRED,
@@ -21,9 +21,8 @@ import {
 const FORGOTTEN_US = 180 * SECOND_US;
 
 /** Checks agent admission against the plan that the owner made (R4-6). */
-export class AgentAdmissionCheck extends Invariant {
+export class AgentAdmissionCheck extends InternalCheck {
   readonly name = 'agents-admitted';
-  readonly tier = 'internal';
   override readonly subject = 'agents';
   readonly promise =
     'a host admits an agent unless consent, deadline, region, models or capacity prevent it, and keeps a timer for each agent';

@@ -1,12 +1,11 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { INFER, type Infer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 
 /** R4-6, R6.2-4. */
-export class AgentConsentCheck extends Invariant {
+export class AgentConsentCheck extends Guarantee {
   readonly name = 'agents-consented';
-  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise = 'no agent step runs without the owner’s consent';
   readonly watches = { sent: [INFER] };

@@ -6,7 +6,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
-import { Invariant, labelOf, losesSyncedWrites } from '../invariant.ts';
+import { Guarantee, labelOf, losesSyncedWrites } from '../invariant.ts';
 import { BEGUN, FAILED, SKEW_US, RETRYABLE } from '../support/constants.ts';
 
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
@@ -23,9 +23,8 @@ interface Left {
 }
 
 /** Checks execution against the signed plan and the checkpoints on the host's disk (R4-6). */
-export class AgentPlanExecutionCheck extends Invariant {
+export class AgentPlanExecutionCheck extends Guarantee {
   readonly name = 'agent-plans-kept';
-  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
     'an agent runs the steps of its plan in order, on one host, within its token and time budgets, and is never started twice';

@@ -7,7 +7,7 @@ import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { InternalCheck, labelOf } from '../invariant.ts';
 import { BEGUN, CONSENT_REQUIRED, FAILED } from '../support/constants.ts';
 
 /** Agent states, as encoded on the wire. */
@@ -19,9 +19,8 @@ const EXHAUSTED = 4;
 const MOST_LISTED = 64;
 
 /** Checks a host's reports about an agent against its disk and the owner's requests (R4-6). */
-export class AgentStatusReportsCheck extends Invariant {
+export class AgentStatusReportsCheck extends InternalCheck {
   readonly name = 'agents-told-true';
-  readonly tier = 'internal';
   override readonly subject = 'agents';
   readonly promise =
     'a host reports an agent’s state and results completely and only once they are on disk, also after a restart, and every final state has a cause';

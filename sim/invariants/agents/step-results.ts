@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT, STEP_RESULT } from '../../../core/schema/kinds.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, losesSyncedWrites, labelOf } from '../invariant.ts';
+import { Guarantee, losesSyncedWrites, labelOf } from '../invariant.ts';
 
 interface Released {
   readonly hash: string;
@@ -10,9 +10,8 @@ interface Released {
 }
 
 /** A step takes effect once despite crashes: every delivery of its result is identical (R4-6, R5.3-2). */
-export class AgentStepResultsCheck extends Invariant {
+export class AgentStepResultsCheck extends Guarantee {
   readonly name = 'agent-steps-once';
-  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
     'an owner receives one result per agent step, from one host, computed from the agent’s input';

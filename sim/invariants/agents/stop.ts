@@ -3,7 +3,7 @@ import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Infer, type Store } from '.
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf, READY } from '../support/node-conditions.ts';
-import { Invariant, labelOf, losesSyncedWrites } from '../invariant.ts';
+import { Guarantee, labelOf, losesSyncedWrites } from '../invariant.ts';
 import { BEGUN } from '../support/constants.ts';
 
 /** A stop request at one host. It holds for one boot, or permanently once the host has reported the agent's end. */
@@ -18,9 +18,8 @@ interface Stop {
 }
 
 /** A stop takes effect before the next step (R4-6). */
-export class AgentStopCheck extends Invariant {
+export class AgentStopCheck extends Guarantee {
   readonly name = 'agents-stopped';
-  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
     'no step of an agent starts or stays queued after its host has accepted a stop request or reported the agent’s end';

@@ -5,7 +5,7 @@ import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 type Index = NonNullable<Machine['node']['index']>;
@@ -21,9 +21,8 @@ interface Due {
 }
 
 /** Index nodes repair each other's directories, even for nodes that one of them cannot reach (R3-2, R4-3). */
-export class DirectoryAntiEntropyCheck extends Invariant {
+export class DirectoryAntiEntropyCheck extends InternalCheck {
   readonly name = 'directories-compared';
-  readonly tier = 'internal';
   readonly promise =
     'index nodes detect differences in their directories and trust testimonies by checksum, then exchange newer entries and proofs of equivocation';
   readonly watches = {

@@ -13,12 +13,11 @@ import {
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** A directory is the CRDT merge of all the announcements that its index node has received (R3-2). */
-export class DirectoryMergeCheck extends Invariant {
+export class DirectoryMergeCheck extends InternalCheck {
   readonly name = 'directories-joined';
-  readonly tier = 'internal';
   readonly promise =
     'an index node lists every received announcement in that version or a later one, keeps last-heard times accurate, and requests the manifest of an unknown sender';
   readonly watches = { handled: [BEAT, MANIFEST, ROWS], sent: [MANIFEST_WANTED], steps: true } as const;

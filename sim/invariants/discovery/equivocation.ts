@@ -10,16 +10,15 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, ownPeerOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 import { Announced } from './manifest-authenticity.ts';
 
 /**
  * A node equivocates if it signs two manifests with the same version (R4-3). An index node that has seen both must
  * exclude that node from lookups until the index node restarts.
  */
-export class EquivocationCheck extends Invariant {
+export class EquivocationCheck extends Guarantee {
   readonly name = 'quarantine-holds';
-  readonly tier = 'guarantee';
   readonly promise =
     'an index node never returns a node that it has seen equivocate, and quarantines no other node';
   readonly watches = { sent: [MANIFEST, FOUND], handled: [MANIFEST, ROWS, EVIDENCE], ticks: true } as const;

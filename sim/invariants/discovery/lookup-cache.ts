@@ -7,7 +7,7 @@ import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAlive, LEFT } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 
 /** Faults are sampled once a second, and a node runs late for a while after a fault. */
@@ -31,9 +31,8 @@ interface Memory {
 }
 
 /** R3-1. */
-export class LookupCacheCheck extends Invariant {
+export class LookupCacheCheck extends InternalCheck {
   readonly name = 'recalled-true';
-  readonly tier = 'internal';
   readonly promise =
     'when an index node times out, a caller skips it for a while, tries the others, then falls back on unexpired cached results, excluding nodes that have left or died';
   readonly watches = {

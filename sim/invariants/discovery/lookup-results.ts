@@ -7,7 +7,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
-import { Invariant, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
 
 /** Maximum numbers of compute nodes and bridges in one lookup result. */
@@ -33,9 +33,8 @@ interface Hearing {
 }
 
 /** R3-3, R3-4. */
-export class LookupResultsCheck extends Invariant {
+export class LookupResultsCheck extends InternalCheck {
   readonly name = 'discovery-true';
-  readonly tier = 'internal';
   readonly promise =
     'lookup results match each node’s last heartbeat and include every eligible node, and an index node removes only nodes that are gone';
   readonly watches = {

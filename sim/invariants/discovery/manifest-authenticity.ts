@@ -3,15 +3,14 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { MANIFEST, type Announcement } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { losesSyncedWrites, Invariant } from '../invariant.ts';
+import { losesSyncedWrites, Guarantee } from '../invariant.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
 
 /** A node signs only the manifests that it announces, so its announcements are the reference (R4-3). */
-export class ManifestAuthenticityCheck extends Invariant {
+export class ManifestAuthenticityCheck extends Guarantee {
   readonly name = 'manifests-authentic';
-  readonly tier = 'guarantee';
   readonly promise =
     'an index node lists only manifests that their nodes announced, and every changed manifest has a new version';
   readonly watches = { sent: [MANIFEST], ticks: true } as const;

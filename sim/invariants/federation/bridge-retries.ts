@@ -5,7 +5,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
-import { Invariant, isCovered, labelOf } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf } from '../invariant.ts';
 import { NO_ELIGIBLE_NODE } from '../support/constants.ts';
 
 /** `NOBODY` lists the errors for having no node to call. `NOBODY_ASKED` adds the errors that a called node may return. */
@@ -22,9 +22,8 @@ interface Outward {
 }
 
 /** R5.2-4, R5.3-1, R5.3-2. */
-export class BridgeRetriesCheck extends Invariant {
+export class BridgeRetriesCheck extends InternalCheck {
   readonly name = 'crossings-tried';
-  readonly tier = 'internal';
   readonly promise =
     'a bridge tries every reachable peer bridge that it may before it fails a request, accepts requests for exported models from any bridge of a peer, and never restarts an answered request';
   readonly watches = { handled: [CROSS], sent: [CROSS, WORKING, ANSWER, REFUSED], ticks: true } as const;

@@ -5,7 +5,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { OVERLOADED } from '../support/constants.ts';
 
@@ -20,9 +20,8 @@ interface Heard {
 }
 
 /** R5.1-5, R5.2-4. */
-export class BridgeSessionsCheck extends Invariant {
+export class BridgeSessionsCheck extends InternalCheck {
   readonly name = 'borders-told';
-  readonly tier = 'internal';
   readonly promise =
     'bridges report the correct age and hop count of cluster records, track which sessions are up, use only live sessions, and enforce a peering’s concurrency limit exactly';
   readonly watches = {

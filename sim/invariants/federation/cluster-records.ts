@@ -2,12 +2,11 @@ import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, parameterRangesOf, worldPeerOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 
 /** Listing a cluster does not imply trust, but the listed record must be the one that its operators signed (R5.1-5). */
-export class ClusterRecordsCheck extends Invariant {
+export class ClusterRecordsCheck extends Guarantee {
   readonly name = 'records-authentic';
-  readonly tier = 'guarantee';
   readonly promise =
     'a bridge lists each cluster as its operators signed it, and has sessions with exactly the bridges of peered clusters';
   readonly watches = { ticks: true } as const;

@@ -2,13 +2,12 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { PEERING, RUN } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 import { KnownPeerings } from './peering-history.ts';
 
 /** Checks against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */
-export class ExportedModelsCheck extends Invariant {
+export class ExportedModelsCheck extends Guarantee {
   readonly name = 'exports-honoured';
-  readonly tier = 'guarantee';
   readonly promise =
     'another cluster computes a request only if a peering in force exports the model to the user’s cluster';
   readonly watches = { handled: [RUN, PEERING] };

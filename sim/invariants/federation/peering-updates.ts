@@ -5,13 +5,12 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 /** R5.2-4. */
-export class PeeringUpdatesCheck extends Invariant {
+export class PeeringUpdatesCheck extends InternalCheck {
   readonly name = 'peerings-kept';
-  readonly tier = 'internal';
   readonly promise =
     'a bridge applies the latest signed peering on receipt, forwards it to bridges with an older one, and announces its cluster’s exports with a new version for each change';
   readonly watches = {

@@ -1,12 +1,11 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, FIND, RUN, WORKING, type Cross } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 
 /** R5.2-4. */
-export class SingleCrossingCheck extends Invariant {
+export class SingleCrossingCheck extends Guarantee {
   readonly name = 'one-crossing';
-  readonly tier = 'guarantee';
   readonly promise =
     'a request crosses at most one border, from a bridge of the user’s cluster to another bridge';
   readonly watches = { handled: [CROSS], sent: [ANSWER, FIND, RUN, WORKING] };

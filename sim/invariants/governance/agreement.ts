@@ -1,7 +1,7 @@
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, exceedsFaultBound, type Holding } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 
 /** The first entry seen after a given predecessor, and the node that held it. */
 interface First {
@@ -10,9 +10,8 @@ interface First {
 }
 
 /** Nodes agree on the decision log even across a network partition (R8.2-5). */
-export class DecisionAgreementCheck extends Invariant {
+export class DecisionAgreementCheck extends Guarantee {
   readonly name = 'one-decision';
-  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise = 'nodes never hold different decisions at the same position of a decision log';
   readonly watches = { ticks: true } as const;

@@ -19,16 +19,15 @@ import {
   UNSEATED,
   type Holding,
 } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 import { findUnsigned, isQuorum, outcomeOf, recount } from './recount.ts';
 import { MILLION } from '../support/constants.ts';
 
 const REVIEWERS = 5;
 
 /** Recounts each decision from the ballots that operators really cast (R8.2-1, R8.2-2, R8.2-5, R8.2-8, R8.2-9). */
-export class BallotCountCheck extends Invariant {
+export class BallotCountCheck extends Guarantee {
   readonly name = 'ballots-counted';
-  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'a decision counts each ballot that a quorum of validators received in time exactly once, includes those ballots, and carries the validators’ median date';

@@ -2,7 +2,7 @@ import type { ChangeName } from '../../../core/governance/rules/changes.ts';
 import type { Track } from '../../../core/governance/rules/tracks.ts';
 import type { World } from '../../world/world.ts';
 import { decidingNodes, type Holding } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** The changes that have a period of validity, by wire code. */
@@ -23,9 +23,8 @@ const NAMES = new Map<number, ChangeName>([
 ]);
 
 /** Checks derived state, because most runs end before a wrong date or voter would matter (R8.2-2, R8.2-6, R8.2-7). */
-export class CharterRulesCheck extends Invariant {
+export class CharterRulesCheck extends Guarantee {
   readonly name = 'rules-followed';
-  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'the electorate, the validators, the voting rules and each decision’s period of validity follow from the charter and the decision log';

@@ -3,7 +3,7 @@ import type { Entry } from '../../../core/governance/documents/documents.ts';
 import type { Effect } from '../../../core/governance/rules/rules.ts';
 import type { World } from '../../world/world.ts';
 import { decidingNodes, ELECTED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 const SEATS = 3;
@@ -11,9 +11,8 @@ const SEATS = 3;
 const RULED = 15;
 
 /** R8.2-9. */
-export class CouncilSeatsCheck extends Invariant {
+export class CouncilSeatsCheck extends Guarantee {
   readonly name = 'seats-filled';
-  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'a region fills all its council seats while candidates remain, each for the correct term, and seats every candidate with over a quarter of first preferences';

@@ -8,7 +8,7 @@ import type { World } from '../../world/world.ts';
 import { bordersOf } from '../federation/session-terms.ts';
 import { healthyForUs, isHonest, acceptsFrom, SECOND_US } from '../support/node-conditions.ts';
 import { BROUGHT, decidingNodes, decisionsOf, isFollowedBy, TOLD, type Holding } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /** The anti-entropy message. Its steps are: checksum, names, and names in reply. */
@@ -43,9 +43,8 @@ interface Owed {
 }
 
 /** Gossip matters because a ballot that reaches the validators late is not counted (R8.2-2, R8.2-5). */
-export class DecisionGossipCheck extends Invariant {
+export class DecisionGossipCheck extends InternalCheck {
   readonly name = 'decisions-told';
-  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'nodes forward governance documents and repair differences by regular anti-entropy; bridges do so across clusters, but only for regional and council decisions';

@@ -20,7 +20,7 @@ import {
   TOLD,
   type Holding,
 } from './decision-logs.ts';
-import { hadFullDisk, Invariant, mayLoseData } from '../invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData } from '../invariant.ts';
 
 /** Limits per operator: open proposals, and conflicting versions of any other document. */
 const MOST_PROPOSALS = 8;
@@ -46,9 +46,8 @@ interface Hearing {
 }
 
 /** A lost document cannot be counted (R8.2-2, R8.2-5). */
-export class DocumentPersistenceCheck extends Invariant {
+export class DocumentPersistenceCheck extends InternalCheck {
   readonly name = 'documents-kept';
-  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a node keeps each document about an open proposal until the proposal is decided, and then keeps the decision, across restarts';

@@ -13,7 +13,7 @@ import {
   PEERED,
   RELEASED,
 } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 
 /** Time allowed for a node to apply a decision after it arrives or takes effect. */
 const GRACE_US = 2_000_000;
@@ -22,9 +22,8 @@ const GRACE_US = 2_000_000;
 const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED];
 
 /** R8.2-3, R8.2-4, R8.2-6, R8.2-7. */
-export class EffectiveSettingsCheck extends Invariant {
+export class EffectiveSettingsCheck extends Guarantee {
   readonly name = 'decisions-act';
-  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'a node applies its cluster’s decisions first, then its council’s, each for its period of validity, and otherwise its operator’s settings';

@@ -12,7 +12,7 @@ import {
   PASSED,
   type Holding,
 } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** Time allowed for a node to apply the latest entry. */
@@ -28,9 +28,8 @@ interface Since {
 }
 
 /** R8.2-1. */
-export class ProtocolUpgradeCheck extends Invariant {
+export class ProtocolUpgradeCheck extends InternalCheck {
   readonly name = 'protocol-agreed';
-  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'nodes enable a protocol change once the council has approved it, no objection remains, two implementations exist and four fifths of the clusters are ready';

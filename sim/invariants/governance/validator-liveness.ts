@@ -2,7 +2,7 @@ import type { Appointment, Proposal } from '../../../core/governance/documents/d
 import type { World } from '../../world/world.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { isQuorum, delegationKeyOf, ballotKeyOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';
@@ -13,9 +13,8 @@ const PROMPT_US = 2 * SECOND_US;
 const OFFER_US = 2 * SECOND_US;
 
 /** R8.2-5. */
-export class ValidatorLivenessCheck extends Invariant {
+export class ValidatorLivenessCheck extends InternalCheck {
   readonly name = 'tellers-prompt';
-  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a validator lists ballots on time, votes within seconds of having everything that a decision needs, and advances through steps and rounds until it is made';

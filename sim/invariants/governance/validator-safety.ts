@@ -13,7 +13,7 @@ import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DECLARED, decidingNodes, EXTENDED, exceedsFaultBound, NONE, TOLD } from './decision-logs.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { isQuorum } from './recount.ts';
 
 /** Nodes are sampled once a second. This adds slack. */
@@ -45,9 +45,8 @@ interface ValidatorState {
 }
 
 /** Checks the local rules from which agreement follows (R8.2-5). */
-export class ValidatorSafetyCheck extends Invariant {
+export class ValidatorSafetyCheck extends InternalCheck {
   readonly name = 'tellers-true';
-  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a validator lists all its ballots after voting closes, with the current date, and votes for one entry per step, respecting locks and writing each vote to disk first';

@@ -6,7 +6,7 @@ import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isAdmissionValidAt, isHonest } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { SKEW_US } from '../support/constants.ts';
 
@@ -27,9 +27,8 @@ interface Ticket {
 }
 
 /** R5.1-2. */
-export class AdmissionProtocolCheck extends Invariant {
+export class AdmissionProtocolCheck extends InternalCheck {
   readonly name = 'admissions-told';
-  readonly tier = 'internal';
   readonly promise =
     'applicants show their tickets to operators, a sponsor keeps tickets for the signing period and admits an applicant once enough have signed, and renewals reach members in time';
   readonly watches = {

@@ -5,7 +5,7 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { GONE, ownPeerOf } from '../support/node-conditions.ts';
-import { hadFullDisk, Invariant } from '../invariant.ts';
+import { hadFullDisk, Guarantee } from '../invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 
 /** Messages that only members exchange. */
@@ -24,9 +24,8 @@ const MOST_OFF_US = SKEW_US / 2;
 const UNDER_WAY_US = 60_000_000;
 
 /** Checks against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
-export class MemberAdmissionCheck extends Invariant {
+export class MemberAdmissionCheck extends Guarantee {
   readonly name = 'admission-honoured';
-  readonly tier = 'guarantee';
   readonly promise =
     'only a node with a current admission from the cluster’s operators is treated as a member or serves requests, and a new admission is valid everywhere at once';
   readonly watches = {

@@ -3,7 +3,7 @@ import { NOTE_DEAD, type Noted } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { GONE, SECOND_US } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 
 /** The highest packet loss under which the invariant applies. */
 const MOST_LOSS_PPM = 20_000;
@@ -11,9 +11,8 @@ const MOST_LOSS_PPM = 20_000;
 const AFTERMATH_US = 300_000_000;
 
 /** Applies if neither node has ever had a fault and their cluster's links have had none recently (R5.2-2). */
-export class FalseDeathCheck extends Invariant {
+export class FalseDeathCheck extends Guarantee {
   readonly name = 'no-false-death';
-  readonly tier = 'guarantee';
   readonly promise = 'a member that never stopped, froze or was partitioned is never declared dead';
   readonly watches = { notes: [NOTE_DEAD], ticks: true } as const;
   private readonly harmed = new Set<number>();

@@ -7,7 +7,7 @@ import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING, STORE } from '../../../core/s
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAdmissionValidAt, SUSPECT, updatesOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 /** Number of updates sampled from a long message. The sample varies by event. */
@@ -22,9 +22,8 @@ const STATES = 4;
 const UNKNOWN = -1;
 
 /** A member table is the CRDT merge of all updates received (R5.2-2, R3-2). */
-export class MemberGossipCheck extends Invariant {
+export class MemberGossipCheck extends InternalCheck {
   readonly name = 'news-taken';
-  readonly tier = 'internal';
   readonly promise =
     'a member keeps and gossips the latest update about each other member, sends its table when checksums differ, and stores the members that it knows';
   readonly watches = {

@@ -6,15 +6,14 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** The first stage of leaving, as numbered in the core: the node finishes its work before it tells other members. */
 const DRAINING = 0;
 
 /** R5.1-3. */
-export class GracefulLeaveCheck extends Invariant {
+export class GracefulLeaveCheck extends InternalCheck {
   readonly name = 'leaving-done';
-  readonly tier = 'internal';
   readonly promise =
     'a leaving node accepts no new work, announces its departure in at least retransmitMult messages, and goes once it has drained its requests and pods or timed out';
   readonly watches = {

@@ -4,12 +4,11 @@ import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/schema/k
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';
-import { Invariant, mayLoseData } from '../invariant.ts';
+import { InternalCheck, mayLoseData } from '../invariant.ts';
 
 /** R5.2-2. */
-export class IncarnationsCheck extends Invariant {
+export class IncarnationsCheck extends InternalCheck {
   readonly name = 'incarnation-own';
-  readonly tier = 'internal';
   readonly promise =
     'only a member itself raises its incarnation, which increases across restarts, and a suspected member refutes the suspicion in its reply';
   readonly watches = { handled: [PING], sent: [PING, ACK, GOSSIP, MEMBERS, FIND_MEMBERS] } as const;

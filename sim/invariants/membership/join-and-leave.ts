@@ -15,7 +15,7 @@ import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, GONE, isAdmissionValidAt, isHonest, LATE_US } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { CLUSTER_UNREACHABLE, NOT_READY } from '../support/constants.ts';
 
@@ -33,9 +33,8 @@ interface Application {
 }
 
 /** R5.1-2, R5.1-3. */
-export class JoinAndLeaveCheck extends Invariant {
+export class JoinAndLeaveCheck extends InternalCheck {
   readonly name = 'orders-followed';
-  readonly tier = 'internal';
   readonly promise =
     'a node follows its latest order to join or leave, tries sponsors in turn until one answers, and is a member whenever it has a valid admission and has not left';
   readonly watches = {

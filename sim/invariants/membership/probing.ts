@@ -6,7 +6,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, healthyForUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** Relays for indirect probes are sampled randomly, so a node occasionally finds too few. */
@@ -48,9 +48,8 @@ interface Due {
 }
 
 /** Checks SWIM with the Lifeguard extensions against the messages that members send (R5.2-2). */
-export class ProbingCheck extends Invariant {
+export class ProbingCheck extends InternalCheck {
   readonly name = 'probes-kept';
-  readonly tier = 'internal';
   readonly promise =
     'members probe each other in turn, answer probes immediately, probe an unresponsive member through relays, and suspect it if that fails';
   readonly watches = {

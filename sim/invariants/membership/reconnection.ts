@@ -3,16 +3,15 @@ import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, healthyForUs, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** An isolated node contacts this many nodes at once. Its backoff grows by a factor of at most `LONGEST_REST`. */
 const ASKED_AT_ONCE = 3;
 const LONGEST_REST = 8;
 
 /** A partitioned cluster heals only if members keep contacting the nodes that they lost (R5.2-2, R3-2). */
-export class ReconnectionCheck extends Invariant {
+export class ReconnectionCheck extends InternalCheck {
   readonly name = 'lost-sought';
-  readonly tier = 'internal';
   readonly promise =
     'in each anti-entropy round a member also contacts a dead or missing member, and an isolated member tries all its contacts in turn';
   readonly watches = { sent: [FIND_MEMBERS], ticks: true } as const;

@@ -5,7 +5,7 @@ import { ACK, CROSS, PING, RUN, SESSION, WORKING } from '../../../core/schema/ki
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** Tolerance for rounded averages and for clock drift while the peer holds a message. */
 const SLACK_US = 5_000;
@@ -78,9 +78,8 @@ class Line {
 }
 
 /** Nearby nodes are tried first, so round-trip estimates affect routing (R3-4, R5.2-4). */
-export class RoundTripEstimateCheck extends Invariant {
+export class RoundTripEstimateCheck extends InternalCheck {
   readonly name = 'round-trips-true';
-  readonly tier = 'internal';
   readonly promise =
     'a node’s round-trip estimate for a peer lies between the shortest and longest actual round trips';
   readonly watches = {

@@ -5,7 +5,7 @@ import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, isHonest, parameterRangesOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** The core truncates logarithms to thousandths and times to milliseconds. */
 const ROUNDING_US = 30_000;
@@ -20,9 +20,8 @@ interface Suspicion {
 }
 
 /** The suspicion timeout depends on the number of members and of confirmations (R5.2-2). */
-export class SuspicionTimeoutCheck extends Invariant {
+export class SuspicionTimeoutCheck extends InternalCheck {
   readonly name = 'suspicions-timed';
-  readonly tier = 'internal';
   readonly promise =
     'a suspect is notified, and is declared dead neither before nor after its suspicion timeout';
   readonly watches = {

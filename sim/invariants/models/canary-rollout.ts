@@ -26,7 +26,7 @@ import type { CurrentRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
-import { Invariant, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../invariant.ts';
 import {
   liveMembersOf,
   findDue,
@@ -78,9 +78,8 @@ class Trying {
 }
 
 /** Checks rollouts against the nodes' messages and disk writes (R7.2-1, R7.2-2). */
-export class CanaryRolloutCheck extends Invariant {
+export class CanaryRolloutCheck extends InternalCheck {
   readonly name = 'versions-tried';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'one node tries a new model version first and promptly publishes its verdict; nodes adopt only due versions, keep good ones, and keep copies that others rely on';

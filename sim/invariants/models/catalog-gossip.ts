@@ -11,7 +11,7 @@ import {
   ownPeerOf,
   parameterRangesOf,
 } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { bordersOf, isExportedBy } from '../federation/session-terms.ts';
 import { liveMembersOf, modelsOf } from './expected-versions.ts';
 import { PerBoot } from '../support/per-boot.ts';
@@ -30,9 +30,8 @@ interface Owed {
 }
 
 /** A withdrawal has no effect on a node that it does not reach (R7.1-1, R7.2-2). */
-export class CatalogGossipCheck extends Invariant {
+export class CatalogGossipCheck extends InternalCheck {
   readonly name = 'models-told';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'nodes gossip model catalog updates and repair differences by regular anti-entropy, and bridges share exactly the exported models with other clusters';

@@ -5,7 +5,7 @@ import type { ModelRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, healthyForUs, ownPeerOf, READY } from '../support/node-conditions.ts';
-import { hadFullDisk, Invariant, mayLoseData } from '../invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData } from '../invariant.ts';
 
 /** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;
@@ -17,9 +17,8 @@ const ROUND = 4;
 const KEPT_US = 5_000_000;
 
 /** After a crash, a node resumes its version and still knows the verdicts and the version that is due (R7.2-1, R7.2-2). */
-export class CatalogPersistenceCheck extends Invariant {
+export class CatalogPersistenceCheck extends InternalCheck {
   readonly name = 'models-remembered';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node applies every model catalog update that it receives, and stores the catalog and its running versions on disk';

@@ -4,7 +4,7 @@ import type { FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, acceptsFrom, ownPeerOf, parameterRangesOf } from '../support/node-conditions.ts';
-import { Invariant, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../invariant.ts';
 import { bordersOf, isExportedBy, type Border } from '../federation/session-terms.ts';
 import { isCompleteAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
@@ -18,9 +18,8 @@ interface Wish {
 }
 
 /** R7.2-1, R5.2-4. */
-export class ChunkServingCheck extends Invariant {
+export class ChunkServingCheck extends InternalCheck {
   readonly name = 'copies-handed';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node serves a model version to exactly the nodes that may have it; a bridge fetches and caches requested versions, from other clusters only for its own';

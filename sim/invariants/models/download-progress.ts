@@ -11,7 +11,7 @@ import {
   parameterRangesOf,
   SECOND_US,
 } from '../support/node-conditions.ts';
-import { hadFullDisk, Invariant, isCovered, mayLoseData } from '../invariant.ts';
+import { hadFullDisk, InternalCheck, isCovered, mayLoseData } from '../invariant.ts';
 import { liveMembersOf, labelOfVersion, modelsOf } from './expected-versions.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
@@ -33,9 +33,8 @@ class Fetching {
 }
 
 /** R7.2-1. */
-export class DownloadProgressCheck extends Invariant {
+export class DownloadProgressCheck extends InternalCheck {
   readonly name = 'pulls-proceed';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node downloads only missing chunks, a few at a time, from nodes that have them, switches holder on timeout, and counts a chunk only once it is on disk';

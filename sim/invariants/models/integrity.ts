@@ -20,13 +20,12 @@ import type {
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
 /** A partial model is never used or offered (R7.2-1). The simulator created each version, so it knows the true chunks. */
-export class ModelIntegrityCheck extends Invariant {
+export class ModelIntegrityCheck extends Guarantee {
   readonly name = 'models-whole';
-  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
     'a model version is loaded or offered only with every signed chunk on disk, unsigned chunks are never kept or run, and a node that sends one is not asked again';

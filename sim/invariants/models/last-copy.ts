@@ -1,12 +1,11 @@
 import type { ModelCatalogue } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, isCovered, mayLoseData } from '../invariant.ts';
+import { Guarantee, isCovered, mayLoseData } from '../invariant.ts';
 
 /** Nodes never remove the last copy in a region that is promised one (R7.2-1). Wiped or corrupt disks are excused. */
-export class LastCopyCheck extends Invariant {
+export class LastCopyCheck extends Guarantee {
   readonly name = 'last-copy-kept';
-  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise = 'a region that is promised a copy of a model never removes its last one';
   readonly watches = { ticks: true } as const;

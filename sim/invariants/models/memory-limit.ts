@@ -4,16 +4,15 @@ import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { LOADED, memoryFor } from './expected-versions.ts';
 
 /** Time for a node to notice that a version is unused. */
 const SWEPT_US = 3_000_000;
 
 /** Tracks memory from the commands sent to the accelerator (R7.2-3). A restart empties it. */
-export class MemoryLimitCheck extends Invariant {
+export class MemoryLimitCheck extends InternalCheck {
   readonly name = 'memory-reserved';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'loaded and loading models fit in accelerator memory minus the reserve, a model in use is never unloaded, and unused models are unloaded';

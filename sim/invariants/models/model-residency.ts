@@ -2,13 +2,12 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { CHUNK, PEERING } from '../../../core/schema/kinds.ts';
 import type { ChunkBrought } from '../../../core/schema/model-bodies.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, isCovered } from '../invariant.ts';
+import { Guarantee, isCovered } from '../invariant.ts';
 import { KnownPeerings } from '../federation/peering-history.ts';
 
 /** Checks against the publisher's regions and the signed peerings, regardless of what nodes believe (R7.2-1, R5.2-4). */
-export class ModelResidencyCheck extends Invariant {
+export class ModelResidencyCheck extends Guarantee {
   readonly name = 'copies-allowed';
-  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
     'model chunks reach only regions that the publisher allows, and cross a border only between bridges whose peering exports the model';

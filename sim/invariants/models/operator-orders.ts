@@ -4,7 +4,7 @@ import type { FindHolders, Holder, ModelOrder, ModelState } from '../../../core/
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
-import { Invariant, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../invariant.ts';
 import {
   CHECK,
   liveMembersOf,
@@ -50,9 +50,8 @@ class Ordered {
 }
 
 /** R7.2-1. */
-export class ModelOperatorOrdersCheck extends Invariant {
+export class ModelOperatorOrdersCheck extends InternalCheck {
   readonly name = 'model-orders-kept';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node carries out and confirms model orders, rejects them only with cause, and removes a copy only once another node in each promised region keeps one';

@@ -4,16 +4,15 @@ import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { READY } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /**
  * Applies to nodes that have received the withdrawal, by their own clocks (R7.2-2). Delivery to all nodes is a liveness
  * goal, which faults may delay.
  */
-export class ModelRevocationCheck extends Invariant {
+export class ModelRevocationCheck extends Guarantee {
   readonly name = 'revoked-not-served';
-  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
     'a node that has received a version’s withdrawal neither runs nor offers it after the deadline';

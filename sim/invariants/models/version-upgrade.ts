@@ -5,7 +5,7 @@ import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import {
   countAhead,
   liveMembersOf,
@@ -42,9 +42,8 @@ class Following {
 }
 
 /** Uses each node's own catalog, so the check also holds in a network partition (R7.2-1, R7.2-2). */
-export class VersionUpgradeCheck extends Invariant {
+export class VersionUpgradeCheck extends InternalCheck {
   readonly name = 'versions-followed';
-  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node fetches, loads, offers and runs the due version as soon as it is its turn and there is room, and drops bad, withdrawn and replaced versions';

@@ -1,11 +1,10 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 
-export class AnswerProvenanceCheck extends Invariant {
+export class AnswerProvenanceCheck extends Guarantee {
   readonly name = 'answers-derived';
-  readonly tier = 'guarantee';
   readonly promise =
     'every answer was computed from the prompt of its own request, by the node that it names';
   readonly watches = { handled: [ANSWER] };

@@ -3,7 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Run } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { InternalCheck, labelOf } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible } from './rejection-cause.ts';
 
@@ -25,9 +25,8 @@ interface Choice {
 }
 
 /** R5.3-3. */
-export class BreakerEjectionLimitCheck extends Invariant {
+export class BreakerEjectionLimitCheck extends InternalCheck {
   readonly name = 'breakers-bounded';
-  readonly tier = 'internal';
   readonly promise =
     'circuit breakers eject at most the configured share of a small pool, and never all of a pool';
   readonly watches = {

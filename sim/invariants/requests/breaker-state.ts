@@ -6,7 +6,7 @@ import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { parameterRangesOf, searchersOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 import { NO_CAPABLE_NODE } from '../support/constants.ts';
@@ -20,9 +20,8 @@ const BROKEN: readonly number[] = [10, 12];
 const [LOCAL, FEDERATION] = [0, 2];
 
 /** R5.3-3. */
-export class BreakerTransitionsCheck extends Invariant {
+export class BreakerTransitionsCheck extends InternalCheck {
   readonly name = 'breakers-true';
-  readonly tier = 'internal';
   readonly promise =
     'a circuit breaker ejects exactly the nodes with enough consecutive failures, for the correct backoff time, and resets on an answer';
   readonly watches = {

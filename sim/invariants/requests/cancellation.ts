@@ -3,15 +3,14 @@ import { CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, lastFaultUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 
 /** After a fault, a job orphaned by an earlier attempt is cancelled through its keep-alives, hop by hop. */
 const AFTER_FAULT_US = 10 * SECOND_US;
 
 /** Applies only while the network loses nothing and no node is faulty or overloaded (R5.3-6). */
-export class CancellationCheck extends Invariant {
+export class CancellationCheck extends Guarantee {
   readonly name = 'cancels-obeyed';
-  readonly tier = 'guarantee';
   readonly promise =
     'a second after a gateway has received a cancellation, the request has no job at any compute node';
   readonly watches = { handled: [CANCEL], ticks: true } as const;

@@ -4,7 +4,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf, OK } from '../invariant.ts';
+import { Guarantee, labelOf, OK } from '../invariant.ts';
 import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
 
 /** A request that a gateway has accepted and not answered. */
@@ -23,9 +23,8 @@ interface Given {
 }
 
 /** A request carries two deadlines (R5.3-3): a wall time, and the time left, which a gateway counts down even while frozen. */
-export class DeadlinesCheck extends Invariant {
+export class DeadlinesCheck extends Guarantee {
   readonly name = 'deadlines-kept';
-  readonly tier = 'guarantee';
   readonly promise =
     'no answer is released more than 30 s after its deadline or after the gateway’s own timer has expired, and no node reports a deadline as exceeded early';
   readonly watches = {

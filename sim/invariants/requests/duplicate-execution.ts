@@ -4,7 +4,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { InternalCheck, labelOf } from '../invariant.ts';
 import { LEAST_REMEMBERED } from './single-outcome.ts';
 
 /** The attempts that a node received for a request in one boot, and the runs that it made. */
@@ -21,9 +21,8 @@ interface Work {
  * Duplicates cost one run (R5.3-2). Failed runs do not count, because their results are not remembered. Nor do a node's
  * calls to itself, which no network can duplicate.
  */
-export class DuplicateExecutionCheck extends Invariant {
+export class DuplicateExecutionCheck extends InternalCheck {
   readonly name = 'work-once';
-  readonly tier = 'internal';
   readonly promise =
     'a node runs a model at most once per attempt, however often the message arrives, and only before the deadline';
   readonly watches = { handled: [RUN, INFERRED], sent: [INFER, CANCEL] };

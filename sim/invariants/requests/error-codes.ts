@@ -5,7 +5,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
-import { Invariant, isCovered, labelOf, trustFor } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf, trustFor } from '../invariant.ts';
 import {
   CLUSTER_UNREACHABLE,
   COMMUNITY,
@@ -36,9 +36,8 @@ const LEAST_SHARE = 5 / 8;
 const TRUST = 3;
 
 /** R5.3-1. */
-export class RejectionCodesCheck extends Invariant {
+export class RejectionCodesCheck extends InternalCheck {
   readonly name = 'refusals-true';
-  readonly tier = 'internal';
   readonly promise =
     'an error’s code follows from its stated reasons, each reason is true, and a retry delay is given exactly when a retry may help';
   readonly watches = { handled: [RUN, REFUSED], sent: [REFUSED] } as const;

@@ -5,7 +5,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
-import { Invariant, labelOf, trustFor } from '../invariant.ts';
+import { InternalCheck, labelOf, trustFor } from '../invariant.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
 const SEARCHING = 0;
@@ -37,9 +37,8 @@ interface Holding {
 }
 
 /** Checks what each hop of a request owes to its caller (R5.3-1, R5.3-3). */
-export class ForwardingCheck extends Invariant {
+export class ForwardingCheck extends InternalCheck {
   readonly name = 'requests-relayed';
-  readonly tier = 'internal';
   readonly promise =
     'a node forwards a request unchanged, with the remaining time, once per target and within the retry limit, sends keep-alives, and answers by the deadline';
   readonly watches = {

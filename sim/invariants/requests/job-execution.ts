@@ -13,7 +13,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isWithinNode } from '../pods/access/consent.ts';
 import { isHonest, worldPeerOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
@@ -27,9 +27,8 @@ interface Work {
 }
 
 /** Checks the requests to accelerators and their replies (R3-4, R6.2-4). */
-export class JobExecutionCheck extends Invariant {
+export class JobExecutionCheck extends InternalCheck {
   readonly name = 'jobs-run';
-  readonly tier = 'internal';
   readonly promise =
     'a node fills its slots without exceeding them, runs equal-priority jobs in order with the requested inputs, and reports accurately how and where each answer was computed';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND], ticks: true } as const;

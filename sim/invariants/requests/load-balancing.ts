@@ -5,7 +5,7 @@ import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 
@@ -30,9 +30,8 @@ interface Chance {
  * A statistical test of power-of-two-choices routing (R3-4). The two sampled nodes are not observable, but the expected
  * rank of the better one can be computed and compared over many choices.
  */
-export class LoadBalancingCheck extends Invariant {
+export class LoadBalancingCheck extends InternalCheck {
   readonly name = 'choices-better';
-  readonly tier = 'internal';
   readonly promise =
     'a request goes to the less loaded of two random nodes, and other clusters are asked before it is made to wait too long';
   readonly watches = { sent: [RUN] } as const;

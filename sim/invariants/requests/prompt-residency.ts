@@ -5,7 +5,7 @@ import type { ContentOrigin } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { refsIn } from '../../base/contents.ts';
-import { Invariant, isCovered, labelOf } from '../invariant.ts';
+import { Guarantee, isCovered, labelOf } from '../invariant.ts';
 
 /** Network messages that can refer to a content. */
 const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
@@ -13,9 +13,8 @@ const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
 );
 
 /** Both computing on data and holding it briefly count as export (R6.1-2). Uses true regions, not those in manifests. */
-export class PromptResidencyCheck extends Invariant {
+export class PromptResidencyCheck extends Guarantee {
   readonly name = 'regions-honoured';
-  readonly tier = 'guarantee';
   readonly promise =
     'a prompt and data derived from it reach only allowed regions and the user’s own cluster, and are computed on only in allowed regions';
   readonly watches = { handled: CARRIERS };

@@ -4,7 +4,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
-import { Invariant, isCovered, labelOf, trustFor } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf, trustFor } from '../invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL } from '../support/constants.ts';
 
 /** Errors for having no node: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW. */
@@ -37,9 +37,8 @@ interface RoutingState {
 }
 
 /** R5.3-1, R3-4. */
-export class RejectionCauseCheck extends Invariant {
+export class RejectionCauseCheck extends InternalCheck {
   readonly name = 'refused-for-cause';
-  readonly tier = 'internal';
   readonly promise =
     'a node tries an eligible candidate before it rejects a request or sends it to another cluster, and keeps trying while attempts and candidates remain';
   readonly watches = {

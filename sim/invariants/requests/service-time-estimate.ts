@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, INFER, INFERRED, type Answer } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** A node's job durations during one boot. */
 interface Served {
@@ -14,9 +14,8 @@ interface Served {
 }
 
 /** Other nodes route by this estimate (R3-4). */
-export class ServiceTimeEstimateCheck extends Invariant {
+export class ServiceTimeEstimateCheck extends InternalCheck {
   readonly name = 'services-timed';
-  readonly tier = 'internal';
   readonly promise = 'a node’s reported service time lies between its shortest and longest actual job';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED] } as const;
   private readonly served: (Served | undefined)[] = [];

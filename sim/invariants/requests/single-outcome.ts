@@ -3,16 +3,15 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf, OK } from '../invariant.ts';
+import { Guarantee, labelOf, OK } from '../invariant.ts';
 import { NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
 
 /** R5.3-2. */
-export class SingleOutcomeCheck extends Invariant {
+export class SingleOutcomeCheck extends Guarantee {
   readonly name = 'one-outcome';
-  readonly tier = 'guarantee';
   readonly promise =
     'each request has one final outcome, at most one answer is released, and a rejected request is not processed again';
   readonly watches = { sent: [kinds.ANSWER, kinds.REFUSED], notes: [kinds.NOTE_OPENED, kinds.NOTE_OUTCOME] };

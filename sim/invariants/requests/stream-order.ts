@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 import { RECEIPT } from '../economy/usage/accounts.ts';
 import { NOT_ACCEPTED } from '../support/constants.ts';
 
@@ -16,9 +16,8 @@ interface Sent {
 }
 
 /** R5.3-5, R5.3-6. */
-export class StreamOrderCheck extends Invariant {
+export class StreamOrderCheck extends Guarantee {
   readonly name = 'streams-whole';
-  readonly tier = 'guarantee';
   readonly promise =
     'a user is sent the pieces of one answer in order, each once; a stream that has begun is not retried, is cut short only by an error or a cancellation, and is not billed after an error';
   readonly watches = { sent: [kinds.PIECE, kinds.ANSWER, kinds.REFUSED, RECEIPT, kinds.RUN, kinds.CROSS] };

@@ -4,7 +4,7 @@ import type { Search } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** A call in progress. `heardUs` is the time of the call or its last keep-alive. */
@@ -20,9 +20,8 @@ interface Wait {
 }
 
 /** R5.3-3. */
-export class TimeoutsCheck extends Invariant {
+export class TimeoutsCheck extends InternalCheck {
   readonly name = 'silences-timed';
-  readonly tier = 'internal';
   readonly promise =
     'a caller waits while keep-alives arrive, and moves on after a timeout or a refused connection';
   readonly watches = {

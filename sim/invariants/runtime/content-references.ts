@@ -3,7 +3,7 @@ import { NOTED, NOTES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 const ALL_KINDS: readonly number[] = KINDS.flatMap((entry) => (entry === undefined ? [] : [entry.kind]));
 
@@ -11,9 +11,8 @@ const ALL_KINDS: readonly number[] = KINDS.flatMap((entry) => (entry === undefin
  * Contents stay out of the core: only declared reference fields may name one, and it must exist. This scans every
  * message, note and node state, so it runs only with `isChecking`.
  */
-export class ContentReferencesCheck extends Invariant {
+export class ContentReferencesCheck extends InternalCheck {
   readonly name = 'contents-declared';
-  readonly tier = 'internal';
   readonly promise = 'only declared references name a content, and only contents that exist';
   readonly watches = { handled: ALL_KINDS, notes: NOTES.map((_, note) => note), ticks: true } as const;
   private nextUs = 0;

@@ -1,14 +1,13 @@
 import { countMissing } from '../../base/tally.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** Interval between checks. Each check scans all messages in flight. */
 const PERIOD_US = 10_000_000;
 
 /** Checks the simulated network itself: it counts every message that it drops. */
-export class MessageConservationCheck extends Invariant {
+export class MessageConservationCheck extends InternalCheck {
   readonly name = 'messages-conserved';
-  readonly tier = 'internal';
   readonly promise =
     'every message that was sent or duplicated has been handled, has been dropped or is still in flight';
   readonly watches = { ticks: true } as const;

@@ -1,15 +1,14 @@
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** Tolerance for rounding. */
 const SLACK_US = 2;
 
 /** All timeouts depend on the monotonic clock, which may drift but never jumps. */
-export class MonotonicClocksCheck extends Invariant {
+export class MonotonicClocksCheck extends InternalCheck {
   readonly name = 'clocks-steady';
-  readonly tier = 'internal';
   readonly promise = 'a monotonic clock starts at each boot, never jumps, and drifts by at most 200 ppm';
   readonly watches = { steps: true } as const;
   /** The values at each node's last step. */

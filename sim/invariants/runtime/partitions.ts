@@ -5,7 +5,7 @@ import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { LinkFault } from '../../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** One side of a partition: clusters and single nodes, by index. */
 interface Side {
@@ -31,9 +31,8 @@ const MAX_TURNS = 64;
 const ON_LINKS = KINDS.flatMap((entry) => (entry !== undefined && entry.kind < STORE ? [entry.kind] : []));
 
 /** Checks the simulated network itself: a message sent during a partition never arrives. */
-export class PartitionsCheck extends Invariant {
+export class PartitionsCheck extends InternalCheck {
   readonly name = 'cuts-respected';
-  readonly tier = 'internal';
   readonly promise = 'no message that was sent across a network partition is delivered';
   readonly watches = {
     handled: ON_LINKS,

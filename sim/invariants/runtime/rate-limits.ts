@@ -3,7 +3,7 @@ import { REFUSED, RUN, WORKING, type Refused } from '../../../core/schema/kinds.
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { OVERLOADED, PEER } from '../support/constants.ts';
 
 /** Tolerance for clock drift. */
@@ -17,9 +17,8 @@ interface Served {
 }
 
 /** A node at trust level `peer` serves public requests at a limited rate (R8.1-2). */
-export class RateLimitsCheck extends Invariant {
+export class RateLimitsCheck extends InternalCheck {
   readonly name = 'rates-kept';
-  readonly tier = 'internal';
   readonly promise =
     'a node at trust level peer serves public requests up to its rate limit, and rejects none below it';
   readonly watches = { handled: [RUN], sent: [WORKING, REFUSED] } as const;

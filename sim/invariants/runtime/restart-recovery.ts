@@ -8,7 +8,7 @@ import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, GONE } from '../support/node-conditions.ts';
-import { Invariant, mayLoseData } from '../invariant.ts';
+import { InternalCheck, mayLoseData } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** A healthy disk completes a write within this time. */
@@ -41,9 +41,8 @@ interface Reading {
  * Covers membership, admissions, evidence and uptime records (R5.1-1, R4-3, R8.1-3). Pods, models and agents have their
  * own invariants.
  */
-export class RestartRecoveryCheck extends Invariant {
+export class RestartRecoveryCheck extends InternalCheck {
   readonly name = 'restarts-remembered';
-  readonly tier = 'internal';
   readonly promise =
     'a node stores the cluster state that it must not forget, restores that state on restart, and never reuses a boot number';
   readonly watches = { handled: [LOADED], sent: [STORE, JOINED], notes: [NOTE_READY], ticks: true } as const;

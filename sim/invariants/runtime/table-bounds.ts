@@ -2,15 +2,14 @@ import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { searchersOf } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 
 /** Maximum sessions per bridge, however many bridges the cluster records name. */
 const MAX_SESSIONS = 256;
 
 /** No input from other nodes can exhaust a node's memory. */
-export class TableBoundsCheck extends Invariant {
+export class TableBoundsCheck extends InternalCheck {
   readonly name = 'tables-bounded';
-  readonly tier = 'internal';
   readonly promise = 'every table of a node stays within the limit that its parameters set';
   readonly watches = { ticks: true } as const;
   /** Each node's parameters at the last check. `isChanged` is true if the current node's have changed since. */

@@ -16,13 +16,12 @@ import {
   READY,
   searchersOf,
 } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** A node has a single alarm for all its timers, so a timer that the alarm misses never fires. */
-export class TimersCheck extends Invariant {
+export class TimersCheck extends InternalCheck {
   readonly name = 'alarms-kept';
-  readonly tier = 'internal';
   readonly promise =
     'a node has a timer for all pending work, wakes at the earliest one, and does the work then';
   readonly watches = { sent: [FIND, RUN, CROSS], ticks: true } as const;

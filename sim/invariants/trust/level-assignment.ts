@@ -15,7 +15,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { latestVouchesOf } from './attested-trust.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
@@ -27,9 +27,8 @@ type Book = NonNullable<Index['book']>;
  * Recomputes trust levels from an index node's documents and uptime records (R8.1-2, R8.1-3). `levels-earned` checks
  * the documents.
  */
-export class LevelAssignmentCheck extends Invariant {
+export class LevelAssignmentCheck extends InternalCheck {
   readonly name = 'levels-due';
-  readonly tier = 'internal';
   readonly promise =
     'an index node assigns each node exactly its earned trust level, uses it in lookups and renews it in time; a node adopts that level and reports its vouches on request';
   readonly watches = {

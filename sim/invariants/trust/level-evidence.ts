@@ -13,7 +13,7 @@ import {
   parameterRangesOf,
   worldPeerOf,
 } from '../support/node-conditions.ts';
-import { Invariant } from '../invariant.ts';
+import { InternalCheck } from '../invariant.ts';
 import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
@@ -36,9 +36,8 @@ interface TrustLog {
 }
 
 /** An index node's levels must follow from the vouches that it received and that were not withdrawn (R8.1-3). */
-export class LevelEvidenceCheck extends Invariant {
+export class LevelEvidenceCheck extends InternalCheck {
   readonly name = 'levels-earned';
-  readonly tier = 'internal';
   readonly promise =
     'an index node grants no higher trust level than its unexpired, unwithdrawn vouches justify, tracks each vouched node’s uptime, and notifies the node of each change';
   readonly watches = {

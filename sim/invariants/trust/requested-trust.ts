@@ -2,13 +2,12 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, TESTIMONY } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 
 /** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */
-export class RequestedTrustCheck extends Invariant {
+export class RequestedTrustCheck extends Guarantee {
   readonly name = 'trust-honoured';
-  readonly tier = 'guarantee';
   readonly promise =
     'a prompt is sent for computing only to nodes with the trust level that its user asked for';
   readonly watches = { sent: [TESTIMONY], handled: [RUN] };

@@ -3,13 +3,12 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
 import { ownLevelOf } from './attested-trust.ts';
-import { Invariant, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
-export class RequiredTrustCheck extends Invariant {
+export class RequiredTrustCheck extends Guarantee {
   readonly name = 'trust-earned';
-  readonly tier = 'guarantee';
   readonly promise =
     'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';
   readonly watches = {

@@ -5,7 +5,7 @@ import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, acceptsFrom } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { PendingReplies } from '../../support/pending-replies.ts';
 
 /** The anti-entropy message. Its steps are: total checksum, checksums of parts, names, and names in reply. */
@@ -16,9 +16,8 @@ const NAMES = 2;
  * A gateway that lacks tariffs and accounts serves everyone for free (R2-10). The next ledger entry repairs an
  * interrupted exchange, so the bug rarely shows in bills and is checked here directly.
  */
-export class LedgerAntiEntropyCheck extends Invariant {
+export class LedgerAntiEntropyCheck extends InternalCheck {
   readonly name = 'ledgers-compared';
-  readonly tier = 'internal';
   readonly promise =
     'a member replies with its ledger summary when it learns of a ledger with a different document count or with a document that it lacks';
   readonly watches = { handled: [HELD], sent: [HELD], ticks: true } as const;

@@ -4,7 +4,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant, mayLoseData } from '../../invariant.ts';
+import { InternalCheck, mayLoseData } from '../../invariant.ts';
 import { KnownAccounts, type EffectiveTariff } from '../usage/accounts.ts';
 import { findBrokenRule } from '../usage/tariff-rules.ts';
 import { indexOfLedger, signatureOf } from './ledger-index.ts';
@@ -26,9 +26,8 @@ const PAYMENT = 2;
 type Expected = string | null;
 
 /** R2-3, R2-4, R2-8, R2-10. */
-export class LedgerDocumentValidationCheck extends Invariant {
+export class LedgerDocumentValidationCheck extends InternalCheck {
   readonly name = 'money-entered';
-  readonly tier = 'internal';
   readonly promise =
     'a node accepts exactly the valid ledger documents from operators, and acknowledges each only once it is on disk';
   readonly watches = { handled: [LEDGER_BROUGHT], sent: [LEDGER_TAKEN] } as const;

@@ -2,16 +2,15 @@ import type { Books } from '../../../../core/economy/billing/bookkeeping.ts';
 import type { Treasurer } from '../../../people/treasurer.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from '../usage/charges.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 
 /** The permitted accounts. None belongs to an owner of the cluster. */
 const ACCOUNTS =
   /^(?:subscriber .+|cash|income|renewal|operations|infrastructure|jobs|levy|rebate|rounding|imports)$/;
 
 /** Checks the monthly books against the documents that operators signed (R2-1, R2-3, R2-4, R2-6). */
-export class LedgerDoubleEntryCheck extends Invariant {
+export class LedgerDoubleEntryCheck extends Guarantee {
   readonly name = 'books-balanced';
-  readonly tier = 'guarantee';
   readonly promise =
     'every transaction sums to zero and uses permitted accounts, every balance matches the signed documents exactly, and money leaves a region only as declared imports';
   readonly watches = { ticks: true } as const;

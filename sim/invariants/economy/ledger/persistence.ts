@@ -5,7 +5,7 @@ import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
-import { Invariant, mayLoseData } from '../../invariant.ts';
+import { InternalCheck, mayLoseData } from '../../invariant.ts';
 import { tokensOf, usesOf } from '../usage/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 import { flatMap } from '../../support/lists.ts';
@@ -29,9 +29,8 @@ interface Had {
 }
 
 /** A node that crashed now would recover all its billing state (R2-10). */
-export class LedgerPersistenceCheck extends Invariant {
+export class LedgerPersistenceCheck extends InternalCheck {
   readonly name = 'money-stored';
-  readonly tier = 'internal';
   readonly promise =
     'once its writes have completed, a node’s ledger, usage and settlement state matches its disk';
   readonly watches = { ticks: true } as const;

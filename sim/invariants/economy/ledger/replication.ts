@@ -7,7 +7,7 @@ import { kindOf, NOTE_DEAD, type Noted } from '../../../../core/schema/kinds.ts'
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';
-import { Invariant, mayLoseData } from '../../invariant.ts';
+import { InternalCheck, mayLoseData } from '../../invariant.ts';
 import { RECEIPT } from '../usage/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
@@ -28,9 +28,8 @@ interface Written {
 }
 
 /** R2-10. */
-export class LedgerReplicationCheck extends Invariant {
+export class LedgerReplicationCheck extends InternalCheck {
   readonly name = 'money-copied';
-  readonly tier = 'internal';
   readonly promise =
     'a node keeps replicating each usage record and border crossing until another node has it on disk, especially when its own disk rejects the write';
   readonly watches = { sent: [RECEIPT, USES_HELD], notes: [NOTE_DEAD], ticks: true } as const;

@@ -6,14 +6,13 @@ import type { Peer } from '../../../../core/kernel/peers.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 
 const [LEDGER_ASKED, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
 
 /** Payments are private, but a reader who audits the books or a bill must see all relevant documents (R2-10). */
-export class LedgerVisibilityCheck extends Invariant {
+export class LedgerVisibilityCheck extends Guarantee {
   readonly name = 'ledger-shown';
-  readonly tier = 'guarantee';
   readonly promise =
     'a ledger page contains every document that its reader may see, and a subscriber sees only tariffs and their own documents';
   readonly watches = { handled: [LEDGER_ASKED], sent: [LEDGER_PAGE] } as const;

@@ -8,7 +8,7 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, lastFaultUs, READY, worldPeerOf } from '../../support/node-conditions.ts';
-import { hadFullDisk, Invariant, mayLoseData } from '../../invariant.ts';
+import { hadFullDisk, Guarantee, mayLoseData } from '../../invariant.ts';
 import { RECEIPT } from '../usage/accounts.ts';
 import { costsOf, isPaidFor } from './agreed-prices.ts';
 import { PERIODS } from '../../support/constants.ts';
@@ -32,9 +32,8 @@ interface Entered {
 }
 
 /** Checks statements against the entries of both signers (R2-9). */
-export class SettlementCompletenessCheck extends Invariant {
+export class SettlementCompletenessCheck extends Guarantee {
   readonly name = 'settlements-whole';
-  readonly tier = 'guarantee';
   readonly promise =
     'two clusters settle exactly the entries that both recorded at the same price, once each, soon after the month ends and within three months';
   readonly watches = { sent: [SETTLEMENT_ASKED, SETTLEMENT_PAGE, RECEIPT], ticks: true } as const;

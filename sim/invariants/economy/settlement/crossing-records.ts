@@ -3,12 +3,11 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 
 /** A crossing is owed only if both sides record it at the same price (R2-9). */
-export class CrossingRecordsCheck extends Invariant {
+export class CrossingRecordsCheck extends InternalCheck {
   readonly name = 'crossings-entered';
-  readonly tier = 'internal';
   readonly promise =
     'a bridge records every answer that crosses its border, with the serving cluster, the time and the price under their peering';
   readonly watches = { handled: [ANSWER], sent: [ANSWER] } as const;

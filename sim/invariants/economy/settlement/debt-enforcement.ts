@@ -2,7 +2,7 @@ import type { AccountState, Settlement } from '../../../../core/economy/settleme
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { isPaidFor } from './agreed-prices.ts';
 import { flatten } from '../../support/lists.ts';
 import { PERIODS } from '../../support/constants.ts';
@@ -14,9 +14,8 @@ const EVERY = 4;
 const MEMORY = 12;
 
 /** Recomputes the debts between clusters from each bridge's own account data (R2-9). */
-export class DebtEnforcementCheck extends Invariant {
+export class DebtEnforcementCheck extends InternalCheck {
   readonly name = 'debts-true';
-  readonly tier = 'internal';
   readonly promise =
     'a cluster reminds a peer of overdue debts above the tolerance, limits service after the notice period, and limits it for no other debt';
   readonly watches = { ticks: true } as const;

@@ -3,7 +3,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { LIFELINE, LONGEST_US } from '../usage/accounts.ts';
 import { pricesOf } from './agreed-prices.ts';
 
@@ -11,9 +11,8 @@ import { pricesOf } from './agreed-prices.ts';
 const UNPAID = 'has not paid';
 
 /** R2-9. */
-export class DebtNoticeCheck extends Invariant {
+export class DebtNoticeCheck extends Guarantee {
   readonly name = 'debtors-warned';
-  readonly tier = 'guarantee';
   readonly promise =
     'a cluster is refused service for debts only after the payment and notice periods for priced service have passed; from then on only its lifelines are served';
   readonly watches = { handled: [CROSS], sent: [ANSWER, CROSS, REFUSED] } as const;

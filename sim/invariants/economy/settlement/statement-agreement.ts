@@ -4,15 +4,14 @@ import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { READY } from '../../support/node-conditions.ts';
-import { Invariant, mayLoseData } from '../../invariant.ts';
+import { Guarantee, mayLoseData } from '../../invariant.ts';
 import { pricesOf } from './agreed-prices.ts';
 
 type Statement = AccountState['statements'][number];
 
 /** R2-4, R2-9. */
-export class StatementAgreementCheck extends Invariant {
+export class StatementAgreementCheck extends Guarantee {
   readonly name = 'settlements-true';
-  readonly tier = 'guarantee';
   readonly promise =
     'two clusters never hold different statements for one period, and never settle more than the cost of the answers that crossed their border';
   readonly watches = { sent: [ANSWER], ticks: true } as const;

@@ -3,7 +3,7 @@ import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { KnownAccounts, usesOf } from './accounts.ts';
 
 /** Time for a usage record to reach the gateways that store it. */
@@ -19,9 +19,8 @@ interface Done {
 }
 
 /** Checks usage records against the steps that hosts have completed (R2-7). */
-export class AgentMeteringCheck extends Invariant {
+export class AgentMeteringCheck extends Guarantee {
   readonly name = 'steps-counted';
-  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
     'each agent step of a subscriber is metered exactly once, however often its host restarts';

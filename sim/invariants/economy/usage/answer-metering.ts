@@ -4,7 +4,7 @@ import { ANSWER, ASK, type Answer } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant, labelOf } from '../../invariant.ts';
+import { Guarantee, labelOf } from '../../invariant.ts';
 import { KnownAccounts, RECEIPT } from './accounts.ts';
 
 /** An answer whose receipt has not been sent yet. */
@@ -15,9 +15,8 @@ interface Owed {
 }
 
 /** Checks the receipts sent to users against the disks (R2-2, R2-7). */
-export class AnswerMeteringCheck extends Invariant {
+export class AnswerMeteringCheck extends Guarantee {
   readonly name = 'uses-counted';
-  readonly tier = 'guarantee';
   readonly promise =
     'a subscriber’s answer is sent with a receipt and only after its usage record is on disk; retries share that record, and other requests do not';
   readonly watches = { handled: [ASK], sent: [ANSWER, RECEIPT], ticks: true } as const;

@@ -9,7 +9,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from './charges.ts';
 import { healthyForUs } from '../../support/node-conditions.ts';
-import { INDEFINITE, Invariant, mayLoseData, OK } from '../../invariant.ts';
+import { INDEFINITE, Guarantee, mayLoseData, OK } from '../../invariant.ts';
 import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from './accounts.ts';
 import { flatMap } from '../../support/lists.ts';
 
@@ -27,9 +27,8 @@ interface Receipt extends Pick<Use, 'id' | 'wallUs'> {
 }
 
 /** R2-2, R2-8. */
-export class BillAmountsCheck extends Invariant {
+export class BillAmountsCheck extends Guarantee {
   readonly name = 'bills-true';
-  readonly tier = 'guarantee';
   readonly promise =
     'users are billed exactly what their tariff charges for their usage, and gateways report every receipt to the operators';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;

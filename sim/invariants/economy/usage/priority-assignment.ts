@@ -10,7 +10,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from './charges.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { INDEFINITE, Invariant, labelOf, OK } from '../../invariant.ts';
+import { INDEFINITE, InternalCheck, labelOf, OK } from '../../invariant.ts';
 import {
   ARREARS,
   dayOf,
@@ -49,9 +49,8 @@ interface Known {
 const SHED = 'others that are more protected';
 
 /** Checks priorities against the gateway's own knowledge (R2-5, R2-8). */
-export class PriorityAssignmentCheck extends Invariant {
+export class PriorityAssignmentCheck extends InternalCheck {
   readonly name = 'priorities-true';
-  readonly tier = 'internal';
   readonly promise =
     'subscribers get the daily lifelines of their tariff regardless of debts, and no more as far as the gateway knows; only overdue debts lower a request’s priority';
   readonly watches = { handled: [AGENT, ASK], sent: [RUN, CROSS, REFUSED], ticks: true } as const;

@@ -5,7 +5,7 @@ import type { Run } from '../../../../core/schema/request-spec.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { PAID, PRIORITIES } from './accounts.ts';
 import { isPublic } from '../../runtime/rate-limits.ts';
 import { OVERLOADED, PEER } from '../../support/constants.ts';
@@ -13,9 +13,8 @@ import { OVERLOADED, PEER } from '../../support/constants.ts';
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
 /** Checks the queues of compute nodes (R2-5). */
-export class PriorityOrderCheck extends Invariant {
+export class PriorityOrderCheck extends Guarantee {
   readonly name = 'lifelines-first';
-  readonly tier = 'guarantee';
   readonly promise = 'a compute node never starts or keeps a request in preference to one of higher priority';
   readonly watches = { sent: [RUN, INFER, REFUSED] } as const;
   /** The priority of each run, keyed by compute node and run. */

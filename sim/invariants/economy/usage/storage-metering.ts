@@ -10,7 +10,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
 import { REPAIR_US } from '../../support/disk-losses.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { KnownAccounts } from './accounts.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { HOUR_US } from '../../support/constants.ts';
@@ -43,9 +43,8 @@ class Night {
 }
 
 /** Checks storage usage against replica sizes, in scenarios that set the length of the billing day (R2-1, R2-7). */
-export class StorageMeteringCheck extends Invariant {
+export class StorageMeteringCheck extends Guarantee {
   readonly name = 'storage-counted';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'billable pod storage is metered completely, once per day and once per pod rather than per replica';

@@ -6,7 +6,7 @@ import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isAlive, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
-import { INDEFINITE, Invariant, labelOf, mayLoseData, OK } from '../../invariant.ts';
+import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK } from '../../invariant.ts';
 import { RECEIPT } from './accounts.ts';
 
 /** Number of receipts and requests checked per second, in rotation. */
@@ -30,9 +30,8 @@ interface Receipt {
 }
 
 /** R2-2, R2-10. */
-export class UsageDurabilityCheck extends Invariant {
+export class UsageDurabilityCheck extends Guarantee {
   readonly name = 'uses-kept';
-  readonly tier = 'guarantee';
   readonly promise =
     'a usage record soon reaches two disks and survives the loss of one, and rejected requests are not metered';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;

@@ -6,7 +6,7 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { refsIn } from '../../../base/contents.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -18,9 +18,8 @@ const MARGIN_US = 1_100_000;
  * Checks against the consent that owners really gave and the withdrawals confirmed to them (R6.2-1, R6.2-4). Consent
  * has two locks: the owner has understood the proposal, and the use is authorised.
  */
-export class PodConsentRequiredCheck extends Invariant {
+export class PodConsentRequiredCheck extends Guarantee {
   readonly name = 'access-consented';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'a pod reaches another person or a model only while its owner’s consent is both understood and authorised, and never after a confirmed withdrawal';

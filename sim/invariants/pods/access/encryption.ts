@@ -6,7 +6,7 @@ import type { OwnedAgent } from '../../../people/owned-agent.ts';
 import type { OwnedPod, PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
 /** Network messages and disk writes that refer to contents. Accelerator requests stay in memory and are excluded. */
@@ -15,9 +15,8 @@ const NAMING: readonly number[] = KINDS.flatMap((entry) =>
 );
 
 /** Covers all keys, and contents written under a policy that requires encryption (R6.1-4). */
-export class PodEncryptionCheck extends Invariant {
+export class PodEncryptionCheck extends Guarantee {
   readonly name = 'sealed-pods';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'data that must be encrypted is never in plaintext on a disk or link, and is decrypted only where its owner allows';

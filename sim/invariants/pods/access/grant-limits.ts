@@ -5,7 +5,7 @@ import type { ConsentFlow, ConsentRound } from '../../../people/consent-flow.ts'
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from './consent.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
@@ -22,9 +22,8 @@ interface Use {
 }
 
 /** Checks the owners' real grants against the reads that hosts have served (R6.2-4). */
-export class GrantLimitsCheck extends Invariant {
+export class GrantLimitsCheck extends Guarantee {
   readonly name = 'uses-limited';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise = 'a consent that is limited in time or number of uses is never used beyond its limit';
   readonly watches = { sent: [POD_READ, POD_FOUND] } as const;

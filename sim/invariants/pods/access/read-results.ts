@@ -6,7 +6,7 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from './consent.ts';
-import { Invariant, mayRegress } from '../../invariant.ts';
+import { InternalCheck, mayRegress } from '../../invariant.ts';
 import {
   copyOn,
   findLostFromPolicies,
@@ -17,9 +17,8 @@ import {
 import { nameOf } from '../policy/data-residency.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
-export class ReadResultsCheck extends Invariant {
+export class ReadResultsCheck extends InternalCheck {
   readonly name = 'pods-told';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a read returns the host’s current versions as written; the owner also sees every use and consent record that the host knows, and others see the records that involve them';

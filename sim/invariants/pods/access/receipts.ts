@@ -9,7 +9,7 @@ import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from './consent.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, Invariant } from '../../invariant.ts';
+import { losesSyncedWrites, Guarantee } from '../../invariant.ts';
 import { findEligibleHosts } from '../replication/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, isSeenBy } from '../replication/record-order.ts';
 import { nameOf, allows, applicablePolicies } from '../policy/data-residency.ts';
@@ -56,9 +56,8 @@ interface Use {
 }
 
 /** Checks stored receipts against the reads that were really served (R6.2-1, R6.2-4). */
-export class PodReceiptsCheck extends Invariant {
+export class PodReceiptsCheck extends Guarantee {
   readonly name = 'receipts-true';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'every use of a pod by others leaves a receipt on two disks (or the only replica’s) until the owner collects it; receipts match real requests, and one reader’s cannot block another';

@@ -18,7 +18,7 @@ import type {
 } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from './consent.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { DRIFT_US } from '../../support/constants.ts';
 
@@ -29,9 +29,8 @@ interface Given {
 }
 
 /** A model may start on a fetched pod while the lease lasts, so a policy or consent change must wait for that (R6.2-4). */
-export class RevocationDelayCheck extends Invariant {
+export class RevocationDelayCheck extends InternalCheck {
   readonly name = 'uses-awaited';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'when a pod host confirms a policy or consent change, it reports how long models may still start on data that it served earlier';

@@ -5,7 +5,7 @@ import type { Proposal } from '../../../../core/schema/consent-documents.ts';
 import type { PodConsented, PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import type { Machine } from '../../../world/machine.ts';
 
@@ -13,9 +13,8 @@ import type { Machine } from '../../../world/machine.ts';
 const TELLING: readonly number[] = [1, 2];
 
 /** Checks replies against the requester's identity and the real proposals and delegations (R6.2-1, R6.2-4). */
-export class UsagePrivacyCheck extends Invariant {
+export class UsagePrivacyCheck extends Guarantee {
   readonly name = 'uses-private';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'only the owner learns who has used a pod, and only participants see its consent records';

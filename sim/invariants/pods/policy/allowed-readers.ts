@@ -4,15 +4,14 @@ import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../access/consent.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { allows, nameOf } from './data-residency.ts';
 import { mayBeExpired } from './retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 
 /** The converse of data residency (R6.1-2): a policy applied to the wrong region also rejects permitted readers. */
-export class AllowedReadersCheck extends Invariant {
+export class AllowedReadersCheck extends Guarantee {
   readonly name = 'pods-in-reach';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'a reader in a region that all of a pod’s policies allow is never rejected because of its location';

@@ -5,7 +5,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
 import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
-import { Invariant, isCovered } from '../../invariant.ts';
+import { Guarantee, isCovered } from '../../invariant.ts';
 import { hadRecentDiskFault, podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
@@ -14,9 +14,8 @@ const SKEW_US = 31_000_000;
 const MOVE_US = 600_000_000;
 
 /** Uses the nodes' true regions, not the ones that they claim (R6.1-1 to R6.1-3). */
-export class DataResidencyCheck extends Invariant {
+export class DataResidencyCheck extends Guarantee {
   readonly name = 'pods-at-home';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'pod data is never sent to or stored in a region that its policy forbids, and a host reports any replica that it cannot move in time';

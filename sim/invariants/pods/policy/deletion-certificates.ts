@@ -4,7 +4,7 @@ import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.t
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant, mayRegress } from '../../invariant.ts';
+import { Guarantee, mayRegress } from '../../invariant.ts';
 import { hasCopy, hasKey } from './stored-data.ts';
 import { nameOf } from './data-residency.ts';
 
@@ -12,9 +12,8 @@ import { nameOf } from './data-residency.ts';
 const AGAIN_US = 60_000_000;
 
 /** Includes the disks of adversaries, which the simulator can inspect although other nodes cannot (R6.2-2). */
-export class DeletionCertificatesCheck extends Invariant {
+export class DeletionCertificatesCheck extends Guarantee {
   readonly name = 'deletion-true';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'once a deletion is certified, no disk or key store holds the pod, whether or not its node is running, and the pod never returns';

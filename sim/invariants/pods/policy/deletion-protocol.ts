@@ -4,7 +4,7 @@ import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../..
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
 
@@ -24,9 +24,8 @@ interface Heard {
  * Checks certificates against the confirmations behind them, because a false one is otherwise visible only if data
  * remains on a disk (R6.2-2).
  */
-export class DeletionProtocolCheck extends Invariant {
+export class DeletionProtocolCheck extends InternalCheck {
   readonly name = 'deletions-confirmed';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'no node forgets a pod host, a deletion names all of them, and it is certified only once each has confirmed since its last known restart; until then the owner sees which are missing';

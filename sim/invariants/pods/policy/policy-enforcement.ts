@@ -12,7 +12,7 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { isKnown, mayBePrimary } from '../replication/replica-counts.ts';
 import { copyOn, knowsWrite, isSeenBy } from '../replication/record-order.ts';
 import { allows, nameOf } from './data-residency.ts';
@@ -21,9 +21,8 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, KEPT, PEER, SKEW_US, VERIFIED } from '../../support/constants.ts';
 
 /** Checks against the policy that a host knew at the time, and against true trust levels (R6.1-3, R6.1-5, R5.3-2, R8.1-2). */
-export class PolicyEnforcementCheck extends Invariant {
+export class PolicyEnforcementCheck extends InternalCheck {
   readonly name = 'pods-guarded';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'pod data goes only to sufficiently trusted hosts, and a host rejects duplicate or expired writes, anything that its known policy forbids, and encryption that would leave plaintext';

@@ -26,7 +26,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../access/consent.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { Invariant, mayRegress, OK } from '../../invariant.ts';
+import { InternalCheck, mayRegress, OK } from '../../invariant.ts';
 import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
 import { KEPT } from '../../support/constants.ts';
@@ -45,9 +45,8 @@ interface Grant {
 }
 
 /** Checks leases against the times at which requests were really sent and answered (R6.1-3). */
-export class PolicyLeaseCheck extends Invariant {
+export class PolicyLeaseCheck extends InternalCheck {
   readonly name = 'leases-held';
-  readonly tier = 'internal';
   readonly promise =
     'unless an owner is waiting, a pod host exports data only with a majority lease and under the current policy; after a disk loss it accepts and grants nothing until it relearns the policies';
   readonly watches = {

@@ -21,7 +21,7 @@ import {
   READY,
   SECOND_US,
 } from '../../support/node-conditions.ts';
-import { Invariant, mayLoseData, mayRegress } from '../../invariant.ts';
+import { InternalCheck, mayLoseData, mayRegress } from '../../invariant.ts';
 import { copyOn, podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { endOf } from './retention-period.ts';
 
@@ -44,9 +44,8 @@ interface Watch {
 }
 
 /** R6.2-2: long absences and clock jumps. The check measures absences itself, and does not rely on the host's own record of them. */
-export class PodQuarantineCheck extends Invariant {
+export class PodQuarantineCheck extends InternalCheck {
   readonly name = 'pods-quarantined';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'after a long absence a pod host neither serves nor erases its replicas until it has heard from the others, and then it resumes; a clock jump on one host erases nothing';

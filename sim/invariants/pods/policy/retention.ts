@@ -8,7 +8,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../access/consent.ts';
 import { healthyForUs } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
 import { endOf } from './retention-period.ts';
@@ -17,9 +17,8 @@ import { endOf } from './retention-period.ts';
 const ERASED_US = 60_000_000;
 
 /** Uses each host's own clock (R6.1-5). */
-export class PodRetentionCheck extends Invariant {
+export class PodRetentionCheck extends Guarantee {
   readonly name = 'retention-kept';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'expired pod data is never served and is erased, as are overwritten versions, unless a legal hold applies';

@@ -33,7 +33,7 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, LEFT, ownPeerOf } from '../../support/node-conditions.ts';
 import { keyOf } from '../access/consent.ts';
-import { Invariant, isCovered, mayRegress, OK } from '../../invariant.ts';
+import { Guarantee, isCovered, mayRegress, OK } from '../../invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -64,9 +64,8 @@ interface Told {
 }
 
 /** A host stores data before it acknowledges it (R6.1-3, R6.1-6). */
-export class PodAcknowledgementsCheck extends Invariant {
+export class PodAcknowledgementsCheck extends Guarantee {
   readonly name = 'pods-confirmed';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'a pod host acknowledges only what is on its disk, and tells an owner that a write is safe or a change is in force only once other hosts have stored it too';

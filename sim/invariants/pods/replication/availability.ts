@@ -4,7 +4,7 @@ import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../access/consent.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
-import { Invariant, OK } from '../../invariant.ts';
+import { Guarantee, OK } from '../../invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { findStableHosts, type StableHosts } from './stable-hosts.ts';
@@ -28,9 +28,8 @@ const DOES: Readonly<Record<number, string>> = {
 };
 
 /** Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2). */
-export class PodAvailabilityCheck extends Invariant {
+export class PodAvailabilityCheck extends Guarantee {
   readonly name = 'pods-served';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'while a majority of pod hosts are up and connected, every pod request that policy, consent and capacity allow succeeds, and promptly if all nodes are up';

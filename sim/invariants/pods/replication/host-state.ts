@@ -2,7 +2,7 @@ import type { PodEntry, PodHost } from '../../../../core/pods/state.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest, worldPeerOf } from '../../support/node-conditions.ts';
-import { Invariant, mayRegress } from '../../invariant.ts';
+import { InternalCheck, mayRegress } from '../../invariant.ts';
 import {
   copyOn,
   isInMinority,
@@ -26,9 +26,8 @@ interface Unsaved {
 }
 
 /** Checks a pod host's in-memory state against its own disk and those of other hosts (R6.1-6). */
-export class PodHostStateCheck extends Invariant {
+export class PodHostStateCheck extends InternalCheck {
   readonly name = 'pods-known';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a pod host’s view of its own disk and of other hosts’ replicas is accurate, its state reaches its disk promptly, and it lists every host that it has heard from';

@@ -28,7 +28,7 @@ import {
   parameterRangesOf,
   SECOND_US,
 } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { isKnown, mayBePrimary } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
@@ -70,9 +70,8 @@ interface Asking {
 }
 
 /** One host being down or full must not fail a request. A host redirects with NO_CAPABLE_NODE (R5.3-1, R3-4). */
-export class OwnerErrorsCheck extends Invariant {
+export class OwnerErrorsCheck extends InternalCheck {
   readonly name = 'owners-advised';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a gateway skips pod hosts that time out, tries all others, and returns a host’s real error rather than a redirect, at once if no host will have room in time';

@@ -5,7 +5,7 @@ import type { OwnedPod, PodRequest } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { isKnown, mayBePrimary } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
@@ -18,9 +18,8 @@ type Referral = readonly Machine[];
  * A live host must stand in for a primary that is down (R3-1). Hosts share one order per pod and redirect only to an
  * earlier host. So if a set of hosts can only have redirected to each other, the earliest of them redirected wrongly.
  */
-export class PrimaryRoutingCheck extends Invariant {
+export class PrimaryRoutingCheck extends InternalCheck {
   readonly name = 'primaries-found';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'some live pod host accepts an owner’s write: hosts never redirect in a cycle or to a host that is down';

@@ -6,7 +6,7 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant, mayRegress } from '../../invariant.ts';
+import { InternalCheck, mayRegress } from '../../invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -33,9 +33,8 @@ const MOST_SPENT = 60;
 const MOST_RECENT = 16;
 
 /** Checks each change to a pod record against the previous record and the request behind it (R6.1-6, R6.2-2). */
-export class RecordMergeCheck extends Invariant {
+export class RecordMergeCheck extends InternalCheck {
   readonly name = 'pods-kept';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a pod record is replaced only by one that includes it, sequence numbers have no gaps, and a replica is dropped only if another host has it or the pod is deleted or expired';

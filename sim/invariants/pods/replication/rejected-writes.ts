@@ -3,7 +3,7 @@ import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../../../core/
 import type { PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../access/consent.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { hasCopy } from '../policy/stored-data.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { UNKNOWN_OUTCOME } from '../../support/constants.ts';
@@ -13,9 +13,8 @@ const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];
 const WATCHED_US = 60_000_000;
 
 /** An error code tells the owner whether the outcome is definite (R5.3-1). */
-export class RejectedWritesCheck extends Invariant {
+export class RejectedWritesCheck extends Guarantee {
   readonly name = 'refusals-definite';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise = 'a write that was rejected with a definite error is never stored anywhere';
   readonly watches = { sent: [POD_WRITE, POD_WRITTEN, REFUSED], handled: [REFUSED], ticks: true } as const;

@@ -6,7 +6,7 @@ import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { ALIVE, healthyForUs, ownPeerOf, READY } from '../../support/node-conditions.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from './record-order.ts';
 import { allows, nameOf, applicablePolicies } from '../policy/data-residency.ts';
 import { mayBeExpired } from '../policy/retention-period.ts';
@@ -26,9 +26,8 @@ interface Heard {
 }
 
 /** Every holder of a pod maintains its replication factor, whichever hosts fail (R6.1-6). */
-export class ReplicaRepairCheck extends Invariant {
+export class ReplicaRepairCheck extends InternalCheck {
   readonly name = 'copies-sought';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a host replicates each pod to enough reachable hosts, and replaces hosts that are gone or accept nothing';

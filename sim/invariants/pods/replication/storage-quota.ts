@@ -1,12 +1,11 @@
 import type { World } from '../../../world/world.ts';
-import { Invariant } from '../../invariant.ts';
+import { Guarantee } from '../../invariant.ts';
 import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
 /** Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
-export class StorageQuotaCheck extends Invariant {
+export class StorageQuotaCheck extends Guarantee {
   readonly name = 'pods-fit';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise = 'a host stores no more than its limit per pod and its total limit for all pods';
   readonly watches = { ticks: true } as const;

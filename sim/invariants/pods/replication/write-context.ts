@@ -5,14 +5,13 @@ import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.t
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../access/consent.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
 /** The version vector returned to a writer decides which versions its next write replaces (R6.1-6). */
-export class WriteContextCheck extends Invariant {
+export class WriteContextCheck extends InternalCheck {
   readonly name = 'writes-seen';
-  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'the version vector returned for a write covers that write and nothing else that the writer had not seen';

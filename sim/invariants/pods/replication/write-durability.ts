@@ -6,7 +6,7 @@ import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-po
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, Invariant, OK } from '../../invariant.ts';
+import { losesSyncedWrites, Guarantee, OK } from '../../invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from './replica-counts.ts';
 import { copyOn, policiesOn } from './record-order.ts';
 import { canRead, isReadable } from '../policy/stored-data.ts';
@@ -24,9 +24,8 @@ interface Kept {
  * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again. It may be
  * lost only if it was acknowledged as fragile, or if all its disks are lost before repair.
  */
-export class WriteDurabilityCheck extends Invariant {
+export class WriteDurabilityCheck extends Guarantee {
   readonly name = 'writes-survive';
-  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'a write acknowledged as safe stays on a disk, with its key, until the owner overwrites or deletes it, and replicas on a lost disk are soon replaced';

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import { BEAT, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
-import { Invariant } from '../../invariant.ts';
+import { InternalCheck } from '../../invariant.ts';
 import { checkDirectory } from './directory.ts';
 import type { Findings } from './findings.ts';
 import { Heartbeats } from './heartbeats.ts';
@@ -16,9 +16,8 @@ import { checkRequests, checkRetryBudget, type Peaks } from './requests.ts';
 const ROUND = 4;
 
 /** Checks that a node's counters and indexes match its data. Routing, budgets and reports depend on them. */
-export class CountersCheck extends Invariant {
+export class CountersCheck extends InternalCheck {
   readonly name = 'counts-true';
-  readonly tier = 'internal';
   readonly promise =
     'a node’s counters, indexes and reported load match its state, retries stay within budget, no request times out early, and jobs start in order when a slot is free';
   readonly watches = { sent: [BEAT, RUN, CROSS, REFUSED], ticks: true } as const;
