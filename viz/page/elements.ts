@@ -2,32 +2,49 @@
 import { countOf } from '../words/sentences.ts';
 import type { Store } from './store.ts';
 
+/** Creates an element. Children that are strings become text, never markup. */
+export function element<Tag extends keyof HTMLElementTagNameMap>(
+  tag: Tag,
+  className: string,
+  ...children: (Node | string)[]
+): HTMLElementTagNameMap[Tag] {
+  const created = document.createElement(tag);
+  if (className !== '') created.className = className;
+  created.append(...children);
+  return created;
+}
+
 export function textOf(className: string, text: string): HTMLSpanElement {
-  const span = document.createElement('span');
-  span.className = className;
-  span.textContent = text;
-  return span;
+  return element('span', className, text);
+}
+
+/** Creates a button whose `data-*` attributes are `data`. */
+export function buttonOf(
+  className: string,
+  data: DOMStringMap,
+  ...children: (Node | string)[]
+): HTMLButtonElement {
+  const button = element('button', className, ...children);
+  button.type = 'button';
+  Object.assign(button.dataset, data);
+  return button;
+}
+
+export function swatchOf(colour: string): HTMLElement {
+  const swatch = element('i', 'swatch');
+  swatch.style.background = colour;
+  return swatch;
 }
 
 /** Creates a list item that shows a message, such as an empty state. */
 export function messageOf(text: string): HTMLLIElement {
-  const item = document.createElement('li');
-  item.className = 'message';
-  item.textContent = text;
-  return item;
+  return element('li', 'message', text);
 }
 
 /** Creates a list item whose button opens a subject in the inspector (see `openOnClick`). */
 export function rowOf(subject: string, name: string): { item: HTMLLIElement; button: HTMLButtonElement } {
-  const item = document.createElement('li');
-  const button = document.createElement('button');
-  button.type = 'button';
-  button.className = 'entry';
-  button.dataset['subject'] = subject;
-  button.dataset['name'] = name;
-  button.dataset['test'] = `entry-${subject}`;
-  item.append(button);
-  return { item, button };
+  const button = buttonOf('entry', { subject, name, test: `entry-${subject}` });
+  return { item: element('li', '', button), button };
 }
 
 /** Makes a click on a row select the row's subject and seek to its time, if it has one. */
@@ -43,10 +60,8 @@ export function openOnClick(list: HTMLElement, store: Store): void {
 
 /** Creates a group heading with a count, e.g. `3` or `3 hosts`. */
 export function headingOf(text: string, count: number, what = ''): HTMLElement {
-  const item = document.createElement('li');
-  item.className = 'entry-heading';
-  item.append(textOf('', text), textOf('entry-note', what === '' ? String(count) : countOf(count, what)));
-  return item;
+  const note = what === '' ? String(count) : countOf(count, what);
+  return element('li', 'entry-heading', textOf('', text), textOf('entry-note', note));
 }
 
 export function redraw(parent: Element, content: readonly Node[]): void {

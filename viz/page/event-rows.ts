@@ -1,5 +1,5 @@
 import { formatClock } from '../words/clock.ts';
-import { textOf } from './elements.ts';
+import { buttonOf, element, textOf } from './elements.ts';
 import { EVENT_LABELS } from './event-marks.ts';
 import type { TimelineEvent, ShownFault, Subject } from './store.ts';
 
@@ -17,13 +17,7 @@ export function eventOfFault({ atUs, number, label, name = label }: ShownFault):
 
 /** Creates a row that seeks to the event and opens its subject when clicked. */
 export function drawEvent({ atUs, kind, text, subject }: EventRow): HTMLElement {
-  const item = document.createElement('li');
-  const button = document.createElement('button');
-  button.type = 'button';
-  button.className = `entry event ${kind}`;
-  button.dataset['test'] = 'event-row';
-  button.dataset['kind'] = kind;
-  button.dataset['at'] = String(atUs);
+  const button = buttonOf(`entry event ${kind}`, { test: 'event-row', kind, at: String(atUs) });
   if (subject !== null) {
     button.dataset['subject'] = subject.kind;
     button.dataset['name'] = subject.name;
@@ -33,6 +27,5 @@ export function drawEvent({ atUs, kind, text, subject }: EventRow): HTMLElement 
     textOf('entry-note', formatClock(atUs, true)),
     textOf('entry-detail', text),
   );
-  item.append(button);
-  return item;
+  return element('li', '', button);
 }

@@ -1,6 +1,7 @@
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { revealSide } from './inspector/side.ts';
 import type { Store } from './store.ts';
+import { element, buttonOf } from './elements.ts';
 
 /** Symbols that distinguish the verdicts without relying on colour. */
 const SIGNS: Readonly<Record<string, string>> = { pass: '✓', violated: '✕', stalled: '‖', live: '●' };
@@ -20,9 +21,7 @@ export function drawHeader(store: Store): void {
   const value = fact.querySelector('dd')!;
   value.className = `verdict ${verdict}`;
   value.dataset['value'] = verdict;
-  const button = document.createElement('button');
-  button.type = 'button';
-  button.textContent = `${SIGNS[verdict] ?? '?'} ${verdict}`;
+  const button = buttonOf('', {}, `${SIGNS[verdict] ?? '?'} ${verdict}`);
   button.title = 'Show the events and the reasons for this verdict';
   button.addEventListener('click', () => {
     store.select(null);
@@ -43,14 +42,9 @@ function describeSource({ source, startedWallMs, nodes }: FrameHeader): string {
 }
 
 function factOf(name: string, value: string): HTMLElement {
-  const fact = document.createElement('div');
-  const term = document.createElement('dt');
-  term.textContent = name;
-  const detail = document.createElement('dd');
-  detail.textContent = value;
+  const detail = element('dd', '', value);
   detail.dataset['test'] = name;
-  fact.append(term, detail);
-  return fact;
+  return element('div', '', element('dt', '', name), detail);
 }
 
 export function showConnection(isUp: boolean): void {

@@ -1,5 +1,6 @@
 import { formatClock } from '../words/clock.ts';
 import type { Store } from './store.ts';
+import { element, buttonOf } from './elements.ts';
 
 const SPEEDS = [1, 2, 5, 10, 30, 60, 120];
 const MINUTE_US = 60_000_000;
@@ -14,24 +15,19 @@ const PAUSE = '<svg viewBox="0 0 16 16" aria-hidden="true"><path d="M4 2.5h3v11H
 /** Playback controls: play and pause, speed, the clock and keyboard shortcuts. */
 export class Player {
   private readonly store: Store;
-  private readonly play = document.createElement('button');
+  private readonly play = buttonOf('play', { test: 'play' });
   private readonly clock = document.createElement('output');
   private readonly newest = document.createElement('button');
   private lastMs = 0;
 
   constructor(store: Store) {
     this.store = store;
-    this.play.type = 'button';
-    this.play.className = 'play';
-    this.play.dataset['test'] = 'play';
     this.play.addEventListener('click', () => this.toggle());
     this.clock.dataset['test'] = 'clock';
     const controls = document.querySelector('.controls')!;
     controls.append(this.play, this.clock, this.drawSpeed(), ...this.drawSpan());
     if (store.isLive) controls.append(this.drawNewest());
-    const unit = document.createElement('span');
-    unit.className = 'unit';
-    controls.append(unit);
+    controls.append(element('span', 'unit'));
     document.addEventListener('keydown', (event) => this.onKey(event));
     this.render();
     store.onChange((changed) => {
@@ -147,8 +143,7 @@ export class Player {
     }
     this.play.disabled = isLive && isFollowing;
     this.newest.setAttribute('aria-pressed', String(isFollowing));
-    const now = document.createElement('strong');
-    now.textContent = formatClock(positionUs - startUs, true);
+    const now = element('strong', '', formatClock(positionUs - startUs, true));
     this.clock.replaceChildren(now, ` / ${formatClock(untilUs - startUs)}`);
     this.clock.dataset['us'] = String(Math.round(positionUs));
   }

@@ -1,3 +1,5 @@
+import { element, buttonOf } from './elements.ts';
+
 export type Cell = string | HTMLElement;
 
 export interface Layout {
@@ -16,14 +18,10 @@ export function tableOf(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
 ): HTMLTableElement {
-  const table = document.createElement('table');
-  table.className = 'listed';
+  const table = element('table', 'listed');
   table.createCaption().textContent = caption;
-  const lineOf = (tag: 'th' | 'td', cells: readonly Cell[]): HTMLTableRowElement => {
-    const line = document.createElement('tr');
-    line.append(...cells.map((content, i) => cellOf(tag, columns[i], content)));
-    return line;
-  };
+  const lineOf = (tag: 'th' | 'td', cells: readonly Cell[]): HTMLTableRowElement =>
+    element('tr', '', ...cells.map((content, i) => cellOf(tag, columns[i], content)));
   const headings = columns.map(({ heading }) => heading);
   table.createTHead().append(lineOf('th', headings));
   table.createTBody().append(...rows.map((cells) => lineOf('td', cells)));
@@ -31,22 +29,14 @@ export function tableOf(
 }
 
 export function cellOf(tag: 'th' | 'td', { isNumber, needs }: Layout, content: Cell): HTMLTableCellElement {
-  const cell = document.createElement(tag);
+  const cell = element(tag, '', content);
   if (tag === 'th') cell.scope = 'col';
   if (isNumber === true) cell.classList.add('number');
   if (needs !== undefined) cell.classList.add(`needs-${needs}`);
-  cell.append(content);
   return cell;
 }
 
 /** Creates a link that opens a subject in the inspector (see `openOnClick`). */
 export function linkOf(subject: string, name: string, text: string): HTMLButtonElement {
-  const button = document.createElement('button');
-  button.type = 'button';
-  button.className = 'link';
-  button.dataset['subject'] = subject;
-  button.dataset['name'] = name;
-  button.dataset['test'] = `open-${subject}`;
-  button.textContent = text;
-  return button;
+  return buttonOf('link', { subject, name, test: `open-${subject}` }, text);
 }

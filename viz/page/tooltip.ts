@@ -1,13 +1,9 @@
+import { element } from './elements.ts';
+
 const tip = document.querySelector<HTMLElement>('.tip')!;
 
 export function showTip(lines: readonly string[], event: { clientX: number; clientY: number }): void {
-  tip.replaceChildren(
-    ...lines.map((line, i) => {
-      const element = document.createElement(i === 0 ? 'strong' : 'span');
-      element.textContent = line;
-      return element;
-    }),
-  );
+  tip.replaceChildren(...lines.map((line, i) => element(i === 0 ? 'strong' : 'span', '', line)));
   tip.hidden = false;
   const { width, height } = tip.getBoundingClientRect();
   const left =

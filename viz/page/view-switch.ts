@@ -1,6 +1,7 @@
 import type { PageView } from './page-view.ts';
 import { rovingFocus } from './roving-focus.ts';
 import type { Store } from './store.ts';
+import { buttonOf } from './elements.ts';
 
 /** Shows a tab for each view that has data, and mounts the selected view. */
 export class ViewSwitch {
@@ -55,14 +56,10 @@ export class ViewSwitch {
     this.tabs.hidden = views.length < 2;
     this.tabs.replaceChildren(
       ...views.map(({ id, label }) => {
-        const tab = document.createElement('button');
-        tab.type = 'button';
+        const tab = buttonOf('', { test: `view-${id}`, view: id }, label);
         tab.role = 'tab';
         tab.id = `view-${id}`;
-        tab.dataset['test'] = `view-${id}`;
-        tab.dataset['view'] = id;
         tab.setAttribute('aria-controls', 'view');
-        tab.textContent = label;
         tab.addEventListener('click', () => this.store.showView(id));
         return tab;
       }),

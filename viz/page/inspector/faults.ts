@@ -1,5 +1,5 @@
 import { formatClock, formatCount } from '../../words/clock.ts';
-import { headingOf } from '../elements.ts';
+import { element, headingOf } from '../elements.ts';
 import { drawEvent } from '../event-rows.ts';
 import { describeFault } from '../fault-bands.ts';
 import { labelOf, PLACES } from '../../words/outcomes.ts';
@@ -14,12 +14,7 @@ export function drawFault(store: Store, name: string): HTMLElement[] {
   if (fault === undefined) return [paragraphOf('This fault was not injected in this run.')];
   const untilUs = Math.min(fault.untilUs ?? Infinity, store.endUs);
   const meanwhile = store.happenings.filter(({ atUs }) => atUs >= fault.atUs && atUs <= untilUs);
-  const list = document.createElement('ol');
-  list.className = 'rows entry-rows';
-  list.append(
-    headingOf('During the fault', meanwhile.length, 'event'),
-    ...meanwhile.slice(0, MOST_ROWS).map(drawEvent),
-  );
+  const heading = headingOf('During the fault', meanwhile.length, 'event');
   return [
     // An unnamed fault already has its label as the panel title, so skip that line.
     ...describeFault(fault, store.startUs)
@@ -28,7 +23,7 @@ export function drawFault(store: Store, name: string): HTMLElement[] {
     ...describeOutcomes(store, 'Before', store.startUs, fault.atUs),
     ...(untilUs > fault.atUs ? describeOutcomes(store, 'During', fault.atUs, untilUs) : []),
     ...(untilUs < store.endUs ? describeOutcomes(store, 'After', untilUs, store.endUs) : []),
-    list,
+    element('ol', 'rows entry-rows', heading, ...meanwhile.slice(0, MOST_ROWS).map(drawEvent)),
   ];
 }
 

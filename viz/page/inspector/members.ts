@@ -1,5 +1,5 @@
 import { formatClock } from '../../words/clock.ts';
-import { headingOf, rowOf, textOf } from '../elements.ts';
+import { element, headingOf, rowOf, textOf } from '../elements.ts';
 import { EVENT_LABELS } from '../event-marks.ts';
 import { describeLink, markPartitions, findLink, measureTraffic } from '../link-state.ts';
 import { explainShortage } from './live-pods.ts';
@@ -45,30 +45,26 @@ export function drawLink(store: Store, name: string): HTMLElement[] {
 
 function listNodes({ header, index, frames, trusts }: Store, nodes: readonly number[]): HTMLElement {
   const frame = frames[index] ?? null;
-  const list = document.createElement('ol');
-  list.className = 'rows entry-rows';
-  list.append(
-    ...nodes.map((node) => {
-      const { name: nodeName, types } = header.nodes[node];
-      const { item, button } = rowOf('node', nodeName);
-      const state = frame?.states[node] ?? 'starting';
-      const membership = membershipIn(frame, node);
-      const load = frame?.loads[node] ?? 0;
-      const told = [
-        ...(state === 'up' ? [] : [STATE_LABELS[state]]),
-        ...(membership === null ? [] : [MEMBERSHIP_LABELS[membership]]),
-        ...(load === 0 ? [] : [countOf(load, 'job')]),
-      ];
-      button.dataset['state'] = state;
-      button.append(
-        textOf('entry-name', shortOf(nodeName)),
-        textOf('entry-note', told.join(', ')),
-        textOf('entry-detail', `${types.join(', ').replaceAll('-', ' ')} · trust ${trusts[node]}`),
-      );
-      return item;
-    }),
-  );
-  return list;
+  const rows = nodes.map((node) => {
+    const { name: nodeName, types } = header.nodes[node];
+    const { item, button } = rowOf('node', nodeName);
+    const state = frame?.states[node] ?? 'starting';
+    const membership = membershipIn(frame, node);
+    const load = frame?.loads[node] ?? 0;
+    const told = [
+      ...(state === 'up' ? [] : [STATE_LABELS[state]]),
+      ...(membership === null ? [] : [MEMBERSHIP_LABELS[membership]]),
+      ...(load === 0 ? [] : [countOf(load, 'job')]),
+    ];
+    button.dataset['state'] = state;
+    button.append(
+      textOf('entry-name', shortOf(nodeName)),
+      textOf('entry-note', told.join(', ')),
+      textOf('entry-detail', `${types.join(', ').replaceAll('-', ' ')} · trust ${trusts[node]}`),
+    );
+    return item;
+  });
+  return element('ol', 'rows entry-rows', ...rows);
 }
 
 /** Describes a live node's state and events. Full explanations exist only for recorded runs. */
@@ -89,8 +85,5 @@ export function drawLiveNode(store: Store, name: string): HTMLElement[] {
 }
 
 export function paragraphOf(text: string, className = ''): HTMLElement {
-  const paragraph = document.createElement('p');
-  paragraph.className = className;
-  paragraph.textContent = text;
-  return paragraph;
+  return element('p', className, text);
 }

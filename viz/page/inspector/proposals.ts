@@ -7,6 +7,7 @@ import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { describeConditions } from '../protocol-changes.ts';
 import { paragraphOf } from './members.ts';
+import { element } from '../elements.ts';
 
 export function titleOfProposal(id: string): string | undefined {
   return findProposal(id)?.title;
@@ -27,7 +28,7 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
     ...(isVotedOn(proposal)
       ? drawVote(decisions, proposal, positionUs)
       : [describeRecorded(proposal, positionUs)]),
-    ...(comments.length === 0 ? [] : [headingOfText('Comments')]),
+    ...(comments.length === 0 ? [] : [element('h3', '', 'Comments')]),
     ...comments.map(({ atUs, operator, text }) =>
       paragraphOf(`${operator}, at ${formatClock(atUs)}: “${text}”`, 'comment'),
     ),
@@ -41,9 +42,9 @@ function drawVote(decisions: Decisions, proposal: ProposalHistory, atUs: number)
   ];
   const voters = atUs < proposal.proposedUs ? [] : describeVoters(decisions, proposal, atUs);
   return [
-    headingOfText(statusHeading(findStatus(proposal, atUs))),
+    element('h3', '', statusHeading(findStatus(proposal, atUs))),
     ...stands.map((line) => paragraphOf(line)),
-    ...(voters.length === 0 ? [] : [headingOfText('Votes')]),
+    ...(voters.length === 0 ? [] : [element('h3', '', 'Votes')]),
     ...voters.map((line) => paragraphOf(line)),
   ];
 }
@@ -55,10 +56,4 @@ function describeRecorded(proposal: ProposalHistory, atUs: number): HTMLElement 
       ? 'This needs no vote. It has not been recorded yet.'
       : `This needs no vote. It was recorded at ${formatClock(count.atUs)}, as decision ${count.height}.`,
   );
-}
-
-function headingOfText(text: string): HTMLElement {
-  const heading = document.createElement('h3');
-  heading.textContent = text;
-  return heading;
 }

@@ -11,6 +11,7 @@ import {
 } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { fetchTrace } from '../api.ts';
+import { element, swatchOf, textOf } from '../elements.ts';
 
 const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
   local: 'At the gateway',
@@ -51,7 +52,7 @@ export class TracePanel {
     // The selection may have changed during the fetch.
     if (this.store.selection !== selection) return;
     if (!(fetched instanceof Error)) this.store.setStory(fetched);
-    else this.panel.replaceChildren(textOf('p', 'when', fetched.message));
+    else this.panel.replaceChildren(element('p', 'when', fetched.message));
   }
 
   private render(): void {
@@ -60,71 +61,50 @@ export class TracePanel {
     if (this.panel.hidden) this.panel.replaceChildren();
     // Keep the previous trace until the next one loads, to avoid flicker.
     if (selected === null) return;
-    const steps = document.createElement('ol');
-    steps.className = 'steps';
-    steps.append(...drawSteps(describeSteps(selected, this.naming), selected));
+    const steps = element('ol', 'steps', ...drawSteps(describeSteps(selected, this.naming), selected));
     this.panel.replaceChildren(this.drawHead(selected), steps);
     this.panel.scrollTop = 0;
   }
 
   private drawHead(story: RequestStory): HTMLElement {
     const { startUs } = this.store;
-    const head = document.createElement('header');
-    const title = document.createElement('h2');
-    const swatch = document.createElement('i');
-    swatch.className = 'swatch';
-    swatch.style.background = colourOf(seriesOf(story.outcome, story.servedBy));
-    const id = textOf('span', 'id', story.id);
-    title.append(swatch, labelOf(story.outcome), id);
+    const swatch = swatchOf(colourOf(seriesOf(story.outcome, story.servedBy)));
+    const title = element('h2', '', swatch, labelOf(story.outcome), textOf('id', story.id));
     title.dataset['test'] = 'story-outcome';
     title.dataset['outcome'] = story.outcome;
     const from = formatClock(story.askedUs - startUs, true);
     const until = formatClock(story.endedUs - startUs, true);
-    head.append(
+    return element(
+      'header',
+      '',
       title,
-      textOf('p', 'question', describeRequest(story, this.naming)),
-      textOf('p', 'answer', describeOutcome(story, this.naming)),
-      textOf('p', 'when', `${from} – ${until}${story.detail === '' ? '' : ` · ${story.detail}`}`),
+      element('p', 'question', describeRequest(story, this.naming)),
+      element('p', 'answer', describeOutcome(story, this.naming)),
+      element('p', 'when', `${from} – ${until}${story.detail === '' ? '' : ` · ${story.detail}`}`),
     );
-    return head;
   }
 }
 
 function drawSteps(sentences: readonly Sentence[], story: RequestStory): HTMLLIElement[] {
   let stage: Sentence['stage'] | null = null;
   return sentences.map((sentence, i) => {
-    const item = document.createElement('li');
-    item.className = sentence.tone;
+    const item = element('li', sentence.tone);
     item.dataset['test'] = 'step';
     // The first and last steps belong to no routing stage.
     const isEdge = i === 0 || i === sentences.length - 1;
     if (!isEdge && sentence.stage !== stage) {
       stage = sentence.stage;
-      item.append(textOf('span', 'stage', STAGE_LABELS[stage]));
+      item.append(textOf('stage', STAGE_LABELS[stage]));
     }
     item.append(
-      textOf('time', 'after', `+${formatSpan(sentence.timeUs - story.askedUs)}`),
-      textOf('p', 'text', sentence.text),
+      element('time', 'after', `+${formatSpan(sentence.timeUs - story.askedUs)}`),
+      element('p', 'text', sentence.text),
     );
-    if (sentence.aside !== null) item.append(textOf('p', 'aside', sentence.aside));
-    if (sentence.struck.length > 0) {
-      const list = document.createElement('ul');
-      list.append(
-        ...sentence.struck.map(({ who, reason }) => {
-          const entry = document.createElement('li');
-          entry.append(textOf('span', 'who', who), ' – ', textOf('span', 'reason', reason));
-          return entry;
-        }),
-      );
-      item.append(list);
-    }
+    if (sentence.aside !== null) item.append(element('p', 'aside', sentence.aside));
+    const struck = sentence.struck.map(({ who, reason }) =>
+      element('li', '', textOf('who', who), ' – ', textOf('reason', reason)),
+    );
+    if (struck.length > 0) item.append(element('ul', '', ...struck));
     return item;
   });
-}
-
-function textOf(tag: string, className: string, text: string): HTMLElement {
-  const element = document.createElement(tag);
-  element.className = className;
-  element.textContent = text;
-  return element;
 }

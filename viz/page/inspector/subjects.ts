@@ -1,6 +1,6 @@
 import type { FrameHeader } from '../../../sim/record/frame.ts';
 import type { PodRequestSummary } from '../../data/view.ts';
-import { headingOf, rowOf, textOf } from '../elements.ts';
+import { element, headingOf, rowOf, textOf } from '../elements.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { fetchExplanation } from '../api.ts';
@@ -57,15 +57,10 @@ async function drawExplanation(store: Store, subject: string, name: string): Pro
 
 /** Lists a pod's recent requests, newest first, each linked to its trace. */
 function listPodRequests(asked: readonly PodRequestSummary[]): HTMLElement {
-  const list = document.createElement('ol');
-  list.className = 'rows entry-rows';
-  list.append(
-    headingOf('Recent requests', asked.length),
-    ...asked.toReversed().map(({ id, text }) => {
-      const { item, button } = rowOf('pod-request', id);
-      button.append(textOf('entry-name', id), textOf('entry-detail', text));
-      return item;
-    }),
-  );
-  return list;
+  const rows = asked.toReversed().map(({ id, text }) => {
+    const { item, button } = rowOf('pod-request', id);
+    button.append(textOf('entry-name', id), textOf('entry-detail', text));
+    return item;
+  });
+  return element('ol', 'rows entry-rows', headingOf('Recent requests', asked.length), ...rows);
 }

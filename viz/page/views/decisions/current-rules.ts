@@ -13,6 +13,7 @@ import { nodesOf } from '../../nodes.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { linkOf, tableOf } from '../../table.ts';
+import { element } from '../../elements.ts';
 
 /** Draws a cluster's decided settings, operators and voting rules at the playback position. */
 export function drawCurrentRules(
@@ -23,7 +24,13 @@ export function drawCurrentRules(
 ): HTMLElement[] {
   const rules = findRules(decisions, cluster, store.positionUs);
   if (rules === null)
-    return [messageOf('The operators have not signed a charter yet. Nodes use their configured settings.')];
+    return [
+      element(
+        'p',
+        'message',
+        'The operators have not signed a charter yet. Nodes use their configured settings.',
+      ),
+    ];
   const { held, refused } = findCouncilSettings(decisions, rules, store.positionUs);
   const selected = store.selection?.kind === 'node' ? store.selection.name : null;
   return [
@@ -31,18 +38,11 @@ export function drawCurrentRules(
     ...drawLaggingNodes(store, cluster),
     ...drawOverrides(refused),
     rules.settings.length === 0
-      ? messageOf('No decisions are in force. Nodes use their configured settings.')
+      ? element('p', 'message', 'No decisions are in force. Nodes use their configured settings.')
       : drawSettings(rules.settings, held, decisions.proposals),
     drawOperators(rules, store.positionUs, selected, shown !== undefined && isVotedOn(shown) ? shown : null),
     drawTracks(rules.tracks),
   ];
-}
-
-function messageOf(text: string): HTMLElement {
-  const message = document.createElement('p');
-  message.className = 'message';
-  message.textContent = text;
-  return message;
 }
 
 /** Warns of conflicting log entries, with links to their proposals. */
@@ -55,7 +55,9 @@ function drawConflicts({ proposals }: Decisions, cluster: string, atUs: number):
         .map(({ height, outcome }) => linkOf('proposal', id, `${title}: ${outcome} by decision ${height}`)),
     );
   if (contested.length === 0) return [];
-  const message = messageOf(
+  const message = element(
+    'p',
+    'message',
     'Validators signed conflicting decisions. None takes effect until the operators choose one: ',
   );
   message.classList.add('unheard');
@@ -72,7 +74,7 @@ function drawLaggingNodes({ header, frames, index }: Store, cluster: string): HT
   const names = late.map(
     ([node, lacks]) => `${shortOf(header.nodes[node].name)} (${countOf(lacks, 'decision')})`,
   );
-  const message = messageOf(`Nodes missing the latest decisions: ${names.join(', ')}`);
+  const message = element('p', 'message', `Nodes missing the latest decisions: ${names.join(', ')}`);
   message.classList.add('unheard');
   message.dataset['test'] = 'unheard';
   return [message];
@@ -80,7 +82,7 @@ function drawLaggingNodes({ header, frames, index }: Store, cluster: string): HT
 
 function drawOverrides(refused: readonly SettingRecord[]): HTMLElement[] {
   if (refused.length === 0) return [];
-  const message = messageOf('This cluster overrides these council decisions: ');
+  const message = element('p', 'message', 'This cluster overrides these council decisions: ');
   message.dataset['test'] = 'refused';
   const links = refused.map((one) =>
     linkOf('proposal', one.proposal, `${describeTarget(one)}: ${formatValue(one, one.value)}`),

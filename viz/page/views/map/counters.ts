@@ -3,6 +3,7 @@ import { colourOf, endOfSeries, labelOf, PLACE_LABELS, PLACES, reasonOf } from '
 import { drawLatencies } from './latency-table.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
+import { element, swatchOf } from '../../elements.ts';
 
 interface Row {
   readonly key: string;
@@ -124,27 +125,17 @@ function refusedIn(store: Store, errors: readonly string[], newest: number): num
 }
 
 function drawRow({ key, label, hint, className, colour, counts: [soFar, all] }: Row): HTMLTableRowElement {
-  const row = document.createElement('tr');
-  row.className = className;
   const name = document.createElement('th');
   name.scope = 'row';
-  if (colour !== null) {
-    const swatch = document.createElement('i');
-    swatch.className = 'swatch';
-    swatch.style.background = colour;
-    name.append(swatch);
-  }
+  if (colour !== null) name.append(swatchOf(colour));
   name.append(label);
   if (hint !== '') name.title = hint;
-  row.append(name, cellOf(`so-far-${key}`, soFar), cellOf(`total-${key}`, all));
-  return row;
+  return element('tr', className, name, cellOf(`so-far-${key}`, soFar), cellOf(`total-${key}`, all));
 }
 
 function cellOf(test: string, count: number): HTMLTableCellElement {
-  const cell = document.createElement('td');
+  const cell = element('td', count === 0 ? 'zero' : '', formatCount(count));
   cell.dataset['test'] = test;
   cell.dataset['value'] = String(count);
-  cell.textContent = formatCount(count);
-  if (count === 0) cell.className = 'zero';
   return cell;
 }

@@ -1,6 +1,15 @@
 import type { StatusView, ModelRow, PodRow, PodState, TrustRow } from '../../../data/status-view.ts';
 import { throttleFetch } from '../../polling.ts';
-import { headingOf, messageOf, openOnClick, redraw, rowOf, textOf } from '../../elements.ts';
+import {
+  buttonOf,
+  element,
+  headingOf,
+  messageOf,
+  openOnClick,
+  redraw,
+  rowOf,
+  textOf,
+} from '../../elements.ts';
 import { drawLivePods } from '../../inspector/live-pods.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
@@ -76,14 +85,10 @@ export class Lists {
 
   private drawTabs(): void {
     for (const tab of this.offered) {
-      const button = document.createElement('button');
-      button.type = 'button';
+      const button = buttonOf('', { test: `tab-${tab}`, tab }, TAB_LABELS[tab]);
       button.role = 'tab';
       button.id = `tab-${tab}`;
       button.setAttribute('aria-controls', tab === 'requests' ? 'requests' : 'entries');
-      button.dataset['test'] = `tab-${tab}`;
-      button.dataset['tab'] = tab;
-      button.textContent = TAB_LABELS[tab];
       button.addEventListener('click', () => this.store.setOptions({ tab }));
       this.tabs.append(button);
     }
@@ -144,8 +149,7 @@ export class Lists {
     const row = rowOf('pod', pod.name);
     row.button.dataset['state'] = pod.state;
     row.button.append(textOf('entry-name', shortOf(pod.name)), textOf('entry-note', noteOf(pod)));
-    const hosts = document.createElement('span');
-    hosts.className = 'hosts';
+    const hosts = element('span', 'hosts');
     const told = pod.hosts.filter(({ has, isWanted }) => has || isWanted);
     for (const { node, region, has, isWanted, isAllowed } of told) {
       const host = textOf(

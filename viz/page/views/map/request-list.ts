@@ -1,7 +1,7 @@
 import type { RequestRow } from '../../../data/view.ts';
 import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatSpan } from '../../../words/clock.ts';
-import { messageOf, redraw, textOf } from '../../elements.ts';
+import { buttonOf, element, messageOf, redraw, swatchOf, textOf } from '../../elements.ts';
 import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { drawHomeChoice, drawOutcomeChoice, openRequest, describeRoute } from '../../requests.ts';
@@ -65,16 +65,12 @@ export class RequestList {
 
   private drawRow(row: RequestRow, positionUs: number): HTMLLIElement {
     const isWaiting = row.endedUs > positionUs;
-    const item = document.createElement('li');
-    const button = document.createElement('button');
-    button.type = 'button';
-    button.dataset['id'] = row.id;
-    button.dataset['test'] = 'request';
-    button.dataset['outcome'] = row.outcome;
-    button.className = isWaiting ? 'waiting' : '';
-    const swatch = document.createElement('i');
-    swatch.className = 'swatch';
-    if (!isWaiting) swatch.style.background = colourOf(seriesOf(row.outcome, row.servedBy));
+    const button = buttonOf(isWaiting ? 'waiting' : '', {
+      id: row.id,
+      test: 'request',
+      outcome: row.outcome,
+    });
+    const swatch = swatchOf(isWaiting ? '' : colourOf(seriesOf(row.outcome, row.servedBy)));
     const shown = isWaiting ? 'waiting' : labelOf(row.outcome);
     const spanUs = (isWaiting ? positionUs : row.endedUs) - row.askedUs;
     // Do not reveal the serving cluster while the request is still waiting.
@@ -86,7 +82,6 @@ export class RequestList {
       textOf('way', `${way} · ${shortOf(row.model)}`),
       textOf('time', formatClock(row.askedUs - this.store.startUs, true)),
     );
-    item.append(button);
-    return item;
+    return element('li', '', button);
   }
 }

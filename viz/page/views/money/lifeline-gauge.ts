@@ -1,7 +1,7 @@
 import type { LifelineDay } from '../../../data/money.ts';
 import { formatCount } from '../../../words/clock.ts';
 import { roundPercent } from '../../../words/shares.ts';
-import { textOf } from '../../elements.ts';
+import { element, textOf } from '../../elements.ts';
 
 /** The percentage of lifeline requests that should start within 5 s. */
 const TARGET = 99;
@@ -22,11 +22,9 @@ export function drawGauge(day: LifelineDay): HTMLElement[] {
 function drawMeter(name: string, what: string, count: number, of: number, target?: number): HTMLElement {
   const share = (100 * count) / of;
   const rounded = roundPercent(share, target);
-  const meter = document.createElement('div');
-  meter.className = `meter ${name}`;
+  const meter = element('div', `meter ${name}`);
   meter.dataset['test'] = `meter-${name}`;
-  const bar = document.createElement('div');
-  bar.className = 'bar-of';
+  const bar = element('div', 'bar-of');
   bar.role = 'meter';
   bar.ariaValueNow = String(rounded);
   bar.ariaValueText = `${rounded} %`;

@@ -1,7 +1,7 @@
 import type { RequestRow } from '../../../data/view.ts';
 import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
-import { redraw, textOf } from '../../elements.ts';
+import { buttonOf, element, redraw, swatchOf, textOf } from '../../elements.ts';
 import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { openRequest, describeRoute } from '../../requests.ts';
@@ -115,11 +115,11 @@ export class RequestTable {
     redraw(
       this.table.tBodies[0],
       rows.map((row) => {
-        const line = document.createElement('tr');
-        line.dataset['id'] = row.id;
-        line.append(
-          ...this.columns.map((column) => cellOf('td', column, column.draw(row, this.store, longestUs))),
+        const cells = this.columns.map((column) =>
+          cellOf('td', column, column.draw(row, this.store, longestUs)),
         );
+        const line = element('tr', '', ...cells);
+        line.dataset['id'] = row.id;
         return line;
       }),
     );
@@ -128,12 +128,9 @@ export class RequestTable {
   }
 
   private say(text: string): void {
-    const cell = document.createElement('td');
+    const cell = element('td', '', text);
     cell.colSpan = this.columns.length;
-    cell.textContent = text;
-    const line = document.createElement('tr');
-    line.append(cell);
-    this.table.tBodies[0].replaceChildren(line);
+    this.table.tBodies[0].replaceChildren(element('tr', '', cell));
   }
 
   private markSelected(): void {
@@ -146,24 +143,14 @@ export class RequestTable {
 
 /** CSS stretches this button over the whole row. */
 function drawOutcome({ id, outcome, servedBy }: RequestRow): HTMLElement {
-  const button = document.createElement('button');
-  button.type = 'button';
-  button.dataset['id'] = id;
-  button.dataset['test'] = 'request-row';
-  const swatch = document.createElement('i');
-  swatch.className = 'swatch';
-  swatch.style.background = colourOf(seriesOf(outcome, servedBy));
-  button.append(swatch, labelOf(outcome));
-  return button;
+  const swatch = swatchOf(colourOf(seriesOf(outcome, servedBy)));
+  return buttonOf('', { id, test: 'request-row' }, swatch, labelOf(outcome));
 }
 
 function nameShares(): HTMLElement {
   const names = document.createElement('span');
-  for (const name of ['in transit', 'waiting', 'computing']) {
-    const swatch = document.createElement('i');
-    swatch.className = `swatch ${name.replaceAll(' ', '-')}`;
-    names.append(swatch, name);
-  }
+  for (const name of ['in transit', 'waiting', 'computing'])
+    names.append(element('i', `swatch ${name.replaceAll(' ', '-')}`), name);
   return names;
 }
 
