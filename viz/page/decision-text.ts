@@ -6,7 +6,7 @@ import type {
   EntryRecord,
   TallyRecord,
 } from '../../sim/record/decisions.ts';
-import { formatClock } from '../words/clock.ts';
+import { formatClock, formatSpan } from '../words/clock.ts';
 import { describePrices } from '../words/money.ts';
 import { SHARE_NAMES } from '../words/shares.ts';
 import {
@@ -21,21 +21,9 @@ import {
 } from './proposal-status.ts';
 import { countOf } from '../words/sentences.ts';
 
-const UNITS = [
-  [86_400_000_000, 'd'],
-  [3_600_000_000, 'h'],
-  [60_000_000, 'min'],
-  [1_000_000, 's'],
-  [1_000, 'ms'],
-] as const;
-
-/** Formats a duration, e.g. `20 s` or `7 d`. Durations of 10 s or more are rounded to whole seconds. */
-export function formatDuration(us: number | null): string {
-  if (us === null || us === Number.MAX_SAFE_INTEGER) return 'permanent';
-  if (us === 0) return '0 s';
-  const rounded = us >= 10_000_000 ? Math.round(us / 1_000_000) * 1_000_000 : us;
-  const [size, unit] = UNITS.find(([of]) => rounded % of === 0) ?? [1_000, 'ms'];
-  return `${Math.round(rounded / size)} ${unit}`;
+/** Formats how long a rule or change lasts. */
+export function describeTerm(us: number | null): string {
+  return us === null || us === Number.MAX_SAFE_INTEGER ? 'permanent' : formatSpan(us);
 }
 
 export function formatShare(ppm: number): string {
@@ -49,7 +37,7 @@ export function formatValue({ what, name }: ChangeRecord, value: number | null):
   if (on !== undefined) return value === 1 ? on : off;
   if (name.endsWith('.endsEarly')) return value === 1 ? 'yes' : 'no';
   const ofWhat = name.replace(/\.(least|most)$/, '');
-  if (ofWhat.endsWith('Us')) return formatDuration(value);
+  if (ofWhat.endsWith('Us')) return describeTerm(value);
   return ofWhat.endsWith('Ppm') ? formatShare(value) : String(value);
 }
 

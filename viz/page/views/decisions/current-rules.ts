@@ -8,7 +8,7 @@ import type {
 import { formatClock } from '../../../words/clock.ts';
 import { findRules, isContested, isVotedOn } from '../../proposal-status.ts';
 import { findCouncilSettings } from '../../guidance.ts';
-import { formatDuration, formatShare, describeTarget, formatValue } from '../../decision-text.ts';
+import { describeTerm, formatShare, describeTarget, formatValue } from '../../decision-text.ts';
 import { nodesOf } from '../../nodes.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
@@ -182,12 +182,12 @@ function drawTracks(tracks: readonly TrackRecord[]): HTMLElement {
     tracks.map(({ name, decides, ballotUs, endsEarly, quorumPpm, passPpm, yesPpm, lastsUs }) => [
       name,
       decides.map((what) => what.replaceAll('-', ' ')).join(', '),
-      `${formatDuration(ballotUs)}${endsEarly ? ' at most' : ''}`,
+      `${describeTerm(ballotUs)}${endsEarly ? ' at most' : ''}`,
       formatShare(quorumPpm),
       yesPpm > passPpm
         ? `${formatShare(yesPpm)} of all operators`
         : `${formatShare(passPpm)} of yes and no votes`,
-      formatDuration(lastsUs),
+      describeTerm(lastsUs),
     ]),
   );
 }
