@@ -1,10 +1,10 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
+import type { Application, Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
 import { ALIVE, LEFT } from '../../core/membership/member.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
-import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';
+import type { AdmissionTerms, Application, Certificate } from '../../core/schema/admission-documents.ts';
 import {
   failed,
   NOT_MEMBER,
@@ -17,6 +17,7 @@ import {
   type Suite,
 } from './test-session.ts';
 import { codeOf, describeAnswer, until } from './test-client.ts';
+import type { ReceivedMessage } from './wire.ts';
 
 /** Leaves time for the dial-back, which takes three seconds to time out. */
 const JOIN_US = 15 * SECOND_US;
@@ -81,12 +82,7 @@ const refusesUnsigned: Check = {
   rule: 'R5.1-2',
   async find({ node, person }) {
     const application = { ...node.application(), signature: person.mouth.sign('something else') };
-    const heard = await node.ask(
-      kinds.JOIN,
-      { application, certificate: null, seeds: [] },
-      [kinds.PENDING, kinds.JOINED],
-      JOIN_US,
-    );
+    const heard = await askToJoin(node, application);
     return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
   },
 };
@@ -96,12 +92,7 @@ const dialsBack: Check = {
   rule: 'R5.1-2',
   async find({ node }) {
     const application = { ...node.application(), address: 'nobody.invalid:9' };
-    const heard = await node.ask(
-      kinds.JOIN,
-      { application, certificate: null, seeds: [] },
-      [kinds.PENDING, kinds.JOINED],
-      JOIN_US,
-    );
+    const heard = await askToJoin(node, application);
     return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
   },
 };
@@ -112,12 +103,7 @@ const givesTicket: Check = {
   async find(exam) {
     const { node, wire } = exam;
     const application = node.application();
-    const heard = await node.ask(
-      kinds.JOIN,
-      { application, certificate: null, seeds: [] },
-      [kinds.PENDING, kinds.JOINED],
-      JOIN_US,
-    );
+    const heard = await askToJoin(node, application);
     if (heard?.kind === kinds.JOINED) return takeCertificate(exam, (heard.body as Joined).certificate);
     if (heard?.kind !== kinds.PENDING) return failed(describeAnswer(heard));
     const pending = heard.body as Pending;
@@ -224,3 +210,8 @@ export const DISCOVERY: Suite = {
   core: { of: 'all', checks: [tellsMembers] },
   closing: [letsLeave],
 };
+
+function askToJoin(node: TestSession['node'], application: Application): Promise<ReceivedMessage | null> {
+  const body = { application, certificate: null, seeds: [] };
+  return node.ask(kinds.JOIN, body, [kinds.PENDING, kinds.JOINED], JOIN_US);
+}

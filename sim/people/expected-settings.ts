@@ -67,7 +67,6 @@ const RELEASE = numberOfChange('release');
 const JOIN = numberOfChange('join');
 const NODE = numberOfChange('node');
 const PEERING = numberOfChange('peering');
-const EXPORT = numberOfChange('export');
 const SEAT = numberOfChange('seat');
 const RECALL = numberOfChange('recall');
 const UNVOTED = [
@@ -118,10 +117,6 @@ export class DecidedSettings {
   /** Returns true if any node of `cluster` has a decision that suspends the peering with `other`. */
   isSuspended(cluster: string, other: string, nowUs: number): boolean {
     return this.isOff(cluster, PEERING, other, nowUs);
-  }
-
-  isWithheld(cluster: string, model: string, nowUs: number): boolean {
-    return this.isOff(cluster, EXPORT, model, nowUs);
   }
 
   /** Returns true if a node may run a model version. Once any version is approved, only approved versions may run. */

@@ -1,4 +1,4 @@
-import { MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
+import { HOUR_US, MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
 import { isAmbiguous, numbersOf } from './numbers.ts';
 
 /**
@@ -19,8 +19,6 @@ export interface Quantity {
   /** The largest representable value, for error messages. */
   readonly most: string;
 }
-
-const HOUR_US = 60 * MINUTE_US;
 
 export const DURATION = quantity(
   'a time with its unit, e.g. 250ms, 30s, 20min or 2h',

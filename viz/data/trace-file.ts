@@ -102,7 +102,7 @@ export class TraceFile {
 }
 
 /** Counts the values in a sorted array that are at most `limit`. */
-function countUpTo(values: readonly number[], limit: number): number {
+export function countUpTo(values: readonly number[], limit: number): number {
   let low = 0;
   let high = values.length;
   while (low < high) {

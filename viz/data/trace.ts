@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLines } from './line-file.ts';
 import { ViewError } from './view.ts';
+import { countUpTo } from './trace-file.ts';
 
 /** A line of trace.jsonl: one handled envelope. */
 export interface Traced {
@@ -65,12 +66,6 @@ async function readAt(path: string, offset: number): Promise<Traced> {
 
 /** Returns the index of `event` in a sorted array, or −1. */
 function findRow(events: readonly number[], event: number): number {
-  let [low, high] = [0, events.length - 1];
-  while (low <= high) {
-    const middle = (low + high) >> 1;
-    if (events[middle] === event) return middle;
-    if (events[middle] < event) low = middle + 1;
-    else high = middle - 1;
-  }
-  return -1;
+  const row = countUpTo(events, event) - 1;
+  return events[row] === event ? row : -1;
 }

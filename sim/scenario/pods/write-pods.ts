@@ -4,8 +4,7 @@ import type { AgentHabits } from '../agents/resolved-agents.ts';
 import { writeDuration, writeShare, writeSize } from '../write-quantities.ts';
 import { writePolicy } from '../orders/write-orders.ts';
 import { TRUST_LEVELS } from '../word-fields.ts';
-
-const HOUR_US = 3_600_000_000;
+import { HOUR_US } from '../../../core/kernel/time.ts';
 
 /** Converts pod usage settings back to fields of a `pods` entry. This is the inverse of `resolve-pods.ts`. */
 export function writePodHabits({

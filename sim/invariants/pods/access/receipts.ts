@@ -2,7 +2,6 @@ import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
-import type { Dot } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
@@ -11,7 +10,7 @@ import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../../support/disk-losses.ts';
 import { losesSyncedWrites, Guarantee } from '../../invariant.ts';
 import { findEligibleHosts } from '../replication/replica-counts.ts';
-import { copyOn, hadRecentDiskFault, isSeenBy } from '../replication/record-order.ts';
+import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../replication/record-order.ts';
 import { nameOf, allows, applicablePolicies } from '../policy/data-residency.ts';
 import { mayBeExpired } from '../policy/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
@@ -334,8 +333,4 @@ function keyIn(receipt: Receipt): string {
 
 function requestOf({ asker, askerBoot, n }: Receipt): string {
   return keyOf({ origin: asker, originBoot: askerBoot, n });
-}
-
-function isSameDot(left: Dot, right: Dot): boolean {
-  return left.host === right.host && left.epoch === right.epoch && left.n === right.n;
 }

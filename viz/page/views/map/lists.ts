@@ -18,6 +18,7 @@ import type { Store } from '../../store.ts';
 import { fetchStatus, ServerUnreachable } from '../../api.ts';
 import { drawEvents } from './events-list.ts';
 import { RequestList } from './request-list.ts';
+import { TRUST_LABELS } from '../../nodes.ts';
 
 type Tab = 'requests' | 'events' | 'pods' | 'models' | 'trust';
 
@@ -38,7 +39,6 @@ const POD_STATES: Readonly<Record<PodState, string>> = {
 };
 /** Problems are listed first. */
 const POD_ORDER: readonly PodState[] = ['lost', 'short', 'deleting', 'kept', 'deleted', 'unwritten'];
-const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
 /** Minimum delay between fetches during playback. */
 const PAUSE_MS = 300;
 
@@ -199,7 +199,7 @@ export class Lists {
       // List a node individually only if its level has an explanation or differs from its claim.
       const told = those.filter(({ why, claimed }) => why !== '' || claimed !== level);
       return [
-        headingOf(LEVELS[level], those.length, 'node'),
+        headingOf(TRUST_LABELS[level], those.length, 'node'),
         ...told.map((one) => this.drawNode(one)),
         ...this.drawRest(those, told),
       ];
@@ -208,7 +208,7 @@ export class Lists {
 
   private drawNode({ node, cluster, claimed, level, why }: TrustRow): HTMLElement {
     const { button, item } = rowOf('node', node);
-    const claim = claimed === level ? '' : `claims ${LEVELS[claimed]}`;
+    const claim = claimed === level ? '' : `claims ${TRUST_LABELS[claimed]}`;
     button.append(textOf('entry-name', shortOf(node)), textOf('entry-note', claim));
     const detail =
       why === '' || why.startsWith('claims')
