@@ -15,7 +15,6 @@ export interface SavedSummary extends Summary {
   readonly written?: Written;
 }
 
-/** Prints a run's summary in 80 columns. */
 export function printSummary(
   summary: SavedSummary,
   { about, durationUs, expectations }: Pick<ResolvedScenario, 'about' | 'durationUs' | 'expectations'>,

@@ -20,7 +20,6 @@ export const operatorSignatureShape = record({ operator: peer, signature: text(2
 export type OperatorSignature = Readonly<Of<typeof operatorSignatureShape>>;
 
 const terms = {
-  /** The hash of the genesis record of the cluster. */
   genesis: text(128),
   subject: peer,
   fromWallUs: integer,

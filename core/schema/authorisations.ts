@@ -6,7 +6,6 @@ export const AUTHORISATIONS = ['explicit', 'standing', 'delegated', 'emergency']
 /** An owner's consent, with two separate signatures ("locks"): that the proposal was understood, and that it is authorised. */
 export const consentShape = record({
   owner: peer,
-  /** The hash of the proposal. */
   proposal: text(128),
   authorisation: upTo(AUTHORISATIONS.length - 1),
   untilWallUs: integer,

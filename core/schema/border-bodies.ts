@@ -39,7 +39,6 @@ export const listedClusterShape = record({
   /** The age of the cluster's record, and the bridge that sent it. */
   ageUs: integer,
   source: peer,
-  /** True if a peering with the cluster is in force. */
   isPeered: flag,
   isOwn: flag,
 });

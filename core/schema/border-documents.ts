@@ -27,7 +27,6 @@ export type ClusterRecord = Readonly<Of<typeof clusterRecordShape>>;
 
 const sideFields = {
   cluster: name,
-  /** The hash of its genesis record. */
   genesis: text(128),
   /** The models that this side exports to the other, or `*` for all. */
   exports: list(name, MAX_MODELS),
@@ -62,7 +61,6 @@ export const peeringShape = record({ left: sideShape, right: sideShape, ...termF
 export type Peering = Readonly<Of<typeof peeringShape>>;
 
 export const revocationShape = record({
-  /** The hash of the revoked peering. */
   peering: text(128),
   signatures,
 });

@@ -71,7 +71,6 @@ export interface NodeConfig {
   readonly genesis: Genesis;
   /** The node's admission certificate; null if it has not been admitted yet. */
   readonly certificate: Certificate | null;
-  /** The address at which other nodes reach this one. */
   readonly address: string;
   /** The contacts for joining the cluster, in addition to the members remembered on disk (R5.1-1). */
   readonly seeds: readonly Seed[];
@@ -85,7 +84,6 @@ export interface NodeConfig {
   /** The node's signed vouches for others, each published once it takes effect, and the audits of this node (R8.1-3). */
   readonly vouches: readonly Vouch[];
   readonly audits: readonly Audit[];
-  /** The auditors that this cluster accepts. */
   readonly auditors: readonly Peer[];
   /** The cluster's failure detector (R5.2-2). */
   readonly detector: DetectorName;
@@ -104,7 +102,6 @@ export interface NodeConfig {
   readonly publishers: readonly Peer[];
   /** The models that this node downloads and keeps at their publishers' stable version. */
   readonly wantedModels: readonly string[];
-  /** The disk quota for models. */
   readonly modelDiskBytes: number;
   /** The maximum numbers of running and of queued jobs. */
   readonly slots: number;

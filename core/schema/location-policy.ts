@@ -14,7 +14,6 @@ export const ALLOWS_NOTHING = 'lies where the policy of the pod allows nothing';
 export const locationPolicyShape = record({
   /** The regions in which data may be, as path prefixes. */
   allowedRegions: list(name, MAX_POLICY_REGIONS),
-  /** The region in which data must be stored. */
   requiredRegion: optional(name),
   crossBorderAllowed: flag,
   encryptionRequired: flag,

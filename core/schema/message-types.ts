@@ -20,7 +20,6 @@ export const REPLICATE = 4;
 export const HEARTBEAT = 5;
 export const DEVICE = 6;
 
-/** A row of the protocol table. */
 export type KindRow = readonly [
   kind: number,
   operation: string,

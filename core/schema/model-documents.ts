@@ -92,12 +92,10 @@ export function countChunks({ sizeBytes, chunkBytes }: Pick<ModelEntry, 'sizeByt
   return Math.ceil(sizeBytes / chunkBytes);
 }
 
-/** Returns the number of chunks in a page. */
 export function countOnPage(entry: Pick<ModelEntry, 'sizeBytes' | 'chunkBytes'>, page: number): number {
   return Math.min(MAX_PAGE, countChunks(entry) - page * MAX_PAGE);
 }
 
-/** Returns the size of the chunk at an index within the version. */
 export function chunkBytesAt(entry: Pick<ModelEntry, 'sizeBytes' | 'chunkBytes'>, place: number): number {
   return Math.min(entry.chunkBytes, entry.sizeBytes - place * entry.chunkBytes);
 }

@@ -15,12 +15,10 @@ export function podIdOf(pure: Pure, owner: Peer, number: number): string {
   return hashOf(pure, 'pod', owner, number);
 }
 
-/** Returns the hash that an owner signs to delete a pod. */
 export function deletionHash(pure: Pure, owner: Peer, number: number): string {
   return hashOf(pure, 'deletion of pod', owner, number);
 }
 
-/** Returns the hash that an owner signs for a policy. */
 export function policyHash(pure: Pure, terms: PolicyTerms): string {
   return hashDocument(pure, signedTermsShape, { what: 'policy of pod', terms });
 }

@@ -64,7 +64,6 @@ export function isOfPods(kind: number): boolean {
   return kind <= POD_KEY_COPY && kind % 32 >= 16 && kind % 32 <= 23 && kind !== RESPONSE * 32 + 21;
 }
 
-/** Returns the protocol table rows for pod messages. */
 export function podRows(checkUs: number): readonly KindRow[] {
   const policyUs = checkUs + 100;
   return [

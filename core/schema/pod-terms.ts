@@ -7,7 +7,6 @@ export const podId = text(128);
 
 export const termsShape = record({
   owner: peer,
-  /** The pod's number among the owner's pods. */
   number: integer,
   /** Starts at 1. The highest version applies. */
   version: integer,

@@ -44,7 +44,6 @@ export function countOf(vector: Vector, { host, epoch }: Dot): number {
   return 0;
 }
 
-/** Returns true if the vector includes the write. */
 export function isSeen(vector: Vector, dot: Dot): boolean {
   return countOf(vector, dot) >= dot.n;
 }

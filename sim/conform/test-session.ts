@@ -31,7 +31,6 @@ export interface Check {
   readonly rule: string;
   /** Set if the test node must be a member for this check. */
   readonly isForMembers?: true;
-  /** The role that the node under test must have. */
   readonly role?: NodeType;
   find(exam: TestSession): Promise<Finding>;
 }

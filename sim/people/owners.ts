@@ -96,7 +96,6 @@ export class Owners implements Population {
     return this.world.client.gatewayOf(owner, this.groups[group].cluster, gateway);
   }
 
-  /** Returns the agent that an envelope belongs to, or null. */
   agentOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): OwnedAgent | null {
     if (originBoot === CONSENT_FLOW_BOOT) return null;
     return this.ofOwner[origin - this.firstPeer]?.[n - 1] ?? null;

@@ -324,7 +324,6 @@ export class Users implements Population {
     if (atUs < workload.untilUs) this.world.schedulePlan(this, atUs, group.users[0], 2 * i);
   }
 
-  /** Returns the user request that an envelope belongs to, or null. */
   requestOf({ origin, originBoot, n }: RequestId): UserRequest | null {
     if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
     return this.ofUser[origin - this.firstPeer]?.[n - 1] ?? null;

@@ -36,7 +36,6 @@ const PEOPLE: ResolvedPayers = {
   ...{ worthMicros: 100_000, latePpm: 100_000, neverPpm: 0, closesPpm: 0 },
 };
 
-/** Returns the result of `economy: {}`. */
 export function defaultEconomy(): ResolvedEconomy {
   const tariffs = [{ ...DEFAULT_TARIFF, name: 'first', fromUs: 0, announcedUs: 0 }];
   return { currency: CURRENCY, tariffs, prepaidTokens: PREPAID_TOKENS, people: PEOPLE, spending: [] };
