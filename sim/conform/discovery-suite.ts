@@ -4,7 +4,7 @@ import { ALIVE, LEFT } from '../../core/membership/member.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
-import type { AdmissionTerms, Application, Certificate } from '../../core/schema/admission-documents.ts';
+import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';
 import {
   failed,
   NOT_MEMBER,
