@@ -110,7 +110,7 @@ function afterCoreRooms(room, rooms, ignores = []) {
 
 /** Rooms of the other folders, in the same order. */
 const NODE_ROOMS = ['base', 'models', 'inference', 'upstream', 'devices', 'net', 'node', 'http'];
-const LIVE_ROOMS = [...NODE_ROOMS, 'client', 'portability', 'pilot'];
+const LIVE_ROOMS = [...NODE_ROOMS, 'client', 'portability', 'ops', 'pilot'];
 const VIZ_ROOMS = ['words', 'data', 'why', 'page'];
 const SIM_ROOMS = [
   ...['engine', 'base', 'devices', 'faults', 'people', 'scenario', 'world'],

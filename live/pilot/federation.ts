@@ -1,6 +1,6 @@
 /**
  * The launcher: runs a scenario on one machine, with one process, folder, key and port per node. layout.ts prepares the
- * folders, node-child.ts supervises each node-process.ts, and live-recorder.ts feeds the dashboard.
+ * folders, node-child.ts supervises each node-process.ts, and ../ops/live-recorder.ts feeds the dashboard.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -14,7 +14,7 @@ import { isFull } from '../base/durable-file.ts';
 import { removeFederationFile, writeFederationFile } from './federation-file.ts';
 import { lockFolder } from '../base/folder-lock.ts';
 import { LiveMoney } from './live-money.ts';
-import { FRAME_PERIOD_MS, LiveRecorder } from './live-recorder.ts';
+import { FRAME_PERIOD_MS, LiveRecorder } from '../ops/live-recorder.ts';
 import { openLog } from '../base/log.ts';
 import { NodeChild } from './node-child.ts';
 import type { NodeView } from '../node/node-view.ts';
@@ -24,7 +24,7 @@ import { findPorts, HOST } from './ports.ts';
 import { keepReserve, withReserve } from '../devices/reserve.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat } from '../devices/stored-format.ts';
-import type { NodeReport } from './process-messages.ts';
+import type { NodeReport } from '../ops/report-messages.ts';
 import { Renewals, type Renewable } from './renewals.ts';
 
 export interface FederationOptions extends LayoutOptions {
@@ -268,7 +268,8 @@ class LiveFederation implements Federation {
     const child = new NodeChild(member.spec.name, member.folder, (message) => {
       if (message.type === 'report') member.report = message;
       if (message.type === 'ended') this.money.lifelines.take(member.spec.cluster, message);
-      this.recorder.onMessage(place, message);
+      if (message.type !== 'listening' && message.type !== 'ready' && message.type !== 'failed')
+        this.recorder.onMessage(place, message);
     });
     member.child = child;
     writePid(member.folder, child.pid);

@@ -5,24 +5,18 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTE_OUTCOME, NOTE_READY, NOTES, type Noted } from '../../core/schema/kinds.ts';
-import { READY } from '../../core/node/node-state.ts';
-import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
-import type { StoryStep } from '../../sim/record/frame.ts';
-import { refusalOf } from '../../core/schema/notes.ts';
+import { NOTE_READY, type Noted } from '../../core/schema/kinds.ts';
 import { CONFIG_FILE, type LiveConfig } from '../node/config.ts';
 import { createAdminApp } from '../host/admin-routes.ts';
 import { AdminError, listenAdmin } from '../host/admin-socket.ts';
 import { NodeRuntime } from '../host/runtime.ts';
 import type { RequestOutcome } from '../http/gateway-user.ts';
-import { nameOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { openLog } from '../base/log.ts';
-import { viewOf } from '../node/node-view.ts';
 import { readinessOf } from '../node/readiness.ts';
-import { DecisionReports } from './decision-reports.ts';
+import { DecisionReports } from '../ops/decision-reports.ts';
+import { NodeReports } from '../ops/node-reports.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 
 const REPORT_MS = 1_000;
@@ -42,11 +36,10 @@ const log = openLog(join(folder, 'node.log'), { pid: process.pid, node: config.n
 let live: LiveNode | null = null;
 let runtime: NodeRuntime | null = null;
 let closeAdmin = (): void => undefined;
+let reports: NodeReports | null = null;
 let decided: DecisionReports | null = null;
 let isStopping = false;
 const batch: FromNode[] = [];
-/** The sent and dropped counts at the last report, by peer id. */
-const lastSent = new Map<string, [number, number]>();
 
 process.on('disconnect', () => void stop('the launcher exited', 0));
 process.on('SIGTERM', () => void stop('SIGTERM', 0));
@@ -76,6 +69,7 @@ try {
 async function open(path: string): Promise<void> {
   runtime = await NodeRuntime.open(path, config, log, { onNoted, onEnded, onFailed: fail });
   ({ live } = runtime);
+  reports = new NodeReports(live);
   const reopen = (): Promise<void> =>
     Promise.reject(new AdminError('`watershed live` manages this node; change its scenario instead'));
   try {
@@ -98,65 +92,18 @@ async function reportReady(node: LiveNode): Promise<void> {
 }
 
 function onNoted(envelope: Envelope, wallUs: number): void {
-  const noted = envelope.body as Noted;
-  if (live === null) return;
-  const node = live;
-  if (noted.note === NOTE_READY) void reportReady(node);
-  if (noted.note > NOTE_OUTCOME) return;
-  sendLater({
-    type: 'note',
-    request: `${node.ids.idOf(envelope.origin)}/${envelope.originBoot}/${envelope.n}`,
-    step: {
-      wallUs,
-      node: config.name,
-      what: NOTES[noted.note] as StoryStep['what'],
-      stage: STAGES[noted.stage]!,
-      about: noted.chosen === envelope.from ? null : nameOf(node, noted.chosen),
-      refusal: refusalOf(noted),
-      struck: noted.struck.map(({ peer, cluster, reason }) => ({
-        node: nameOf(node, peer),
-        cluster,
-        reason: REJECTION_REASONS[reason]!,
-      })),
-    },
-  });
+  if (live !== null && (envelope.body as Noted).note === NOTE_READY) void reportReady(live);
+  const message = reports?.noted(envelope, wallUs) ?? null;
+  if (message !== null) sendLater(message);
 }
 
 function onEnded(ending: RequestOutcome): void {
-  if (live === null) return;
-  const { person, boot, n, question, askedWallUs, endedWallUs, answer, refused, priority } = ending;
-  const outcome = ERROR_CODES[ending.code]!;
-  const servedBy = answer === null ? null : STAGES[answer.stage]!;
-  const server = answer === null ? null : nameOf(live, answer.servedBy);
-  const request = `${live.ids.idOf(person)}/${boot}/${n}`;
-  const detail = refused?.detail ?? '';
-  const { model } = question;
-  const computedUs = answer?.computedUs ?? null;
-  const story = { request, askedWallUs, endedWallUs, model, outcome, servedBy, server, detail };
-  sendLater({ type: 'ended', story, priority, computedUs });
+  if (reports !== null) sendLater(reports.ended(ending));
 }
 
 function report(): void {
-  if (live === null || isStopping) return;
-  const traffic: [string, number, number][] = [];
-  for (const [id, { sent, dropped }] of live.transport.sentTo) {
-    const [sentBefore, droppedBefore] = lastSent.get(id) ?? [0, 0];
-    if (sent > sentBefore || dropped > droppedBefore)
-      traffic.push([id, sent - sentBefore, dropped - droppedBefore]);
-    lastSent.set(id, [sent, dropped]);
-  }
-  const { node } = live.driver;
-  send({
-    type: 'report',
-    state: node.phase === READY ? 'up' : 'starting',
-    load: node.compute?.jobs.length ?? 0,
-    open: runtime?.user?.openCount ?? 0,
-    isDiskFull: live.room.isFull,
-    view: viewOf(node, live.names),
-    decisions: decided?.height ?? null,
-    isPriced: recordsOf(node).tariffs.length > 0,
-    traffic,
-  });
+  if (reports === null || isStopping) return;
+  send(reports.status(runtime?.user?.openCount ?? 0, decided?.height ?? null));
   const decisions = decided?.takeNews() ?? null;
   if (decisions !== null) send({ type: 'decisions', decisions });
 }

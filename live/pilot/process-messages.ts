@@ -1,7 +1,4 @@
-import type { Priority } from '../../core/schema/priority.ts';
-import type { Decisions } from '../../sim/record/decisions.ts';
-import type { NodeState, StoryStep } from '../../sim/record/frame.ts';
-import type { NodeView } from '../node/node-view.ts';
+import type { ReportMessage } from '../ops/report-messages.ts';
 
 /** Messages from a node's process to the launcher. */
 export type FromNode =
@@ -9,53 +6,7 @@ export type FromNode =
   | { readonly type: 'ready' }
   /** The node failed to start, or stopped on an error. */
   | { readonly type: 'failed'; readonly message: string }
-  | NodeReport
-  /** The node's full view of its cluster's decisions, sent whenever it changes. */
-  | { readonly type: 'decisions'; readonly decisions: Decisions }
-  | { readonly type: 'note'; readonly request: string; readonly step: TraceStep }
-  | RequestEnded;
-
-/** A status report, sent once a second. */
-export interface NodeReport {
-  readonly type: 'report';
-  readonly state: NodeState;
-  readonly load: number;
-  readonly open: number;
-  readonly isDiskFull: boolean;
-  readonly view: NodeView;
-  /** The height of the decision log, or null if there is no charter. */
-  readonly decisions: number | null;
-  /** True if the cluster has a current or future tariff. */
-  readonly isPriced: boolean;
-  /** Envelopes sent to each peer since the last report, and how many of them were dropped. */
-  readonly traffic: readonly (readonly [id: string, sent: number, dropped: number])[];
-}
-
-/** A request has ended. */
-export interface RequestEnded {
-  readonly type: 'ended';
-  readonly story: EndedTrace;
-  /** The request's priority class (see PRIORITIES), or null if the cluster does not bill. */
-  readonly priority: Priority | null;
-  /** Time on the accelerator, or null if the request was not served. */
-  readonly computedUs: number | null;
-}
-
-/** A step of a request trace, with its wall time. */
-export interface TraceStep extends Omit<StoryStep, 'timeUs'> {
-  readonly wallUs: number;
-}
-
-export interface EndedTrace {
-  readonly request: string;
-  readonly askedWallUs: number;
-  readonly endedWallUs: number;
-  readonly model: string;
-  readonly outcome: string;
-  readonly servedBy: 'local' | 'cluster' | 'federation' | null;
-  readonly server: string | null;
-  readonly detail: string;
-}
+  | ReportMessage;
 
 /** Messages from the launcher to a node. The node also stops when the launcher disconnects. */
 export type ToNode =

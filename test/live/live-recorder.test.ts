@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { LiveRecorder } from '../../live/pilot/live-recorder.ts';
-import type { NodeReport } from '../../live/pilot/process-messages.ts';
+import { LiveRecorder } from '../../live/ops/live-recorder.ts';
+import type { NodeReport } from '../../live/ops/report-messages.ts';
 import type { NodeView, MemberStatus } from '../../live/node/node-view.ts';
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { until } from './pilot.ts';

@@ -11,7 +11,7 @@ const MAX_LINES = 450;
 /** DESIGN, section 4, and what tools must find beside package.json. */
 const TOP_LEVEL = new Set([
   ...['core', 'sim', 'live', 'viz', 'scenarios', 'test', 'package.json', 'tsconfig.json', 'README.md'],
-  ...['cli', 'bench', 'docs', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'],
+  ...['cli', 'bench', 'deploy', 'docs', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'],
   ...['package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
 ]);
 /** Never committed; .gitignore names them. */

@@ -1,4 +1,4 @@
-/** Reports a node's view of its cluster's decisions to the launcher. */
+/** Reports a node's view of its cluster's decisions to the dashboard. */
 import type { Archive } from '../../core/governance/documents/archive.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';

@@ -1,4 +1,4 @@
-/** Turns the node processes' reports into dashboard frames and request traces. It never affects the nodes. */
+/** Turns the nodes' reports into dashboard frames and request traces. It never affects the nodes. */
 import type {
   Frame,
   FrameHeader,
@@ -11,10 +11,9 @@ import { MembershipChanges, membershipViewOf } from '../../sim/checks/membership
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import type { NodeView } from '../node/node-view.ts';
 import { LiveDecisions } from './live-decisions.ts';
-import type { EndedTrace, FromNode, NodeReport, TraceStep } from './process-messages.ts';
+import type { EndedTrace, NodeReport, ReportMessage, TraceStep } from './report-messages.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
-/** Notes from other processes can arrive this long after a request has ended. */
 const STORY_DELAY_MS = 500;
 /** Limit on traces of unfinished requests. The oldest are dropped. */
 const MAX_OPEN_STORIES = 10_000;
@@ -37,13 +36,18 @@ export class LiveRecorder {
   private readonly downs = new Set<number>();
   private turns: Omit<MemberChange, 'timeUs'>[] = [];
   private readonly steps = new Map<string, TraceStep[]>();
+  private readonly storyDelayMs: number;
   private readonly timer: NodeJS.Timeout;
   private traffic = new Map<string, [number, number, number, number]>();
   private outcomes: Record<string, number> = {};
   private served = { local: 0, cluster: 0, federation: 0 };
 
-  /** @param ids node ids, in the order of `header.nodes` */
-  constructor(header: FrameHeader, ids: readonly string[]) {
+  /**
+   * @param ids node ids, in the order of `header.nodes`
+   * @param storyDelayMs how long after the end of a request the notes of other nodes can still arrive
+   */
+  constructor(header: FrameHeader, ids: readonly string[], storyDelayMs = STORY_DELAY_MS) {
+    this.storyDelayMs = storyDelayMs;
     this.source = new MemoryFrameSource(header);
     this.decisions = new LiveDecisions(header);
     this.states = header.nodes.map(() => 'starting');
@@ -58,7 +62,7 @@ export class LiveRecorder {
   }
 
   /** Handles a message from the node with this index in the header. */
-  onMessage(node: number, message: FromNode): void {
+  onMessage(node: number, message: ReportMessage): void {
     switch (message.type) {
       case 'report':
         this.takeReport(node, message);
@@ -126,7 +130,7 @@ export class LiveRecorder {
     if (story.servedBy !== null) this.served[story.servedBy]++;
     // The last report may still count this request as open.
     this.opens[node] = Math.max(0, this.opens[node]! - 1);
-    setTimeout(() => this.finishStory(node, story), STORY_DELAY_MS).unref();
+    setTimeout(() => this.finishStory(node, story), this.storyDelayMs).unref();
   }
 
   private finishStory(node: number, story: EndedTrace): void {

@@ -1,0 +1,89 @@
+/** Describes one node's status and requests for the live recorder. The messages contain no prompts or answers. */
+import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import { READY } from '../../core/node/node-state.ts';
+import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/schema/kinds.ts';
+import { refusalOf } from '../../core/schema/notes.ts';
+import { ERROR_CODES, REJECTION_REASONS, STAGES } from '../../core/schema/outcomes.ts';
+import type { RequestOutcome } from '../http/gateway-user.ts';
+import { nameOf } from '../http/http-replies.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { viewOf } from '../node/node-view.ts';
+import type { NodeReport, RequestEnded, RequestNoted, TraceStep } from './report-messages.ts';
+
+export class NodeReports {
+  private readonly live: LiveNode;
+  /** The sent and dropped counts at the last status report, by peer id. */
+  private readonly lastSent = new Map<string, [number, number]>();
+
+  constructor(live: LiveNode) {
+    this.live = live;
+  }
+
+  /** Returns null unless the note is a routing step of a request. */
+  noted(envelope: Envelope, wallUs: number): RequestNoted | null {
+    const { live } = this;
+    const noted = envelope.body as Noted;
+    if (noted.note > NOTE_OUTCOME) return null;
+    return {
+      type: 'note',
+      request: `${live.ids.idOf(envelope.origin)}/${envelope.originBoot}/${envelope.n}`,
+      step: {
+        wallUs,
+        node: live.config.name,
+        what: NOTES[noted.note] as TraceStep['what'],
+        stage: STAGES[noted.stage]!,
+        about: noted.chosen === envelope.from ? null : nameOf(live, noted.chosen),
+        refusal: refusalOf(noted),
+        struck: noted.struck.map(({ peer, cluster, reason }) => ({
+          node: nameOf(live, peer),
+          cluster,
+          reason: REJECTION_REASONS[reason]!,
+        })),
+      },
+    };
+  }
+
+  ended(ending: RequestOutcome): RequestEnded {
+    const { live } = this;
+    const { person, boot, n, question, askedWallUs, endedWallUs, answer, refused, priority } = ending;
+    const story = {
+      request: `${live.ids.idOf(person)}/${boot}/${n}`,
+      askedWallUs,
+      endedWallUs,
+      model: question.model,
+      outcome: ERROR_CODES[ending.code]!,
+      servedBy: answer === null ? null : STAGES[answer.stage]!,
+      server: answer === null ? null : nameOf(live, answer.servedBy),
+      detail: refused?.detail ?? '',
+    };
+    return { type: 'ended', story, priority, computedUs: answer?.computedUs ?? null };
+  }
+
+  /**
+   * @param open the number of open requests at this gateway
+   * @param decisions the height of the decision log, or null if there is no charter
+   */
+  status(open: number, decisions: number | null): NodeReport {
+    const { live, lastSent } = this;
+    const traffic: [string, number, number][] = [];
+    for (const [id, { sent, dropped }] of live.transport.sentTo) {
+      const [sentBefore, droppedBefore] = lastSent.get(id) ?? [0, 0];
+      if (sent > sentBefore || dropped > droppedBefore)
+        traffic.push([id, sent - sentBefore, dropped - droppedBefore]);
+      lastSent.set(id, [sent, dropped]);
+    }
+    const { node } = live.driver;
+    return {
+      type: 'report',
+      state: node.phase === READY ? 'up' : 'starting',
+      load: node.compute?.jobs.length ?? 0,
+      open,
+      isDiskFull: live.room.isFull,
+      view: viewOf(node, live.names),
+      decisions,
+      isPriced: recordsOf(node).tariffs.length > 0,
+      traffic,
+    };
+  }
+}
