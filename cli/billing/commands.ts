@@ -94,7 +94,11 @@ export function addAccountCommand(
   summary: string,
   details: string,
 ): CliCommand {
-  return program.add(name, summary, details).addOption(ownerOption()).renamedOption('--at', gatewaysOption());
+  return program
+    .add(name, summary, details)
+    .addOption(ownerOption())
+    .renamedOption('--at', gatewaysOption())
+    .gatewayOptions();
 }
 
 export function accountAction(verb: AccountVerb) {

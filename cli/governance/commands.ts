@@ -9,6 +9,7 @@ const PROPOSAL_HELP = 'title or id prefix, as `decisions` shows it';
 function withCluster(command: CliCommand): CliCommand {
   return command
     .renamedOption('--dir', federationOption())
+    .gatewayOptions()
     .option('--node <node>', 'node or cluster name, or a node URL (default: the first cluster)');
 }
 

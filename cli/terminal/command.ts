@@ -1,4 +1,5 @@
 /** Commander's `Command` with examples and hidden aliases, and the options and parsers that several commands share. */
+import { readFileSync } from 'node:fs';
 import { Command, Help, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_OWNER } from './usage.ts';
 
@@ -32,6 +33,33 @@ export class CliCommand extends Command {
     );
   }
 
+  /** Adds --gateway and --ca, with which a command reaches a cluster from any machine. */
+  gatewayOptions(): this {
+    const gateway = new Option('--gateway <url>', "HTTPS address of one of the cluster's gateways");
+    const ca = new Option('--ca <file>', "certificate to trust, if the gateway's is private");
+    return this.addOption(gateway.env('WATERSHED_GATEWAY').argParser(gatewayUrl))
+      .addOption(ca.env('WATERSHED_CA'))
+      .hook('preAction', () => this.applyGatewayOptions());
+  }
+
+  private async applyGatewayOptions(): Promise<void> {
+    const { gateway, ca } = this.opts<{ gateway?: string; ca?: string }>();
+    // The code behind --federation accepts a gateway's URL. A typed option overrides one from the environment.
+    const federation = this.options.find(({ long }) => long === '--federation')?.attributeName();
+    if (gateway !== undefined && federation !== undefined) {
+      const isTyped = (name: string): boolean => this.getOptionValueSource(name) === 'cli';
+      if (!isTyped(federation)) this.setOptionValue(federation, gateway);
+      else if (isTyped('gateway')) this.error('error: give either --gateway or --federation, not both');
+    }
+    if (ca === undefined) return;
+    const { trustCertificates } = await import('../../live/base/client-fetch.ts');
+    try {
+      trustCertificates(readFileSync(ca, 'utf8'));
+    } catch (error) {
+      this.error(`error: --ca ${ca}: expected a PEM file with a certificate (${(error as Error).message})`);
+    }
+  }
+
   /** Adds an option that was released as `oldFlag`, which stays as a hidden alias. Both set the property named after `oldFlag`. */
   renamedOption(oldFlag: string, option: Option): this {
     const alias = new Option(option.flags.replace(option.long!, oldFlag)).hideHelp();
@@ -39,6 +67,14 @@ export class CliCommand extends Command {
     option.attributeName = () => alias.attributeName();
     return this.addOption(option).addOption(alias);
   }
+}
+
+/** Parses one address, or several separated by commas. The default scheme is HTTPS. */
+function gatewayUrl(text: string): string {
+  const urls = text.split(',').map((one) => (one.includes('://') ? one.trim() : `https://${one.trim()}`));
+  if (!urls.every((url) => /^https?:/i.test(url) && URL.canParse(url)))
+    throw new InvalidArgumentError('Expected an address such as https://gateway.example.org:7443.');
+  return urls.map((url) => new URL(url).href.replace(/\/+$/, '')).join(',');
 }
 
 function commandLineOf(command: Command): string {

@@ -19,7 +19,7 @@ import { reply, send } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { admissionHash, admit } from '../trust/admission.ts';
-import type { AdmissionTerms, Certificate } from '../schema/admission-documents.ts';
+import { NO_ADDRESS, type AdmissionTerms, type Certificate } from '../schema/admission-documents.ts';
 import { genesisHash, presentSinceWallUs, termAt } from '../trust/genesis.ts';
 import { isOwnAdmitted } from '../membership/expiry.ts';
 import { affiliationOf, isDeparting, type Affiliation, type Candidacy } from '../membership/affiliation.ts';
@@ -61,8 +61,9 @@ export function onApplication(
     return;
   }
   if (open !== undefined) close(affiliation, open);
-  const dialN = send(node, out, DIAL, NETWORK, { peer: envelope.from, address });
-  affiliation.candidacies.push({
+  // An outbound-only applicant cannot be dialled back. Replies travel on the connection that it opened.
+  const dialN = address === NO_ADDRESS ? 0 : send(node, out, DIAL, NETWORK, { peer: envelope.from, address });
+  const candidacy: Candidacy = {
     owed: replyAddressOf(envelope),
     address,
     dialN,
@@ -71,7 +72,9 @@ export function onApplication(
     ticket: '',
     signatures: [],
     untilUs: now.monoUs + node.config.parameters.joinWaitUs,
-  });
+  };
+  affiliation.candidacies.push(candidacy);
+  if (address === NO_ADDRESS) report(node, now, out, affiliation, candidacy);
 }
 
 /** Handles the result of dialling an applicant back. Returns false if no application is waiting for it. */
@@ -154,6 +157,8 @@ function findApplicationFault(
   if (!pure.verify(from, hashManifest(node, manifest, version), signature))
     return { reason: REFUSAL_FORGED, detail: 'the manifest is not signed by it' };
   if (address === '') return { reason: REFUSAL_UNREACHED, detail: 'no address to be reached at' };
+  if (address === NO_ADDRESS && manifest.types.some((type) => type !== 'compute'))
+    return { reason: REFUSAL_UNREACHED, detail: 'only a compute node may join without an address' };
   const why = certificate === null ? null : admit(pure, config.genesis, certificate, from, now);
   return why === null ? null : { reason: REFUSAL_UNADMITTED, detail: why };
 }

@@ -5,6 +5,8 @@ import { integer, list, optional, peer, record, text, upTo, type Of } from '../k
 export const MAX_OPERATORS = 16;
 /** A node's network address. Only the driver interprets it. */
 export const address = text(256);
+/** The address of an outbound-only node, which accepts no connections. */
+export const NO_ADDRESS = 'none';
 
 /** A cluster's founding record: its name, its region, and the operators who admit nodes (R5.1-2). */
 export const genesisShape = record({

@@ -1,4 +1,5 @@
 /** An HTTP request with an idle timeout. A slow transfer may take any time as long as data keeps arriving. */
+import { clientFetch, type ClientRequest } from './client-fetch.ts';
 
 export interface Answer {
   readonly ok: boolean;
@@ -46,8 +47,8 @@ export async function exchange(
     );
   let timer = waitFor(silentMs + (request.body?.length ?? 0) / MIN_UPLOAD_RATE);
   try {
-    const init = { ...request, signal: silence.signal } as RequestInit;
-    const { ok, status, statusText, headers, body } = await fetch(url, init);
+    const init = { ...request, signal: silence.signal } as ClientRequest;
+    const { ok, status, statusText, headers, body } = await clientFetch(url, init);
     const pieces: Uint8Array[] = [];
     let length = 0;
     for await (const piece of body ?? []) {

@@ -41,6 +41,34 @@ export function joinContents(contents: readonly FrameContent[]): [marks: Content
   return [marks, pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces)];
 }
 
+/** For larger frames, base64 would cost more than separate binary messages. */
+const MAX_TEXT_FRAME_BYTES = 64 * 1024;
+
+/** Returns the arguments of a frame on a TLS connection, which needs no signature. A small frame is one text message. */
+export function bareFrame({ bytes, contents }: OutgoingFrame): unknown[] {
+  const [marks, run] = joinContents(contents);
+  if (bytes.length + run.length > MAX_TEXT_FRAME_BYTES) return [bytes, marks, run];
+  return [toBase64(bytes), marks, toBase64(run)];
+}
+
+/** Returns null if the frame is malformed. */
+export function readBareFrame([sent, marks, run]: unknown[]): {
+  bytes: Uint8Array;
+  contents: unknown[];
+} | null {
+  const bytes = typeof sent === 'string' ? Buffer.from(sent, 'base64') : sent;
+  // Contents are stored, so they must not keep a slice of Node's shared buffer pool alive.
+  const contents = splitContents(
+    marks,
+    typeof run === 'string' ? new Uint8Array(Buffer.from(run, 'base64')) : run,
+  );
+  return bytes instanceof Uint8Array && contents !== null ? { bytes, contents } : null;
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
+}
+
 /** Splits a frame's payload into separate buffers. Returns null if the frame is malformed. */
 export function splitContents(marks: unknown, run: unknown): unknown[] | null {
   if (!Array.isArray(marks) || !(run instanceof Uint8Array)) return null;

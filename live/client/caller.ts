@@ -4,6 +4,7 @@ import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import { clientFetch, type ClientRequest } from '../base/client-fetch.ts';
 import type { FrameContent } from '../base/frames.ts';
 import { FrameReceiver, joinContents, readNonce, FrameSender } from '../base/frames.ts';
 import { LiveIds, signFrame, type Identity } from '../base/identity.ts';
@@ -181,9 +182,9 @@ export async function readFrom(address: string, path: string): Promise<Record<st
 }
 
 /** Like `fetch`, but rejects with a readable CallFailed. */
-export async function fetchFrom(address: string, path: string, init: RequestInit): Promise<Response> {
+export async function fetchFrom(address: string, path: string, init: ClientRequest): Promise<Response> {
   try {
-    return await fetch(new URL(path, urlOf(address)), init);
+    return await clientFetch(urlOf(address).href.replace(/\/+$/, '') + path, init);
   } catch (error) {
     const { message, cause } = error as Error;
     throw new CallFailed(

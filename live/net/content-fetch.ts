@@ -1,4 +1,7 @@
 /** Downloads one large content over HTTP, and resumes with a range request after an interruption. */
+import { get, type IncomingMessage } from 'node:http';
+import type { Identity } from '../base/identity.ts';
+import { peerRequest } from './peer-tls.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { isContentOf } from '../devices/contents.ts';
 import { urlOf } from './link.ts';
@@ -18,13 +21,20 @@ export interface Fetched {
   readonly cameBytes: number;
 }
 
+/** The node to download from. `tlsIdentity` is this node's own key, or null for plain HTTP. */
+export interface ContentSource {
+  readonly id: string;
+  readonly address: string;
+  readonly tlsIdentity: Identity | null;
+}
+
 export function pathOf({ hash }: Pick<Ref, 'hash'>): string {
   return `/v1/contents/${hash}`;
 }
 
 /** Never rejects. The result's `end` reports any failure. */
 export async function fetchContent(
-  address: string,
+  source: ContentSource,
   content: Ref,
   token: string,
   ended: AbortSignal,
@@ -33,7 +43,7 @@ export async function fetchContent(
   const part = new PartialDownload(bytes);
   for (let tries = 0; tries < MAX_TRIES && !ended.aborted; tries++) {
     if (tries > 0) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    const isTold = await resume(new URL(pathOf(content), urlOf(address)), part, token, ended);
+    const isTold = await resume(source, new URL(pathOf(content), urlOf(source.address)), part, token, ended);
     if (part.isFull || !isTold) break;
   }
   const isTrue = part.isFull && !part.isOver && isContentOf(content, bytes);
@@ -68,18 +78,28 @@ class PartialDownload {
 }
 
 /** Requests the remaining bytes. Returns false if a retry cannot help. */
-async function resume(url: URL, part: PartialDownload, token: string, ended: AbortSignal): Promise<boolean> {
+async function resume(
+  { id, tlsIdentity }: ContentSource,
+  url: URL,
+  part: PartialDownload,
+  token: string,
+  ended: AbortSignal,
+): Promise<boolean> {
   const silence = new AbortController();
   let timer = setTimeout(() => silence.abort(), SILENT_MS);
   const headers = { authorization: `Bearer ${token}`, range: `bytes=${part.have}-` };
   try {
     const signal = AbortSignal.any([silence.signal, ended]);
-    const response = await fetch(url, { headers, signal, redirect: 'error' });
-    if (response.status !== 206 || response.body === null) {
-      await response.body?.cancel();
-      return response.status >= 500;
+    const response = await (tlsIdentity === null
+      ? new Promise<IncomingMessage>((resolve, reject) =>
+          get(url, { headers, signal }, resolve).on('error', reject),
+        )
+      : peerRequest(tlsIdentity, id, url, { headers, signal }));
+    if (response.statusCode !== 206) {
+      response.destroy();
+      return response.statusCode! >= 500;
     }
-    for await (const more of response.body) {
+    for await (const more of response) {
       clearTimeout(timer);
       timer = setTimeout(() => silence.abort(), SILENT_MS);
       part.add(more as Uint8Array);

@@ -6,7 +6,7 @@
 import type { Ref } from '../../core/kernel/shape.ts';
 import type { FrameContent } from '../base/frames.ts';
 import { ContentGrants, isGrant } from './content-grants.ts';
-import { fetchContent, type FetchEnd } from './content-fetch.ts';
+import { fetchContent, type ContentSource, type FetchEnd } from './content-fetch.ts';
 import { CHUNK, MODEL_STOCK } from '../../core/schema/kinds.ts';
 import { isContentOf, MAX_CONTENT_BYTES, type Contents } from '../devices/contents.ts';
 
@@ -43,13 +43,16 @@ export class ContentTransfer {
     this.contents = contents;
   }
 
-  /** Returns the contents or tokens for a frame, or the reason why it cannot be sent. */
-  pack(kind: number, refs: readonly Ref[]): FrameContent[] | string {
+  /**
+   * Returns the contents or tokens for a frame, or the reason why it cannot be sent.
+   * @param isReachable false on an outbound-only node, which sends all contents in the frame
+   */
+  pack(kind: number, refs: readonly Ref[], isReachable = true): FrameContent[] | string {
     const packed: FrameContent[] = [];
     for (const content of refs) {
-      const bytes = isOutOfBand(kind, content) ? undefined : this.contents.get(content);
-      if (isOutOfBand(kind, content) ? !this.contents.has(content) : bytes === undefined)
-        return 'content no longer held';
+      const isFetched = isReachable && isOutOfBand(kind, content);
+      const bytes = isFetched ? undefined : this.contents.get(content);
+      if (isFetched ? !this.contents.has(content) : bytes === undefined) return 'content no longer held';
       packed.push(bytes ?? this.grants.give(content));
     }
     return packed;
@@ -61,30 +64,33 @@ export class ContentTransfer {
     refs: readonly Ref[],
     carried: readonly unknown[],
     from: string,
-    address: string | undefined,
+    source: ContentSource | undefined,
   ): Fault | null | Promise<Fault | null> {
     if (carried.length !== refs.length) return fault('content missing');
     const missing: { content: Ref; token: string }[] = [];
+    const isFetched = (i: number): boolean =>
+      isOutOfBand(kind, refs[i]!) && !(carried[i] instanceof Uint8Array);
     for (const [i, content] of refs.entries()) {
-      const found = isOutOfBand(kind, content)
-        ? this.planDownload(content, carried[i])
-        : check(content, carried[i]);
+      const found = isFetched(i) ? this.planDownload(content, carried[i]) : check(content, carried[i]);
       if (found !== null && 'reason' in found) return found;
       if (found !== null) missing.push(found);
     }
-    const areHeld = refs.every(
-      (content, i) => isOutOfBand(kind, content) || this.contents.keep(content, carried[i] as Uint8Array),
-    );
+    const areHeld = refs.every((content, i) => {
+      if (isFetched(i)) return true;
+      const bytes = carried[i] as Uint8Array;
+      if (!isOutOfBand(kind, content)) return this.contents.keep(content, bytes);
+      return content.sizeBytes <= MAX_CONTENT_BYTES && this.contents.keepApart(content, bytes);
+    });
     if (!areHeld) return fault('no room for content');
     if (missing.length === 0) return null;
-    if (address === undefined) return fault('nowhere to fetch content from');
+    if (source === undefined) return fault('nowhere to fetch content from');
     const ofOne = this.waiting.get(from) ?? 0;
     let inAll = 0;
     for (const count of this.waiting.values()) inAll += count;
     if (ofOne >= MAX_WAITING_PER_PEER || inAll >= MAX_WAITING)
       return fault('too much content is being fetched');
     this.waiting.set(from, ofOne + 1);
-    return this.fetchAll(missing, address).finally(() => {
+    return this.fetchAll(missing, source).finally(() => {
       const left = this.waiting.get(from)! - 1;
       if (left === 0) this.waiting.delete(from);
       else this.waiting.set(from, left);
@@ -106,10 +112,10 @@ export class ContentTransfer {
 
   private async fetchAll(
     missing: readonly { content: Ref; token: string }[],
-    address: string,
+    source: ContentSource,
   ): Promise<Fault | null> {
     for (const { content, token } of missing) {
-      const { end, bytes, cameBytes } = await fetchContent(address, content, token, this.ended.signal);
+      const { end, bytes, cameBytes } = await fetchContent(source, content, token, this.ended.signal);
       this.fetchedBytes += cameBytes;
       if (end !== 'fetched') return fault(REASONS[end], end === 'false');
       if (this.ended.signal.aborted || !this.contents.keepApart(content, bytes))

@@ -2,7 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { io, type Socket } from 'socket.io-client';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import {
+  bareFrame,
   FrameReceiver,
   readNonce,
   FrameSender,
@@ -10,7 +12,9 @@ import {
   type FramePosition,
   type OutgoingFrame,
 } from '../base/frames.ts';
-import { idOfPublicKey, type LiveIds } from '../base/identity.ts';
+import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
+import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { PeerAgent, secured } from './peer-tls.ts';
 import type { Session, SessionOpening } from './session.ts';
 
 /** Limits on the messages per peer that wait for a connection. The oldest are dropped first. */
@@ -33,6 +37,12 @@ interface QueuedParcel {
 }
 
 export interface LinkEvents {
+  /** This node's key if the link uses TLS, and otherwise null. */
+  readonly tlsIdentity: Identity | null;
+  /** Called with the peer's release and wire versions, whether or not they are compatible. */
+  onGreeted(greeting: PeerGreeting): void;
+  /** Called for a frame from the peer on a TLS connection. */
+  onBareFrame(frame: unknown[]): void;
   /** Signs a frame. */
   seal(parcel: OutgoingFrame, place: FramePosition): FrameArguments;
   /** Opens a session with the key that the peer offered. Returns null if it offered none. */
@@ -117,14 +127,22 @@ export class Link {
     this.address = address;
     this.attemptedMs = performance.now();
     this.hearer = new FrameReceiver();
-    const socket = connect(address, (give) =>
-      give({ nonce: Buffer.from(this.hearer.nonce).toString('hex') }),
-    );
+    const { tlsIdentity } = this.events;
+    const agent = tlsIdentity === null ? null : new PeerAgent(tlsIdentity, this.peer);
+    const socket = connect(address, agent, Buffer.from(this.hearer.nonce).toString('hex'));
     this.socket = socket;
-    socket.once('connect_error', (error) => this.openNext(isRefusal(error)));
+    socket.once('connect_error', (error) => {
+      const greeting = greetingIn(error);
+      if (greeting !== null) this.events.onGreeted(greeting);
+      this.openNext(isRefusal(error));
+    });
     socket.once('disconnect', () => this.openNext());
-    socket.once('nonce', (sent: unknown, offered: unknown) => this.authenticate(socket, sent, offered));
-    socket.on('envelope', (...frame: unknown[]) => this.events.onFrame(frame, this.hearer));
+    socket.once('nonce', (sent: unknown, offered: unknown, greeting: unknown) =>
+      this.authenticate(socket, sent, offered, readGreeting(greeting)),
+    );
+    if (agent === null)
+      socket.on('envelope', (...frame: unknown[]) => this.events.onFrame(frame, this.hearer));
+    else socket.on('bare', (...frame: unknown[]) => this.events.onBareFrame(frame));
     this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
   }
 
@@ -150,12 +168,14 @@ export class Link {
     this.timer = setTimeout(() => this.open(this.next), Math.max(0, delayMs));
   }
 
-  private authenticate(socket: Socket, sent: unknown, offered: unknown): void {
+  private authenticate(socket: Socket, sent: unknown, offered: unknown, greeting: PeerGreeting): void {
     const nonce = readNonce(sent);
     if (nonce === null) return this.openNext();
-    challengePeer(socket, this.ids, (id) => {
+    const onProven = (id: string | null): void => {
       if (socket !== this.socket) return;
       if (id !== this.peer) return this.openNext();
+      this.events.onGreeted(greeting);
+      if (greeting.fault !== null) return this.openNext();
       clearTimeout(this.timer);
       this.failures = 0;
       this.speaker = new FrameSender(nonce);
@@ -164,7 +184,10 @@ export class Link {
       this.session = opened?.session ?? null;
       this.events.onMet(this.address);
       this.flushQueue(this.speaker);
-    });
+    };
+    // Over TLS, the agent has already compared the peer's key.
+    if (this.events.tlsIdentity === null) challengePeer(socket, this.ids, onProven);
+    else onProven(this.peer);
   }
 
   private flushQueue(speaker: FrameSender): void {
@@ -180,6 +203,10 @@ export class Link {
   private emit(parcel: OutgoingFrame, speaker: FrameSender): boolean {
     const socket = this.socket!;
     if (isStalled(socket.io.engine)) return false;
+    if (this.events.tlsIdentity !== null) {
+      socket.emit('bare', ...bareFrame(parcel));
+      return true;
+    }
     const place = speaker.nextPlace();
     const frame = this.session?.seal(parcel, place.n) ?? null;
     if (frame === null) socket.emit('envelope', ...this.events.seal(parcel, place));
@@ -211,8 +238,14 @@ export type DialResult =
 /**
  * Challenges the node at an address to prove its identity. If `id` is given, the node must have that id and claim the
  * address as its own, which exposes a relay. A host name's addresses are tried in turn.
+ * @param tlsIdentity this node's key, to connect with mutual TLS
  */
-export async function dial(address: string, id: string | null, ids: LiveIds): Promise<DialResult> {
+export async function dial(
+  address: string,
+  id: string | null,
+  ids: LiveIds,
+  tlsIdentity: Identity | null = null,
+): Promise<DialResult> {
   let urls: string[];
   try {
     urls = id === null ? await resolveAddress(address) : [urlOf(address).href];
@@ -221,7 +254,13 @@ export async function dial(address: string, id: string | null, ids: LiveIds): Pr
   }
   let failed: DialResult = { id: null, url: null, detail: `no response from ${address}` };
   for (const url of urls) {
-    const found = await dialUrl(url, address, id, ids);
+    const found = await dialUrl(
+      url,
+      address,
+      id,
+      ids,
+      tlsIdentity === null ? null : new PeerAgent(tlsIdentity, id),
+    );
     if (found.url !== null) return found;
     failed = found;
   }
@@ -235,8 +274,9 @@ export function urlOf(address: string): URL {
   return url;
 }
 
-/** Like `urlOf`, for untrusted addresses. Returns null if the address is invalid. */
+/** Like `urlOf`, for untrusted addresses. Returns null if the address is invalid or `none`. */
 export function hrefOf(address: string): string | null {
+  if (address === NO_ADDRESS) return null;
   try {
     const { host, href } = urlOf(address);
     return host === '' ? null : href;
@@ -258,16 +298,28 @@ async function resolveAddress(address: string): Promise<string[]> {
   });
 }
 
-function dialUrl(url: string, address: string, wanted: string | null, ids: LiveIds): Promise<DialResult> {
-  const socket = connect(url);
+function dialUrl(
+  url: string,
+  address: string,
+  wanted: string | null,
+  ids: LiveIds,
+  agent: PeerAgent | null,
+): Promise<DialResult> {
+  const socket = connect(url, agent);
   const fail = (detail: string, id: string | null = null): DialResult => ({ id, url: null, detail });
   let timer: NodeJS.Timeout;
   return new Promise<DialResult>((resolve) => {
     timer = setTimeout(() => resolve(fail(`no response from ${address}`)), DIAL_TIMEOUT_MS);
-    socket.once('connect_error', () => resolve(fail(`cannot connect to ${address}`)));
+    socket.once('connect_error', (error) => {
+      const found = agent?.foundId ?? null;
+      if (found !== null && found !== (wanted ?? found))
+        resolve(fail(`another node answers at ${address}`, found));
+      else resolve(fail(greetingIn(error)?.fault ?? `cannot connect to ${address}`));
+    });
     socket.once('connect', () => {
       challengePeer(socket, ids, (id, own) => {
-        if (id === null) resolve(fail(`the server at ${address} did not prove its identity`));
+        if (id === null || id !== (agent?.foundId ?? id))
+          resolve(fail(`the server at ${address} did not prove its identity`));
         else if (wanted !== null && id !== wanted) resolve(fail(`another node answers at ${address}`, id));
         else if (wanted !== null && own !== address) resolve(fail(`${address} is not its address`, id));
         else resolve({ id, url, detail: '' });
@@ -304,15 +356,18 @@ function isRefusal(error: Error): boolean {
   return description?.error?.code === 'ECONNREFUSED';
 }
 
-type GiveHandshake = (handshake: { readonly nonce: string }) => void;
+/** Returns the greeting of a server that refused the connection because of its wire version, or null. */
+function greetingIn(error: Error): PeerGreeting | null {
+  const { data } = error as { data?: unknown };
+  return data === undefined ? null : readGreeting(data);
+}
 
 /** Connects once. The caller handles reconnection. */
-function connect(
-  address: string,
-  auth: (give: GiveHandshake) => void = (give) => give({ nonce: '' }),
-): Socket {
-  return io(urlOf(address).href, {
-    auth,
+function connect(address: string, agent: PeerAgent | null, nonce = ''): Socket {
+  return io((agent === null ? urlOf(address) : secured(urlOf(address))).href, {
+    auth: { nonce, greeting: OWN_GREETING },
+    // socket.io's types describe browsers, which have no agents.
+    agent: (agent ?? false) as never,
     transports: ['websocket'],
     reconnection: false,
     forceNew: true,

@@ -21,7 +21,13 @@ import {
   type ECDH,
   type KeyObject,
 } from 'node:crypto';
-import { joinContents, type FramePosition, type ContentMark, type OutgoingFrame } from '../base/frames.ts';
+import {
+  joinContents,
+  toBase64,
+  type FramePosition,
+  type ContentMark,
+  type OutgoingFrame,
+} from '../base/frames.ts';
 import { idOfPublicKey, signFrame, type Identity, type LiveIds } from '../base/identity.ts';
 
 /** For larger frames, base64 would cost more than the signature. */
@@ -110,8 +116,4 @@ function deriveKey(exchange: ECDH, other: Uint8Array, nonce: Uint8Array): KeyObj
   } catch {
     return null;
   }
-}
-
-function toBase64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
 }

@@ -1,38 +1,40 @@
 /**
  * Sends envelopes between live nodes over socket.io. link.ts manages outgoing connections, and content-transfer.ts
- * moves contents. A frame holds the sender's key, a sequence number, the envelope, a signature (see frames.ts) and the
- * contents. Small frames carry an HMAC instead (see session.ts). Invalid frames are rejected and counted by reason, and
- * never throw.
+ * moves contents. With mutual TLS (peer-tls.ts), the connection proves the sender, and a frame holds only the envelope
+ * and its contents. Without TLS, each frame carries a signature or an HMAC (plain-frames.ts). Invalid frames are
+ * rejected and counted by reason, and never throw.
  */
-import type { Server as HttpServer } from 'node:http';
+import type { IncomingMessage, Server as HttpServer } from 'node:http';
+import type { Server as HttpsServer } from 'node:https';
+import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { STORE, typeOfKind } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
 import { ContentTransfer, type Fault } from './content-transfer.ts';
 import { MAX_POD_BYTES, type Contents } from '../devices/contents.ts';
 import {
+  bareFrame,
   FrameReceiver,
   joinContents,
   readNonce,
   FrameSender,
-  splitContents,
+  readBareFrame,
   type FrameArguments,
   type FramePosition,
   type OutgoingFrame,
 } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../base/host-check.ts';
-import {
-  idOfPublicKey,
-  PeerTableFull,
-  signFrame,
-  signHello,
-  type Identity,
-  type LiveIds,
-} from '../base/identity.ts';
+import { PeerTableFull, signFrame, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, urlOf } from './link.ts';
+import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { PeerGuard } from './peer-guard.ts';
+import { peerIdOf } from './peer-tls.ts';
+import { readSessionFrame, readSignedFrame, type AuthenticFrame } from './plain-frames.ts';
+import { isWelcome, maySend, type KnownPeers, type Standing } from './standing.ts';
 import { createExchange, Session } from './session.ts';
 
 const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
@@ -43,6 +45,10 @@ const MAX_ADDRESSES = 4;
 /** Maximum identity challenges per connection. */
 const MAX_HELLOS = 4;
 const MAX_CHALLENGE_BYTES = 64;
+/** The interval at which an outbound-only node looks for members to connect to. */
+const LINK_MS = 250;
+/** The time for which a newly admitted or peered node may read the decision log before it is known as such. */
+const WELCOME_MS = 60_000;
 const NOWHERE: readonly string[] = [];
 
 /** Envelopes sent to one node, and how many of them were dropped. */
@@ -60,6 +66,8 @@ export interface TransportOptions {
   readonly contents: Contents;
   /** This node's advertised address. */
   readonly address: string;
+  /** Set if `http` was made by `createPeerServer`, to use mutual TLS. */
+  readonly tls?: KnownPeers | undefined;
   /** Returns a cluster member's address from the membership table, or ''. */
   readonly addressOf: (id: string) => string;
   /** Delivers a verified envelope whose contents are stored. Returns null, or the reason for rejecting it. */
@@ -76,14 +84,6 @@ interface InboundConnection {
   readonly speaker: FrameSender | null;
 }
 
-/** A frame whose sender has been verified. */
-interface AuthenticFrame {
-  readonly from: string;
-  readonly n: number;
-  readonly bytes: Uint8Array;
-  readonly contents: readonly unknown[];
-}
-
 export class Transport {
   /** Counts of rejected inbound frames, by reason. */
   readonly refused = new Map<string, number>();
@@ -93,6 +93,14 @@ export class Transport {
   readonly sentTo = new Map<string, SentCount>();
   received = 0;
   readonly carrier: ContentTransfer;
+  /** The latest greeting of each peer, by id. */
+  readonly greetings = new Map<string, PeerGreeting>();
+  /** This node's key if it uses mutual TLS, and otherwise null. */
+  readonly tlsIdentity: Identity | null;
+  readonly guard: PeerGuard | null;
+  private readonly linkTimer: NodeJS.Timeout | undefined;
+  /** The time of the last welcome (see standing.ts), by node id. */
+  private readonly welcomedMs = new Map<string, number>();
   private readonly options: TransportOptions;
   private readonly server: Server;
   private readonly exchange = createExchange();
@@ -115,29 +123,22 @@ export class Transport {
       maxHttpBufferSize: MAX_FRAME_BYTES,
       perMessageDeflate: false,
     });
-    this.server.on('connection', (socket) => {
-      let hellos = 0;
-      const hearer = new FrameReceiver();
-      const nonce = readNonce(socket.handshake.auth['nonce']);
-      const back = { socket, speaker: nonce === null ? null : new FrameSender(nonce) };
-      let session: Session | null = null;
-      socket.once('session', (...opening: unknown[]) => {
-        session = Session.accept(options.ids, this.exchange, hearer.nonce, opening);
-      });
-      socket.on('frame', (...frame: unknown[]) =>
-        this.receive(readSessionFrame(frame, session), hearer, back),
-      );
-      socket.on('envelope', (...frame: unknown[]) =>
-        this.receive(this.readSignedFrame(frame, hearer), hearer, back),
-      );
-      socket.emit('nonce', hearer.nonce, this.exchange.getPublicKey());
-      socket.conn.on('close', (_reason, cause) => {
-        if (isOversize(cause)) increment(this.refused, 'frame too large');
-      });
-      socket.on('hello', (challenge: unknown, respond: unknown) => {
-        if (hellos++ < MAX_HELLOS) this.proveSelf(challenge, respond);
-      });
-    });
+    const { tls, http, address } = options;
+    this.tlsIdentity = tls === undefined ? null : options.identity;
+    this.guard = tls
+      ? new PeerGuard(http as HttpsServer, tls.standingOf, (reason) => this.count(reason))
+      : null;
+    this.server.engine.on('connection', ({ request }: { request: IncomingMessage }) =>
+      this.guard?.limitBytes(request.socket as TLSSocket),
+    );
+    this.server.use((socket, next) => next(this.checkGreeting(socket)));
+    this.server.on('connection', (socket) => this.accept(socket));
+    if (address === NO_ADDRESS) this.linkTimer = setInterval(() => this.linkToMembers(), LINK_MS).unref();
+  }
+
+  /** Without TLS, no connection proves a key, so every id is a stranger's. */
+  standingOf(id: string): Standing {
+    return this.options.tls?.standingOf(id) ?? 'stranger';
   }
 
   /** Adds a candidate address for a node, without connecting yet. Throws if the address is invalid. */
@@ -156,6 +157,7 @@ export class Transport {
   /** Sends an envelope, or drops it and counts why. */
   send(envelope: Envelope, bytes: Uint8Array): void {
     const to = this.options.ids.idOf(envelope.to);
+    if (isWelcome(envelope.kind)) this.welcomedMs.set(to, performance.now());
     const reason = this.trySend(envelope, bytes, to);
     const count = this.countOf(to);
     count.sent++;
@@ -165,9 +167,64 @@ export class Transport {
   }
 
   async close(): Promise<void> {
+    clearInterval(this.linkTimer);
     this.carrier.close();
+    this.guard?.close();
     for (const link of this.links.values()) link.close();
     await this.server.close();
+  }
+
+  /** Returns the error with which an inbound connection is refused, if any. */
+  private checkGreeting({ handshake, request }: Socket): Error | undefined {
+    const id = peerIdOf(request.socket);
+    if (this.guard !== null && id === null) return new Error('this port accepts only nodes');
+    const greeting = readGreeting(handshake.auth['greeting']);
+    if (id !== null && this.standingOf(id) !== 'stranger') this.greetings.set(id, greeting);
+    if (greeting.fault === null) return undefined;
+    this.count('incompatible wire version');
+    return Object.assign(new Error(greeting.fault), { data: OWN_GREETING });
+  }
+
+  private accept(socket: Socket): void {
+    let hellos = 0;
+    const hearer = new FrameReceiver();
+    const nonce = readNonce(socket.handshake.auth['nonce']);
+    const back = { socket, speaker: nonce === null ? null : new FrameSender(nonce) };
+    const from = peerIdOf(socket.request.socket);
+    if (from === null) this.acceptPlain(back, hearer);
+    else {
+      socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
+      // An outbound-only member may have nothing to say, and must still be reachable.
+      if (nonce !== null && this.announcedBy(from) === null) this.rememberInbound(from, back);
+      socket.once('disconnect', () => this.returns.get(from) === back && this.returns.delete(from));
+    }
+    socket.emit('nonce', hearer.nonce, from === null ? this.exchange.getPublicKey() : null, OWN_GREETING);
+    socket.conn.on('close', (_reason, cause) => {
+      if (isOversize(cause)) increment(this.refused, 'frame too large');
+    });
+    socket.on('hello', (challenge: unknown, respond: unknown) => {
+      if (hellos++ < MAX_HELLOS) this.proveSelf(challenge, respond);
+    });
+  }
+
+  /** Without TLS, every frame proves its sender. */
+  private acceptPlain(back: InboundConnection, hearer: FrameReceiver): void {
+    const { socket } = back;
+    const { ids } = this.options;
+    let session: Session | null = null;
+    socket.once('session', (...opening: unknown[]) => {
+      session = Session.accept(ids, this.exchange, hearer.nonce, opening);
+    });
+    socket.on('frame', (...frame: unknown[]) => this.receive(readSessionFrame(frame, session, hearer), back));
+    socket.on('envelope', (...frame: unknown[]) => this.receive(readSignedFrame(frame, ids, hearer), back));
+  }
+
+  /** Keeps a connection to every member that has an address, because no member can connect to this node. */
+  private linkToMembers(): void {
+    for (const id of this.options.tls?.members() ?? []) {
+      const address = this.announcedBy(id);
+      if (address !== null) this.linkTo(id, [address]);
+    }
   }
 
   private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null {
@@ -175,13 +232,14 @@ export class Transport {
     const addresses = this.addressesOf(to);
     const back = this.inboundFrom(to);
     if (addresses.length === 0 && back === null) return 'no address';
-    const contents = this.carrier.pack(envelope.kind, refsOf(envelope));
+    const contents = this.carrier.pack(envelope.kind, refsOf(envelope), this.options.address !== NO_ADDRESS);
     if (typeof contents === 'string') return contents;
     const parcel = { bytes, contents };
     if (back === null) return this.linkTo(to, addresses).send(parcel);
     const { socket, speaker } = back;
     if (isStalled(socket.conn)) return 'peer too slow';
-    socket.emit('envelope', ...this.seal(parcel, speaker!.nextPlace()));
+    if (this.tlsIdentity !== null) socket.emit('bare', ...bareFrame(parcel));
+    else socket.emit('envelope', ...this.seal(parcel, speaker!.nextPlace()));
     return null;
   }
 
@@ -218,12 +276,15 @@ export class Transport {
     }
     if (link === undefined) {
       link = new Link(id, this.options.ids, () => this.addressesOf(id), {
+        tlsIdentity: this.tlsIdentity,
+        onGreeted: (greeting) => this.greetings.set(id, greeting),
+        onBareFrame: (frame) => this.receiveBare(id, frame, null),
         seal: (parcel, place) => this.seal(parcel, place),
         openSession: (nonce, offered) => Session.open(this.options.identity, nonce, offered),
         onMet: (address) => this.route(id, address, true),
         onLost: (reason) => this.countLost(id, reason),
         onUnreached: () => this.options.onUnreached?.(id),
-        onFrame: (frame, hearer) => this.receive(this.readSignedFrame(frame, hearer), hearer, null),
+        onFrame: (frame, hearer) => this.receive(readSignedFrame(frame, this.options.ids, hearer), null),
       });
       this.links.set(id, link);
     }
@@ -250,31 +311,19 @@ export class Transport {
     increment(this.unsent, reason);
   }
 
-  /** Returns the reason if the frame is refused. */
-  private readSignedFrame(frame: unknown[], hearer: FrameReceiver): AuthenticFrame | string {
-    const [publicKey, n, bytes, signature, marks, run] = frame;
-    const contents = splitContents(marks, run);
-    if (
-      typeof publicKey !== 'string' ||
-      !isSequenceNumber(n) ||
-      !(bytes instanceof Uint8Array) ||
-      !(signature instanceof Uint8Array) ||
-      contents === null
-    )
-      return 'malformed frame';
-    if (!this.options.ids.verifyFrame(publicKey, hearer.placeOf(n), bytes, signature)) return 'bad signature';
-    return { from: idOfPublicKey(publicKey), n, bytes, contents };
+  private receiveBare(from: string, frame: unknown[], back: InboundConnection | null): void {
+    const isLimited = back !== null && this.standingOf(from) === 'stranger';
+    if (isLimited && !this.guard!.admitsMessage(back.socket.request.socket))
+      return this.count('stranger too fast');
+    const read = readBareFrame(frame);
+    this.receive(read === null ? 'malformed frame' : { from, ...read }, back);
   }
 
-  private receive(
-    frame: AuthenticFrame | string,
-    hearer: FrameReceiver,
-    back: InboundConnection | null,
-  ): void {
+  private receive(frame: AuthenticFrame | string, back: InboundConnection | null): void {
     if (typeof frame === 'string') return this.count(frame);
     let reason: string | null | undefined;
     try {
-      reason = this.tryReceive(frame, hearer, back);
+      reason = this.tryReceive(frame, back);
     } catch (error) {
       if (!(error instanceof PeerTableFull)) throw error;
       reason = 'too many peers';
@@ -288,16 +337,13 @@ export class Transport {
   }
 
   /** Returns null if the envelope was delivered, the reason if it was rejected, or undefined while contents download. */
-  private tryReceive(
-    frame: AuthenticFrame,
-    hearer: FrameReceiver,
-    back: InboundConnection | null,
-  ): string | null | undefined {
-    const { from, n, bytes, contents } = frame;
+  private tryReceive(frame: AuthenticFrame, back: InboundConnection | null): string | null | undefined {
+    const { from, bytes, contents } = frame;
     const { ids, identity } = this.options;
-    if (!hearer.admits(n)) return 'said before';
     const [address] = this.addressesOf(from);
-    const isKnown = ids.knows(from) || address !== undefined;
+    const { tlsIdentity } = this;
+    const standing = tlsIdentity === null ? null : this.standingOf(from);
+    const isKnown = standing === null ? ids.knows(from) || address !== undefined : standing !== 'stranger';
     const envelope = new Envelope();
     const refusal = decodeEnvelope(bytes, isKnown ? ids : ids.forStrangers, envelope);
     if (refusal !== null) return refusal;
@@ -305,9 +351,11 @@ export class Transport {
     if (envelope.to < 0 || ids.idOf(envelope.to) !== identity.id) return 'wrong receiver';
     if (envelope.origin < 0) return 'wrong origin';
     if (typeOfKind(envelope.kind) === typeOfKind(STORE)) return 'device envelope';
+    if (standing !== null && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
     if (back !== null && back.speaker !== null && this.announcedBy(from) === null)
       this.rememberInbound(from, back);
-    const fault = this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, address);
+    const source = address === undefined ? undefined : { id: from, address, tlsIdentity };
+    const fault = this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, source);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
     // The envelope is counted when the download ends.
     void fault.then((late) => this.count(this.finish(envelope, bytes, late)));
@@ -321,29 +369,15 @@ export class Transport {
     return fault.reason;
   }
 
+  private isWelcomed(id: string): boolean {
+    return performance.now() < (this.welcomedMs.get(id) ?? -Infinity) + WELCOME_MS;
+  }
+
   private rememberInbound(from: string, back: InboundConnection): void {
     this.returns.delete(from);
     this.returns.set(from, back);
     if (this.returns.size > MAX_INBOUND) this.returns.delete(this.returns.keys().next().value!);
   }
-}
-
-/** Returns the reason if the frame is refused. */
-function readSessionFrame(frame: unknown[], session: Session | null): AuthenticFrame | string {
-  const [n, encoded, mac, marks, run] = frame;
-  if (
-    !isSequenceNumber(n) ||
-    typeof encoded !== 'string' ||
-    typeof mac !== 'string' ||
-    typeof run !== 'string'
-  )
-    return 'malformed frame';
-  // Contents are stored, so they must not keep a slice of Node's shared buffer pool alive.
-  const contents = splitContents(marks, new Uint8Array(Buffer.from(run, 'base64')));
-  if (contents === null) return 'malformed frame';
-  const bytes = Buffer.from(encoded, 'base64');
-  if (!session?.verify(n, bytes, Buffer.from(mac, 'base64'))) return 'bad signature';
-  return { from: session.from, n, bytes, contents };
 }
 
 /** Returns the distinct contents that an envelope refers to. */
@@ -352,10 +386,6 @@ function refsOf(envelope: Envelope): Ref[] {
   const found = new Map<string, Ref>();
   if (entry.hasRefs) visitRefs(entry.body, envelope.body, (content) => found.set(content.hash, content));
   return [...found.values()];
-}
-
-function isSequenceNumber(n: unknown): n is number {
-  return Number.isSafeInteger(n) && (n as number) > 0;
 }
 
 /** Returns true if a connection was closed because a frame exceeded the size limit. */

@@ -29,6 +29,9 @@ import { NetworkDevice } from '../net/network-device.ts';
 import { saveNode } from '../devices/node-snapshot.ts';
 import { PodContexts } from './pod-contexts.ts';
 import { DiskSpace, keepReserve } from '../devices/reserve.ts';
+import { createPeerServer } from '../net/peer-tls.ts';
+import { knownPeersOf } from '../net/standing.ts';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { Transport } from '../net/transport.ts';
 import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
 import { Upstream } from '../upstream/upstream.ts';
@@ -109,10 +112,11 @@ export class LiveNode {
     // Load the models before counting the boot, because a node cannot start without its accelerator.
     const isUsed = models.length > 0 || runsPublishedModels(config);
     const accelerator = isUsed ? await Accelerator.create({ provider, models, cpuThreads }) : null;
-    const http = createServer().on('timeout', closeIfIdle);
+    const http: HttpServer = config.tls === true ? createPeerServer(openIdentity(folder)) : createServer();
+    http.on('timeout', closeIfIdle);
     try {
       // Listen first, because the node's configuration needs its address.
-      await listen(http, config);
+      if (fieldsOf(config.node, 'node')['address'] !== NO_ADDRESS) await listen(http, config);
       return new LiveNode(folder, config, accelerator, http, events);
     } catch (error) {
       http.close();
@@ -216,6 +220,7 @@ export class LiveNode {
       ids: this.ids,
       contents: this.contents,
       address: nodeConfig.address,
+      tls: config.tls && knownPeersOf(this.driver.node, this.ids),
       addressOf: (id) => addressOf(this.driver.node, this.ids.peerOf(id)),
       deliver: (envelope, bytes) => {
         this.podContexts.hear(envelope);
@@ -227,8 +232,9 @@ export class LiveNode {
     this.network = new NetworkDevice(this.ids, this.transport);
   }
 
+  /** 0 on an outbound-only node. */
   get port(): number {
-    return (this.http.address() as AddressInfo).port;
+    return (this.http.address() as AddressInfo | null)?.port ?? 0;
   }
 
   /** Boots the node. `addresses` gives the initially known URLs by node id. */
@@ -331,9 +337,11 @@ function listen(http: HttpServer, { host, port }: LiveConfig): Promise<void> {
 }
 
 /** Returns the NodeConfig JSON, with an empty address replaced by the listening address. */
-function withAddress({ host, node }: LiveConfig, port: number): object {
+function withAddress({ host, node, tls }: LiveConfig, port: number): object {
   const fields = fieldsOf(node, 'node');
-  return fields['address'] === '' ? { ...fields, address: `http://${host}:${port}` } : fields;
+  return fields['address'] === ''
+    ? { ...fields, address: `${tls ? 'https' : 'http'}://${host}:${port}` }
+    : fields;
 }
 
 /** Tells the core where each upstream is. Deriving this from the entries that the node connects with keeps the two from disagreeing. */

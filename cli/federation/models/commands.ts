@@ -11,6 +11,7 @@ export function addModelCommands(program: CliCommand): void {
     model
       .add(usage, summary, details)
       .renamedOption('--dir', federationOption())
+      .gatewayOptions()
       .option('--node <node>', 'node to contact, by name or URL (default: the first compute node)')
       .option(
         '--key <dir>',

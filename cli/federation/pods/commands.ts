@@ -43,7 +43,7 @@ function addOffline(pod: CliCommand, usage: string, summary: string, details?: s
 }
 
 function add(pod: CliCommand, usage: string, summary: string, details?: string): CliCommand {
-  return addOffline(pod, usage, summary, details).renamedOption('--at', gatewaysOption());
+  return addOffline(pod, usage, summary, details).renamedOption('--at', gatewaysOption()).gatewayOptions();
 }
 
 async function run(verb: string, where: Where, ...words: readonly unknown[]): Promise<void> {
@@ -240,7 +240,8 @@ function addHostCommands(pod: CliCommand): void {
   const addHost = (usage: string, summary: string, details?: string): CliCommand =>
     pod
       .add(usage, summary, details)
-      .renamedOption('--at', federationOption('place', 'folder of a live federation, or the URL of a node'));
+      .renamedOption('--at', federationOption('place', 'folder of a live federation, or the URL of a node'))
+      .gatewayOptions();
   addHost('hosts', 'Show which hosts are in quarantine or have an unconfirmed clock')
     .examples('pod hosts')
     .action(async (options: HostOptions) => {
