@@ -1,5 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
+import { NOISE_BOOT } from '../malice/malice.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
@@ -110,6 +111,8 @@ export class Checker implements Watcher {
   }
 
   onHandled(world: World, envelope: Envelope, _event: number, cause: number): void {
+    // Invariants would take a forger's noise for genuine requests. They see only its effect on the receiver's state.
+    if (envelope.originBoot === NOISE_BOOT) return;
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);
     if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body as kinds.Refused);
@@ -117,6 +120,7 @@ export class Checker implements Watcher {
   }
 
   onSent(world: World, envelope: Envelope): void {
+    if (envelope.originBoot === NOISE_BOOT) return;
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onSent(world, envelope);
     this.dispatch.sent[kind](this.judges, world, envelope);
@@ -127,6 +131,7 @@ export class Checker implements Watcher {
   }
 
   onNoted(world: World, envelope: Envelope): void {
+    if (envelope.originBoot === NOISE_BOOT) return;
     const { note } = envelope.body as kinds.Noted;
     this.noteCounts[note]++;
     this.coverage.onNoted(envelope.body as kinds.Noted);

@@ -19,7 +19,7 @@ import { DocumentForger } from './document-forger.ts';
 import { DoubleTeller } from './double-teller.ts';
 import { Equivocator } from './equivocator.ts';
 import { Forger } from './forger.ts';
-import type { NetworkFilter, MaliciousBehaviour, AdversaryContext } from './malice.ts';
+import { NOISE_BOOT, type NetworkFilter, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
 import { KeepingHolder } from './keeping-holder.ts';
 import { KeyThief } from './key-thief.ts';
 import { LyingHolder } from './lying-holder.ts';
@@ -163,7 +163,8 @@ export class Adversary implements AdversaryContext, NetworkFilter {
 
   letsIn(envelope: Envelope): boolean {
     if (!this.isActing()) return true;
-    if (!this.malice.onIncoming(envelope, this)) return false;
+    // A role must not learn from noise, or from the replies to its own noise.
+    if (envelope.originBoot === NOISE_BOOT || !this.malice.onIncoming(envelope, this)) return false;
     envelope.sizeBytes = sizeOfEnvelope(envelope);
     return true;
   }
@@ -174,6 +175,14 @@ export class Adversary implements AdversaryContext, NetworkFilter {
 
   addressOf(peer: Peer): string {
     return this.world.machines[peer].spec.name;
+  }
+
+  isNode(peer: Peer): boolean {
+    return peer >= 0 && peer < this.world.machines.length;
+  }
+
+  typesOf(node: Peer): readonly string[] {
+    return this.world.machines[node].spec.types;
   }
 
   keyOf(peer: Peer): number {

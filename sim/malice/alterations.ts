@@ -80,3 +80,30 @@ function listOtherValues(shape: Shape, value: unknown, { peers }: Choices): read
       return [];
   }
 }
+
+/** Returns a random value that fits a message shape. Texts are empty, meaningless or one of `words`. */
+export function inventValue(shape: Shape, words: readonly string[], choices: Choices): unknown {
+  const invent = (inner: Shape): unknown => inventValue(inner, words, choices);
+  switch (shape.tag) {
+    case 'shared':
+      return invent(shape.shape);
+    case 'optional':
+      return choices.draw(1) === 0 ? null : invent(shape.item);
+    case 'record':
+      return Object.fromEntries(shape.names.map((name, i) => [name, invent(shape.shapes[i])]));
+    case 'list':
+      return Array.from({ length: choices.draw(Math.min(2, shape.maxItems)) }, () => invent(shape.item));
+    case 'integer':
+      return Math.max(shape.least, Math.min(shape.most, pick(choices, [0, 1, 1, 2, 3, shape.most])));
+    case 'flag':
+      return choices.draw(1) === 0;
+    case 'peer':
+      return pick(choices, choices.peers);
+    case 'text':
+      return pick(choices, ['', 'noise', ...words]).slice(0, shape.maxBytes);
+    case 'ref':
+      return { hash: 'noise', sizeBytes: choices.draw(9), keyId: choices.draw(1) };
+    default:
+      throw new TypeError(`a message cannot contain a ${shape.tag}`);
+  }
+}

@@ -7,10 +7,11 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
-import { MODEL_NEWS } from '../../core/schema/kinds.ts';
+import { CLUSTER_NEWS, EVIDENCE, MODEL_NEWS } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { alterSigned, type Choices } from './alterations.ts';
 import { choicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
+import { MessageNoise } from './message-noise.ts';
 
 /**
  * The messages that the forger records. Before you add one, make sure that the invariants that watch it do not
@@ -22,38 +23,48 @@ const FORGED_KINDS: readonly number[] = [
   USES_PUSH,
   SETTLEMENT_STATUS,
   MODEL_NEWS,
+  CLUSTER_NEWS,
+  EVIDENCE,
 ];
 
 /** The number of messages of each kind that the forger remembers. */
 const KEPT = 64;
+const NOISE_PER_TICK = 4;
 
 /**
  * A node that records the signed documents that it sends and receives, and sends them again later: either
  * unchanged, so that they are stale and out of order, or with one field altered. If the node is a teller, it also
- * signs offers of altered entries. Receivers must ignore all of these.
+ * signs offers of altered entries. It sends `MessageNoise` too. Receivers must ignore all of these.
  */
 export class DocumentForger implements MaliciousBehaviour {
   readonly tickUs = 100 * MS_US;
   /** Recorded messages by kind, oldest first. Each is addressed to the node that sent or received the original. */
   private readonly recorded = new Map<number, Envelope[]>();
+  private readonly noise = new MessageNoise();
   private events = 0;
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
     if (FORGED_KINDS.includes(envelope.kind)) this.record(copyEnvelope(envelope, new Envelope()), scene);
+    else this.noise.record(envelope, scene);
     if (envelope.kind === GOVERNANCE_GOSSIP) this.forgeOffers(envelope, scene);
     return true;
   }
 
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
-    if (!FORGED_KINDS.includes(envelope.kind)) return true;
+    if (!FORGED_KINDS.includes(envelope.kind)) {
+      this.noise.record(envelope, scene);
+      return true;
+    }
     const returned = { from: scene.self, origin: scene.self, to: envelope.from };
     this.record(Object.assign(copyEnvelope(envelope, new Envelope()), returned), scene);
     return true;
   }
 
   onTick(scene: AdversaryContext): void {
-    if (this.recorded.size === 0 || !scene.isInShare(++this.events, 0)) return;
+    if (!scene.isInShare(++this.events, 0)) return;
     const choices = choicesOf(scene, this.events);
+    for (let i = 0; i < NOISE_PER_TICK; i++) this.noise.send(scene, choices);
+    if (this.recorded.size === 0) return;
     const { draw } = choices;
     const kinds = [...this.recorded.keys()].sort((left, right) => left - right);
     const messages = this.recorded.get(kinds[draw(kinds.length - 1)])!;

@@ -1,3 +1,5 @@
+import { CLUSTER_TRACKS, doesDecide } from '../../core/governance/rules/tracks.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
 import { documentOf } from '../../core/governance/documents/archive.ts';
 import { CHANGES, type Change, type ChangeName } from '../../core/governance/rules/changes.ts';
 import type { Charter, GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
@@ -34,12 +36,20 @@ function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fiel
     stand: [{ subject: node }, { subject: node, teller: node }],
     seat: [{ subject: node }, { name: 'eu.1@0', subject: node, teller: node }],
     recall: [{ name: 'eu.99' }],
-    election: [{ name: 'method' }, { name: 'method', value: HUGE }, { name: 'seatsOfController', value: 0 }],
+    election: [
+      { name: 'method' },
+      { name: 'method', value: HUGE },
+      { name: 'seatsOfController', value: 0 },
+      { name: UNKNOWN, value: 1 },
+    ],
     release: [{ name: UNKNOWN, value: 1 }],
-    protocol: notSwitch,
+    protocol: [{ name: 'Two Words', value: 1 }, ...notSwitch],
     cluster: [{ name: UNKNOWN, value: 1 }, { name: 'two words', value: 0 }, ...notSwitch],
     implementation: [{ name: `overflow ${UNKNOWN} unsigned`, value: 1, subject: node }],
-    tariff: [{ name: UNKNOWN, value: 1 }],
+    tariff: [
+      { name: UNKNOWN, value: 1 },
+      { name: 'abc', value: 0 },
+    ],
   };
 }
 
@@ -96,11 +106,42 @@ function makeInvalidProposal(
     ...pick(choices, [{}, ...(listInvalidFields(scene.self)[CHANGES[what]] ?? [])]),
   });
   const anyChange = (): Change => makeChange(choices.draw(CHANGES.length - 1));
-  const changes = track.decides.length === 0 ? [] : [makeChange(pick(choices, track.decides))];
+  const decided = CHANGES.flatMap((_, what) => (doesDecide(track, what) ? [what] : []));
+  const changes = decided.length === 0 ? [] : [makeChange(pick(choices, decided))];
   const terms = { chain: id, author, track: track.name, title: 'invalid', changes, wallUs: scene.wallUs };
   if (choices.draw(3) > 0) return terms;
   return {
     ...terms,
     ...pick(choices, [{ track: UNKNOWN }, { changes: [] }, { changes: [anyChange(), ...changes] }]),
   };
+}
+
+/** Returns a charter for the thief's cluster that breaks a rule. All but one variant carry every operator's signature. */
+export function makeInvalidCharter(scene: AdversaryContext, choices: Choices): GovernanceDocument {
+  const { genesis, pure, wallUs, self, neighbours } = scene;
+  const tellers = genesis.operators.map((operator, i) => ({
+    operator,
+    teller: neighbours[i] ?? self,
+    boot: 1,
+  }));
+  const [track] = CLUSTER_TRACKS;
+  const flaw = pick<Partial<Charter>>(choices, [
+    { genesis: UNKNOWN },
+    { tellers: [] },
+    { tellers: [...tellers, tellers[0]] },
+    { tracks: [] },
+    { tracks: [track, track] },
+    { tracks: [{ ...track, name: '' }] },
+    { tracks: [{ ...track, ballotUs: 0 }] },
+    { tracks: [{ ...track, passPpm: 1_000_000, passUnheardPpm: 0 }] },
+    { signatures: [] },
+  ]);
+  const usual = { scope: 'cluster', genesis: genesisHash(pure, genesis), wallUs, tellers, tracks: [track] };
+  const terms = { ...usual, ...flaw };
+  const name = nameOf(pure, 'charter', terms as never);
+  const signatures = genesis.operators.map((operator) => ({
+    operator,
+    signature: scene.signWithStolenKey(operator, name),
+  }));
+  return documentOf({ charter: { signatures, ...terms } });
 }

@@ -1,6 +1,6 @@
 import { PURPOSES, type LedgerDocument, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
+import { DISK, type Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { pick, type Choices } from './alterations.ts';
 import type { AdversaryContext } from './malice.ts';
@@ -59,6 +59,7 @@ export function makeInvalidEntry(
     () => later({ fromWallUs: wallUs - 2 * HOUR_US }),
     () => sign('subscription', subscription),
     () => sign('subscription', { ...subscription, untilWallUs: wallUs + HOUR_US }, [self]),
+    () => sign('subscription', { ...subscription, subscriber: DISK, untilWallUs: wallUs + HOUR_US }),
     () => sign('spending', spending),
     () => sign('spending', { ...spending, purpose: PURPOSES.indexOf('jobs'), subscriber: self }),
     () => sign('spending', { ...spending, purpose: PURPOSES.indexOf('levy'), isImport: true }),

@@ -7,7 +7,7 @@ import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/doc
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { pick } from './alterations.ts';
-import { makeInvalidDecision, type OverheardChain } from './invalid-decisions.ts';
+import { makeInvalidCharter, makeInvalidDecision, type OverheardChain } from './invalid-decisions.ts';
 import { makeInvalidEntry } from './invalid-ledger-entries.ts';
 import { choicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
 
@@ -43,6 +43,7 @@ export class KeyThief implements MaliciousBehaviour {
     };
     if (this.chains.length > 0)
       submit(GOVERNANCE_SUBMIT, makeInvalidDecision(pick(choices, this.chains), scene, choices));
+    else submit(GOVERNANCE_SUBMIT, makeInvalidCharter(scene, choices));
     if (this.tariff !== null) submit(LEDGER_SUBMIT, makeInvalidEntry(this.tariff, scene, choices));
   }
 
@@ -51,6 +52,8 @@ export class KeyThief implements MaliciousBehaviour {
       this.tariff = (body as LedgerTold).documents.findLast(({ tariff }) => tariff !== null) ?? this.tariff;
     if (kind !== GOVERNANCE_GOSSIP) return;
     for (const { charter, proposal } of (body as DocumentBatch).documents) {
+      // A forger may have emptied one of a charter's lists.
+      if (charter?.tellers.length === 0 || charter?.tracks.length === 0) continue;
       const id = charter === null ? proposal?.chain : nameOf(pure, 'charter', charter);
       const known = this.chains.find((chain) => chain.id === id);
       if (charter !== null && known === undefined) this.chains.push({ id: id!, charter, proposal: '' });

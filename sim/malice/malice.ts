@@ -55,6 +55,9 @@ export interface AdversaryContext {
   /** Hash functions for documents. */
   readonly pure: Pure;
   addressOf(peer: Peer): string;
+  /** Returns true for a node, and false for a person or a device. */
+  isNode(peer: Peer): boolean;
+  typesOf(node: Peer): readonly string[];
   /** Returns a stable key for a peer, to pass to `draw`. */
   keyOf(peer: Peer): number;
   /** Returns 32 random bits that depend only on the node, its role and the arguments. */
@@ -80,3 +83,6 @@ export function choicesOf(scene: AdversaryContext, occasion: number): Choices {
     peers: [scene.self, ...scene.neighbours.slice(0, 2), ...scene.genesis.operators],
   };
 }
+
+/** The boot number in the request id of the messages that `MessageNoise` sends. No real node boots this often. */
+export const NOISE_BOOT = 2 ** 20;

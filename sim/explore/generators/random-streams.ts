@@ -45,6 +45,14 @@ export const STREAM_KEYS = {
   streams: 908,
   forgers: 951,
   mixedHabits: 952,
+  limits: 953,
+  agendas: 954,
+  forks: 955,
+  roughConsensus: 956,
+  calendars: 957,
+  sidePlots: 958,
+  standIns: 959,
+  podReleases: 960,
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */

@@ -7,6 +7,9 @@ import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
 import { drawConsensusFaults } from './governance/consensus-faults.ts';
 import { drawAllGovernance, type GovernanceByScope } from './governance/governance.ts';
+import { drawAgendas } from './governance/agendas.ts';
+import { drawFork } from './governance/forks.ts';
+import { drawLimits } from './limits.ts';
 import { drawLongPartition } from './membership/partitions.ts';
 import { drawHabits, type Habits } from './workload/habits.ts';
 import { drawRequiredRegions } from './pods/required-regions.ts';
@@ -37,6 +40,7 @@ import { usualSwarm } from '../../scenario/malice/resolve-swarm.ts';
 import type {
   ResolvedCalm,
   ResolvedExpectations,
+  ResolvedModel,
   ResolvedOrder,
   ResolvedScenario,
   ResolvedSwarm,
@@ -72,6 +76,8 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
   readonly economies?: Economies;
   readonly variant?: Variant;
   readonly catalogue?: Catalogue;
+  /** An additional model, to which proposals in `deciding` may refer. */
+  readonly reviewedModel?: ResolvedModel;
 }
 
 /** The generator of each kind of fault. */
@@ -194,7 +200,10 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     seed,
   );
   const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
-  const decided = drawAllGovernance(deciders, swarmOf(begun).untilUs);
+  const proposed = { ...drawAllGovernance(deciders, swarmOf(begun).untilUs), ...drawAgendas(deciders) };
+  const fork = drawFork(deciders, swarmOf(begun));
+  const decided =
+    fork === null ? proposed : { ...proposed, deciding: { ...proposed.deciding, ...fork.deciding } };
   const counting = drawConsensusFaults(deciders, decided.deciding ?? {}, swarmOf(begun));
   const absence = drawAbsence(begun, swarmOf(begun), seed);
   // A scenario file cannot express faults that start after the end of the run.
@@ -207,6 +216,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...troubles.faults,
     ...away.faults,
     ...counting,
+    ...(fork?.faults ?? []),
     ...releases.faults,
     ...lostUses,
     ...settling,
@@ -254,6 +264,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...money,
     parameters: {
       ...storm.parameters,
+      ...drawLimits(scenario, seed),
       ...plots.parameters,
       ...releases.parameters,
       ...places.parameters,
@@ -318,7 +329,7 @@ const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters:
 /** Applies a fault schedule and a recovery phase to a scenario. Invariants replace the scenario's own expectations. */
 export function underStorm(
   story: ResolvedScenario,
-  { variant, catalogue, gateways, morePods, ...storm }: Storm,
+  { variant, catalogue, gateways, morePods, reviewedModel, ...storm }: Storm,
 ): ResolvedScenario {
   const staffed = withGateways(withExtraPods(story, morePods), gateways);
   const scenario = withVariant(withCatalogue(staffed, catalogue), variant);
@@ -343,6 +354,7 @@ export function underStorm(
     clusters,
     ...others,
     nodes,
+    ...(reviewedModel === undefined ? {} : { models: [...scenario.models, reviewedModel] }),
     ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
     ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
     workloads: scenario.workloads.map((group) => ({ ...group, ...asking })),

@@ -44,7 +44,7 @@ function writeHeld({ stockedModels = [], wantedModels, publishedModels }: Resolv
   };
 }
 
-function writeModel(model: ResolvedModel): RawScenario {
+export function writeModel(model: ResolvedModel): RawScenario {
   const { requiredMemoryBytes, readTokensPerSecond, writeTokensPerSecond, requestUs, moves, source, file } =
     model;
   const { chunkBytes, licence, purpose, regions, keptIn, versions } = moves!;

@@ -14,7 +14,7 @@ import {
   writePodHost,
 } from '../../scenario/pods/write-pods.ts';
 import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/places/write-computers.ts';
-import { writeCatalogue } from './write-catalogue.ts';
+import { writeCatalogue, writeModel } from './write-catalogue.ts';
 import { withEconomies } from '../../scenario/write-economy.ts';
 import { withGovernance } from '../../scenario/write-governance.ts';
 import { writeDuration, writeShare } from '../../scenario/write-quantities.ts';
@@ -60,6 +60,11 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
       invalid: writeShare(streaming.invalidPpm),
     }));
   if (storm.catalogue !== undefined) Object.assign(story, writeCatalogue(story, storm.catalogue, nodes));
+  if (storm.reviewedModel !== undefined)
+    story['models'] = {
+      ...(story['models'] as Entry),
+      [storm.reviewedModel.name]: writeModel(storm.reviewedModel),
+    };
   if (storm.gateways !== undefined)
     story['clusters'] = withGroupFields(story['clusters'], nodes, ({ types }) => ({ types }));
   if (agentHabits !== undefined)

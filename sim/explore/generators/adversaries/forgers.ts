@@ -8,7 +8,7 @@ export const DOCUMENT_ROLES: readonly MaliciousRole[] = ['document-forger', 'key
 /** Most invariants skip an adversary's own node, so no forger is added beyond one adversary per this many nodes. */
 const NODES_PER_ADVERSARY = 3;
 
-/** Adds a document forger and a key thief to the adversaries of a storm, each under half of the seeds. */
+/** Adds a document forger and a key thief to the adversaries of a storm, each in half of the seeds. */
 export function withForgers(
   { nodes, clusters, swarm, seed }: ResolvedScenario,
   { untilUs }: Pick<ResolvedSwarm, 'untilUs'>,
@@ -40,5 +40,29 @@ export function withForgers(
       region: '',
     });
   }
-  return malice;
+  const isRoom = malice.length > 0 && (malice.length + 1) * NODES_PER_ADVERSARY <= nodes.length;
+  // A further forger could be a second Byzantine teller.
+  const isVoting = clusters.some(({ governance }) => governance !== undefined);
+  const standIn = isRoom && !isVoting ? drawStandIn(nodes, malice, randomStream(seed, 'standIns')) : null;
+  return standIn === null
+    ? malice
+    : [...malice, { ...standIn, fromUs: 0, untilUs, sharePpm: 500_000, region: '' }];
+}
+
+/**
+ * Samples one more adversary for a run that already has one: a lying holder of a model, or a forger on a node that
+ * sees documents that gateways and bridges do not.
+ */
+function drawStandIn(
+  nodes: ResolvedScenario['nodes'],
+  malice: readonly ResolvedMalice[],
+  draw: (most: number) => number,
+): Pick<ResolvedMalice, 'node' | 'as'> | null {
+  const free = nodes.filter(({ name }) => malice.every(({ node }) => node !== name));
+  const holders = free.filter(({ wantedModels = [] }) => wantedModels.length > 0);
+  if (holders.length > 0 && draw(1) === 0)
+    return { node: holders[draw(holders.length - 1)].name, as: 'lying-holder' };
+  const type = ['pod-host', 'pod-host', 'index', 'bridge', 'compute'][draw(4)];
+  const able = free.filter(({ types }) => types.includes(type));
+  return able.length === 0 ? null : { node: able[draw(able.length - 1)].name, as: 'document-forger' };
 }

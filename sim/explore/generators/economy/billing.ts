@@ -56,12 +56,27 @@ const MOST_TARIFFS = 5;
  * spending.
  */
 export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
-  const money = drawPrices(scenario, seed);
+  const money = withCalendar(drawPrices(scenario, seed), randomStream(seed, 'calendars'));
   // Under two thirds of the seeds operators mistype payments and reverse them.
   const mistakesPpm = randomStream(seed, 'mistakes')(2) * 40 * PERCENT_PPM;
   if (money.economies === undefined || mistakesPpm === 0) return money;
   const economies = Object.entries(money.economies).map(([name, one]) => [name, { ...one, mistakesPpm }]);
   return { ...money, economies: Object.fromEntries(economies) as Economies };
+}
+
+/** One seed in six bills by calendar days and months. A third use a currency with no decimals or with three. */
+function withCalendar(money: Money, draw: Dice): Money {
+  if (money.economies === undefined || money.parameters === undefined) return money;
+  const calendar = draw(5) === 0 ? { billingDayUs: 0, billingMonthUs: 0 } : {};
+  const currency = ['JPY', 'KWD'].at(draw(5));
+  const economies = Object.entries(money.economies).map(([name, one]) => [
+    name,
+    { ...one, currency: currency ?? one.currency },
+  ]);
+  return {
+    economies: Object.fromEntries(economies) as Economies,
+    parameters: { ...money.parameters, ...calendar },
+  };
 }
 
 function drawPrices(scenario: ResolvedScenario, seed: number): Money {

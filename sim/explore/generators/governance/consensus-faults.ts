@@ -1,3 +1,5 @@
+import { GOVERNANCE_GOSSIP } from '../../../../core/governance/documents/gossip.ts';
+import { nameOfKind } from '../../../../core/node/protocol.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
@@ -44,11 +46,13 @@ export function drawConsensusFaults(
     drawFault(endings[draw(endings.length - 1)], nodes, draw),
   );
   // Clip each fault to the fault window.
-  return [...drawn, ...drawFullTeller(endings, seed)].flatMap((fault) => {
-    const atUs = Math.max(fromUs, fault.atUs);
-    const endsUs = Math.min(untilUs, fault.untilUs);
-    return atUs < endsUs ? [{ ...fault, atUs, untilUs: endsUs } as ResolvedFault] : [];
-  });
+  return [...drawn, ...drawFullTeller(endings, seed), ...drawRoughConsensus(endings, seed)].flatMap(
+    (fault) => {
+      const atUs = Math.max(fromUs, fault.atUs);
+      const endsUs = Math.min(untilUs, fault.untilUs);
+      return atUs < endsUs ? [{ ...fault, atUs, untilUs: endsUs } as ResolvedFault] : [];
+    },
+  );
 }
 
 type Harm = ResolvedFault & { readonly untilUs: number };
@@ -60,6 +64,32 @@ function drawFullTeller(endings: readonly Ending[], seed: number): Harm[] {
   const nodes = [tellers[draw(tellers.length - 1)]];
   const untilUs = endUs + (1 + draw(9)) * SECOND_US;
   return draw(2) === 0 ? [{ kind: 'fullDisk', atUs: endUs - SECOND_US, untilUs, nodes }] : [];
+}
+
+/**
+ * In a third of the seeds, governance messages within clusters are lost and delayed for several ballots. Validators then
+ * lock on entries in rounds that time out, and have to carry the locks into later rounds.
+ */
+function drawRoughConsensus(endings: readonly Ending[], seed: number): Harm[] {
+  const draw = randomStream(seed, 'roughConsensus');
+  if (draw(2) > 0) return [];
+  const { endUs, clusters } = endings[draw(endings.length - 1)];
+  const span = { atUs: endUs, untilUs: endUs + (20 + draw(30)) * SECOND_US };
+  const addUs = [0, 0, (1 + draw(3)) * SECOND_US, (4 + draw(6)) * SECOND_US];
+  const ppm = (3 + draw(3)) * 100_000;
+  return clusters.flatMap((name): Harm[] => {
+    const links = {
+      ...span,
+      from: [name],
+      to: [name],
+      bothWays: false,
+      only: [nameOfKind(GOVERNANCE_GOSSIP)],
+    };
+    return [
+      { kind: 'delay', addUs, ...links },
+      { kind: 'loss', ppm, ...links },
+    ];
+  });
 }
 
 function drawFault(

@@ -82,18 +82,19 @@ export function drawAllGovernance(
 }
 
 /** Returns default governance for a cluster without any, or null if the cluster has fewer nodes than operators. */
-function usualGovernance(
+export function usualGovernance(
   { name, operators }: ResolvedCluster,
   nodes: readonly ResolvedNode[],
 ): ResolvedGovernance | null {
+  const count = operators?.count ?? 1;
   const tellers = nodes
     .filter(
       ({ cluster, joinsUs, isAdmitted }) => cluster === name && joinsUs === undefined && isAdmitted !== false,
     )
     .map((node) => node.name)
-    .slice(0, operators!.count);
+    .slice(0, count);
   const rest = { fromUs: FROM_US, lookUs: 0, replaceUs: 0, tiresPpm: 0, people: [], proposals: [] };
-  return tellers.length < operators!.count ? null : { ...rest, tellers, tracks: CLUSTER_TRACKS };
+  return tellers.length < count ? null : { ...rest, tellers, tracks: CLUSTER_TRACKS };
 }
 
 function drawGovernance(

@@ -1,10 +1,10 @@
-import type { ChangeName } from '../../../../core/governance/rules/changes.ts';
 import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
 import { EMERGENCY_TRACK, type Track } from '../../../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
 import type { ResolvedChange, ResolvedProposal } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { changeOf } from './agendas.ts';
 import { CAPABILITY_NAMES, drawChanges, trackFor, type Dice, type Stage } from './proposals.ts';
 
 /**
@@ -65,10 +65,6 @@ export function drawProposalSequences(
     }),
   );
   return proposals.sort((left, right) => left.atUs - right.atUs);
-}
-
-function changeOf(what: ChangeName, name: string, value: number | null = null): ResolvedChange[] {
-  return [{ what, name, value }];
 }
 
 function lengthOf(track: Track | undefined): number {

@@ -1,6 +1,6 @@
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { drawArrivals, drawShortTerms } from './arrivals.ts';
-import type { Sampler } from '../sampling.ts';
+import { drawOne, type Sampler } from '../sampling.ts';
 import { randomStream, type STREAM_KEYS } from '../random-streams.ts';
 import {
   drawFullDiskOrder,
@@ -47,9 +47,9 @@ export function drawPlots(
   seed: number,
   isPaid = false,
 ): Plot {
-  if (!takesPlots(scenario)) return {};
-  let all: Plot = {};
-  for (const [purpose, drawPlot] of PLOTS) {
+  const isPlain = takesPlots(scenario);
+  let all = isPlain ? {} : drawSidePlot(scenario, { fromUs, untilUs, draw: randomStream(seed, 'sidePlots') });
+  for (const [purpose, drawPlot] of isPlain ? PLOTS : []) {
     // With the heartbeat detector, nodes know only the index nodes and would miss the operators' ledger entries.
     if (isPaid && purpose === 'heartbeats') continue;
     const chance = { fromUs, untilUs, draw: randomStream(seed, purpose) };
@@ -65,4 +65,20 @@ export function drawPlots(
     // Move late orders into the window instead of dropping them, or a node could stay away permanently.
     orders: (all.orders ?? []).map((one) => ({ ...one, atUs: Math.min(one.atUs, untilUs) })),
   };
+}
+
+const SIDE_PLOTS: readonly DrawPlot[] = [
+  ...[drawEquivocation, drawEquivocation, drawVouching, drawArrivals, drawShortTerms],
+  ...[drawOutage, drawFullDiskOrder, drawPeeringChanges],
+];
+
+/** Gives a scenario with pods, models, governance or billing a single plot, in half of the seeds. */
+function drawSidePlot(scenario: ResolvedScenario, chance: Sampler): Plot {
+  if (scenario.swarm !== undefined || chance.draw(1) === 0) return {};
+  // Each plot occurs only with a small probability, or does not fit the scenario.
+  for (let tries = 0; tries < 16; tries++) {
+    const plot = drawOne(chance, SIDE_PLOTS)(scenario, chance);
+    if (Object.keys(plot).length > 0) return plot;
+  }
+  return {};
 }

@@ -59,6 +59,15 @@ function jumpClock(
   };
 }
 
+/** In a third of the seeds, an operator releases the quarantine of a random pod host, which usually has none. */
+function drawRelease({ nodes, swarm, durationUs }: ResolvedScenario, seed: number): TargetedFaults['orders'] {
+  const draw = randomStream(seed, 'podReleases');
+  const hosts = nodes.filter(({ types }) => types.includes('pod-host'));
+  if (swarm !== undefined || hosts.length === 0 || draw(2) > 0) return [];
+  const atUs = Math.floor(durationUs / 10) + draw(Math.floor(durationUs / 3));
+  return [{ kind: 'releasePods', atUs, nodes: [hosts[draw(hosts.length - 1)].name] }];
+}
+
 /** Draws one of these faults for about a quarter of the seeds. */
 export function drawPodAbsences(scenario: ResolvedScenario, seed: number): TargetedFaults {
   const { pods = [], swarm, durationUs } = scenario;
@@ -69,7 +78,7 @@ export function drawPodAbsences(scenario: ResolvedScenario, seed: number): Targe
   const isInRun = ({ atUs }: { readonly atUs: number }): boolean => atUs < durationUs;
   return {
     faults: faults.filter(isInRun),
-    orders: orders.filter(isInRun),
+    orders: [...orders, ...drawRelease(scenario, seed)].filter(isInRun),
     parameters: faults.length === 0 ? {} : { podAwayUs: AWAY_US },
   };
 }

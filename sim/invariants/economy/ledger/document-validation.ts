@@ -99,6 +99,7 @@ function check(
   const founding = world.operators.genesisOf(machine);
   const treasurer = world.treasurers.list.find(({ cluster }) => cluster === machine.cluster);
   if (treasurer !== undefined && genesis !== treasurer.genesis) return 'it belongs to another cluster';
+  if ((subscription?.subscriber ?? 0) < 0) return 'its subscriber is a device';
   if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
     return 'it ends before it begins';
   // Under governance, the set of operators may have changed, and a tariff needs a vote.
