@@ -85,7 +85,7 @@ export function failureOf(verdict: Verdict, reasons: readonly string[]): string 
 }
 
 /** The failure reported for a run that exceeded its event or CPU budget. */
-export const ENDLESS = 'the run does not come to an end';
+export const ENDLESS = 'the run does not terminate';
 
 /** Builds the result of a run that was aborted before its verdict. */
 export function abortedResult(seed: number, failure: string, reason: string): SeedResult {
@@ -131,7 +131,7 @@ export const UNUSUAL = 'unusual:';
 const MOST_UNUSUAL = 5;
 
 function describeDeviation({ name, isMore, bound, runs, expected }: Deviation, seeds: number): string {
-  return `${name}: ${isMore ? 'more' : 'less'} than ${bound} in ${runs} of ${seeds} runs, usually in ${expected}`;
+  return `${name}: ${isMore ? 'more' : 'less'} than ${bound} in ${runs} of ${seeds} runs (baseline: ${expected})`;
 }
 
 /** The aggregated results of many seeds. They do not depend on the order in which the results arrive. */

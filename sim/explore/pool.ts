@@ -97,10 +97,14 @@ export async function runOne(
       return stopped(
         seed,
         ENDLESS,
-        `one step took ${stepMs / 1000} s of the processor's time, and did not end`,
+        `one step of a node did not finish within ${stepMs / 1000} s of CPU time`,
       );
     if ((error as { code?: string }).code === 'ERR_WORKER_OUT_OF_MEMORY')
-      return stopped(seed, 'the run takes too much memory', `it was stopped at ${memoryMiB} MiB`);
+      return stopped(
+        seed,
+        'the run takes too much memory',
+        `the run exceeded its heap limit of ${memoryMiB} MiB`,
+      );
     throw error;
   } finally {
     clearInterval(watch);

@@ -35,9 +35,10 @@ export function checkProperty(
   property: (simulation: Simulation) => boolean | void,
   { runs = 100, seed = 1, kinds }: CheckOptions = {},
 ): void {
-  if (!(runs >= 1)) throw new RangeError(`runs: at least 1 is expected, found ${runs}`);
+  if (!(runs >= 1)) throw new RangeError(`runs must be at least 1, but is ${runs}`);
   const unknown = kinds?.find((kind) => !DRAWN_KINDS.includes(kind));
-  if (unknown !== undefined) throw new RangeError(`kinds: ${unknown} is none of ${DRAWN_KINDS.join(', ')}`);
+  if (unknown !== undefined)
+    throw new RangeError(`unknown fault kind ${unknown}; use one of ${DRAWN_KINDS.join(', ')}`);
   const storms = arbitraries.storms(scenario, kinds);
   let isAsync = false;
   const check = (runSeed: number, storm: Storm): void => {
@@ -51,8 +52,7 @@ export function checkProperty(
     endOnFailure: true,
   });
   if (!details.failed) return;
-  if (isAsync)
-    throw new TypeError('the property returns a promise, which nobody waits for: it must not be async');
+  if (isAsync) throw new TypeError('the property returned a promise; it must not be async');
   const [runSeed, found] = details.counterexample!;
   let cause = details.errorInstance;
   let left = MOST_SHRINKING_RUNS;
@@ -69,7 +69,7 @@ export function checkProperty(
   const why = cause instanceof Error ? cause.message : String(cause);
   throw new Error(
     `${scenario.name} fails under seed ${runSeed}: ${why}\n` +
-      `smallest storm (${steps} steps smaller), as faults and malice of the resolved scenario:\n` +
+      `smallest storm (fault schedule) after ${steps} shrinking steps, as resolved faults and adversaries:\n` +
       [...storm.faults, ...storm.malice].map((harm) => `  ${JSON.stringify(harm)}`).join('\n'),
     { cause },
   );

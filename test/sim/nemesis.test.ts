@@ -155,7 +155,7 @@ describe('checkProperty', () => {
     expect(() => checkProperty(tinyScenario(), (async () => false) as never)).to.throw(/must not be async/);
     expect(() => checkProperty(tinyScenario(), () => false, { runs: 0 })).to.throw(/at least 1/);
     expect(() => checkProperty(tinyScenario(), () => true, { kinds: ['crashes' as never] })).to.throw(
-      /crashes is none of/,
+      /unknown fault kind crashes/,
     );
   });
 
