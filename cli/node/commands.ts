@@ -1,5 +1,8 @@
-import type { CliCommand } from '../terminal/command.ts';
+import { FORCE_HELP, type CliCommand } from '../terminal/command.ts';
+import type { BackupOptions } from './backup.ts';
 import type { InitOptions } from './init.ts';
+
+const PASSPHRASE_HELP = 'file with the passphrase (default: WATERSHED_PASSPHRASE, or a prompt)';
 
 export function addNodeCommands(program: CliCommand): void {
   const node = program
@@ -51,5 +54,45 @@ export function addNodeCommands(program: CliCommand): void {
     .action(async (folder: string) => {
       const { start } = await import('./start.ts');
       process.exit(await start(folder));
+    });
+
+  node
+    .add(
+      'status',
+      "Show a node's members and diagnose its problems",
+      'It checks clocks, ports, reachability, disk space and expiry dates, also while the node is down. The exit code is 0 without problems, 1 with warnings, 2 with errors, and 3 if the node is not running.',
+    )
+    .argument('<dir>', "the node's folder")
+    .option('--json', 'print JSON')
+    .examples('node status ./paris', 'node status ./paris --json')
+    .action(async (folder: string, { json }: { json?: boolean }) => {
+      const { status } = await import('./status.ts');
+      process.exitCode = await status(folder, json === true);
+    });
+
+  node
+    .add('backup', "Write an encrypted backup of a node's folder", 'The node can keep running.')
+    .argument('<dir>', "the node's folder")
+    .argument('<file>', 'file to write, or - for stdout')
+    .option('--passphrase-file <file>', PASSPHRASE_HELP)
+    .option('--force', FORCE_HELP)
+    .examples(
+      'node backup ./paris paris.backup',
+      'node backup ./paris - --passphrase-file secret.txt > paris.backup',
+    )
+    .action(async (folder: string, file: string, options: BackupOptions) => {
+      const { backup } = await import('./backup.ts');
+      process.exitCode = await backup(folder, file, options);
+    });
+
+  node
+    .add('restore', 'Restore a node from a backup', 'Pods that were deleted since the backup stay deleted.')
+    .argument('<file>', 'the backup, or - for stdin')
+    .argument('<dir>', 'new or empty folder')
+    .option('--passphrase-file <file>', PASSPHRASE_HELP)
+    .examples('node restore paris.backup ./paris')
+    .action(async (file: string, folder: string, options: BackupOptions) => {
+      const { restoreBackup } = await import('./backup.ts');
+      process.exitCode = await restoreBackup(file, folder, options);
     });
 }

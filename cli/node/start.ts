@@ -1,4 +1,5 @@
 import { openStdoutLog } from '../../live/base/log.ts';
+import { describeListenFailure } from '../../live/host/diagnosis.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
 import { SettingsError } from '../../live/host/settings.ts';
 import { printError } from '../terminal/lines.ts';
@@ -53,12 +54,11 @@ function reportNotStarted(error: Error): number {
     address?: string;
     port?: number;
   };
-  const causes: Readonly<Record<string, string>> = {
-    EADDRINUSE: 'the port is in use; stop the program that has it, or choose another port in node.yaml',
-    EADDRNOTAVAIL: 'this machine does not have that address; correct it in node.yaml',
-    EACCES: 'ports below 1024 need privileges; choose a higher port in node.yaml',
-  };
-  const cause = syscall === 'listen' && (port ?? 0) > 0 ? causes[code ?? ''] : undefined;
-  printError(cause === undefined ? error.message : `cannot listen on ${address}:${port}: ${cause}`);
+  const isOfPort = syscall === 'listen' && (port ?? 0) > 0;
+  printError(
+    isOfPort
+      ? `cannot listen on ${address}:${port}. ${describeListenFailure(code ?? '', 'address')}`
+      : error.message,
+  );
   return NOT_STARTED;
 }

@@ -65,10 +65,9 @@ export class RecordLog {
   private damagedText: string | null = null;
 
   /** Writes nothing. Throws if the file cannot be read, and UnknownFormat if a later release wrote it. */
-  constructor(path: string, ids: Ids) {
+  constructor(path: string, ids: Ids, text = readIfThere(path)) {
     this.path = path;
     this.encoder = new Encoder(ids);
-    const text = readIfThere(path);
     this.isPutBack = text !== null && !(readIfThere(markerPathOf(path)) ?? '').includes(fingerprintOf(path));
     this.isOwn = text !== null && !this.isPutBack;
     if (text === null) {

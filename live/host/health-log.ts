@@ -2,7 +2,7 @@
 import type { Logger } from 'pino';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeReach, readinessOf } from '../node/readiness.ts';
-import { DAY_MS, daysLeft, expiriesOf, WARN_DAYS } from './expiry.ts';
+import { DAY_MS, daysLeft, expiriesOfNode, WARN_DAYS } from './expiry.ts';
 
 const CHECK_MS = 1_000;
 /** Every node is alone for a moment after it boots, which deserves no warning. */
@@ -36,7 +36,7 @@ export class HealthLog {
     this.logReadiness();
     if (performance.now() - this.warnedMs < DAY_MS) return;
     this.warnedMs = performance.now();
-    for (const expiry of expiriesOf(this.live.driver.node)) {
+    for (const expiry of expiriesOfNode(this.live.driver.node)) {
       const days = daysLeft(expiry);
       if (days >= 0 && days < WARN_DAYS)
         this.log.warn({ days }, `${expiry.what} expires soon; ${expiry.remedy}`);

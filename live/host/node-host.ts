@@ -92,6 +92,15 @@ export class NodeHost implements AdminHost {
     if (keys.length > 0) log.warn({ keys }, `these changes to ${SETTINGS_FILE} need a restart`);
   }
 
+  findStaleSettings(): string[] {
+    try {
+      return this.runtime === null ? [] : changedKeys(this.settings, readSettings(this.folder));
+    } catch {
+      // `node status` reports an invalid file itself.
+      return [];
+    }
+  }
+
   /** Finishes the open requests within `drainTimeout`, or until `hurry` is aborted. */
   async drain(hurry: AbortSignal): Promise<void> {
     const withinMs = this.settings.drainTimeout / 1_000;
@@ -143,7 +152,7 @@ export class NodeHost implements AdminHost {
   }
 }
 
-export function changedKeys(before: NodeSettings, after: NodeSettings): string[] {
+function changedKeys(before: NodeSettings, after: NodeSettings): string[] {
   const keys = Object.keys({ ...before, ...after }) as (keyof NodeSettings)[];
   return keys.filter((key) => !isDeepStrictEqual(before[key], after[key]));
 }

@@ -1,0 +1,70 @@
+import { KeyError } from '../../live/base/identity.ts';
+import { labelOf } from '../../live/host/diagnosis.ts';
+import { daysLeft } from '../../live/host/expiry.ts';
+import { SettingsError } from '../../live/host/settings.ts';
+import { statusOf, type NodeStatus } from '../../live/host/status.ts';
+import { formatBytes } from '../federation/models/progress.ts';
+import { counted, escapeControls, printError, printLine, wrap } from '../terminal/lines.ts';
+import { USAGE } from '../terminal/usage.ts';
+
+/** The exit codes of monitoring plugins for "warning" and "critical", and the LSB code for a service that is not running. */
+const [WARNINGS, ERRORS, DOWN] = [1, 2, 3];
+
+/** `watershed node status`. Returns the exit code. */
+export async function status(folder: string, isJson: boolean): Promise<number> {
+  let found: NodeStatus;
+  try {
+    found = await statusOf(folder);
+  } catch (error) {
+    if (!(error instanceof SettingsError || error instanceof KeyError)) throw error;
+    printError(error.message);
+    return USAGE;
+  }
+  if (isJson) console.log(JSON.stringify(found, null, 2));
+  else print(found);
+  if (found.state === 'down') return DOWN;
+  if (found.problems.some(({ severity }) => severity === 'error')) return ERRORS;
+  return found.problems.length > 0 ? WARNINGS : 0;
+}
+
+function print(found: NodeStatus): void {
+  const { name, id, state, cluster, address, release, pid, members, expiries, disk, problems } = found;
+  console.log(`${labelOf({ name, id })} is ${state}.`);
+  const process = pid === null ? null : `${pid}, release ${release}`;
+  const free = `${formatBytes(disk.freeBytes)} free, ${formatBytes(disk.dataBytes)} of pods and models`;
+  for (const [label, value] of Object.entries({
+    Id: id,
+    Cluster: cluster,
+    Address: address,
+    Process: process,
+    Disk: free,
+  }))
+    if (value !== null) console.log(`  ${label.padEnd(9)}${escapeControls(value)}`);
+  if (members.length > 0) console.log('\nOther members:');
+  const width = Math.max(0, ...members.map((member) => labelOf(member).length));
+  for (const member of members) {
+    const cells = [
+      labelOf(member).padEnd(width),
+      member.state.padEnd(7),
+      (member.release ?? '-').padEnd(6),
+      member.address,
+    ];
+    console.log(`  ${escapeControls(cells.join('  '))}`.trimEnd());
+    if (member.roles.length > 0) console.log(`    ${member.roles.join(', ')}`);
+  }
+  if (expiries.length > 0) console.log('\nExpiry dates:');
+  for (const expiry of expiries) {
+    const left = daysLeft(expiry) < 0 ? 'expired' : counted(daysLeft(expiry), 'day');
+    printLine(
+      `  ${new Date(expiry.untilMs).toISOString().slice(0, 10)}  ${escapeControls(expiry.what)} (${left})`,
+    );
+  }
+  if (problems.length === 0) console.log('\nNo problems found.');
+  for (const { severity, area, message, remedy } of problems) {
+    console.log();
+    // An error in node.yaml has an excerpt, whose columns must stay aligned.
+    if (area === 'settings' && message.includes('\n')) console.log(`${severity}: ${message}`);
+    else printLine(`${severity}: ${escapeControls(message)}`);
+    for (const line of wrap(escapeControls(remedy), 78)) console.log(`  ${line}`);
+  }
+}

@@ -1,0 +1,264 @@
+/** Turns the facts about a node into problems, each with a remedy. It performs no I/O. */
+import { join } from 'node:path';
+import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
+import { daysLeft, WARN_DAYS, type Expiry } from './expiry.ts';
+import type { MemberReport, NodeReport } from './node-report.ts';
+import type { Probe } from './probes.ts';
+import { formatEndpoint, type Endpoint } from './settings-schema.ts';
+import type { NodeSettings } from './settings.ts';
+
+const WARN_CLOCK_MS = 2_000;
+const LOW_DISK_BYTES = 1e9;
+
+export interface Problem {
+  /** An error stops the node from doing its work. A warning needs attention before it becomes one. */
+  readonly severity: 'error' | 'warning';
+  readonly area:
+    | 'process'
+    | 'settings'
+    | 'membership'
+    | 'reachability'
+    | 'port'
+    | 'clock'
+    | 'disk'
+    | 'expiry'
+    | 'release';
+  readonly message: string;
+  readonly remedy: string;
+}
+
+export interface ProbedMember extends MemberReport {
+  /** Null if the member was not contacted. */
+  readonly probe: Probe | null;
+}
+
+export interface Facts {
+  readonly folder: string;
+  readonly settings: NodeSettings | null;
+  readonly report: NodeReport | null;
+  readonly members: readonly ProbedMember[];
+  /** The result of connecting to the node's own announced address. */
+  readonly ownProbe: Probe | null;
+  /** The ports that a stopped node will need, each with its key in node.yaml and the error code of listening there. */
+  readonly ports: readonly (Endpoint & { readonly key: string; readonly failure: string | null })[];
+  readonly expiries: readonly Expiry[];
+  /** `dataBytes` is the size of the stored pods and published models. */
+  readonly disk: { readonly freeBytes: number; readonly totalBytes: number; readonly dataBytes: number };
+  readonly isKeyExposed: boolean;
+  readonly damagedLogs: readonly string[];
+}
+
+/** Returns errors before warnings. */
+export function diagnose(facts: Facts): Problem[] {
+  const checks = [
+    checkMembership,
+    checkPorts,
+    checkReachability,
+    checkClocks,
+    checkDisk,
+    checkExpiries,
+    checkUpkeep,
+  ];
+  const problems = checks.flatMap((check) => [...check(facts)]);
+  return problems.sort((left, right) => +(left.severity === 'warning') - +(right.severity === 'warning'));
+}
+
+function error(area: Problem['area'], message: string, remedy: string): Problem {
+  return { severity: 'error', area, message, remedy };
+}
+
+function warning(area: Problem['area'], message: string, remedy: string): Problem {
+  return { severity: 'warning', area, message, remedy };
+}
+
+function* checkMembership({ report, folder, members }: Facts): Generator<Problem> {
+  if (report === null) return;
+  const { cluster, admittedMs, standing, readiness } = report;
+  const join = `watershed node join ${folder} INVITATION`;
+  if (cluster === null)
+    yield error(
+      'membership',
+      'The node belongs to no cluster.',
+      `Run \`watershed cluster found\`, or: ${join}`,
+    );
+  else if (standing === 'removed')
+    yield error(
+      'membership',
+      'The operators have removed this node.',
+      'Create a node with a new key, and apply again.',
+    );
+  else if (standing === 'left')
+    yield error('membership', `The node has left ${cluster}.`, `To return, run: ${join}`);
+  else if (admittedMs === null)
+    yield error(
+      'membership',
+      `The node is not admitted to ${cluster} yet.`,
+      'Ask the operators to run `watershed cluster sign`.',
+    );
+  else if (readiness?.phase === 'isolated')
+    yield error(
+      'membership',
+      `The node is alone: ${readiness.reason}.`,
+      members.some(({ probe }) => probe?.failure === null)
+        ? 'Members accept connections but do not answer this node. Check their logs, the clocks, and that they can reach its address.'
+        : 'Restore the connection to at least one member.',
+    );
+  else if (readiness !== null && !readiness.isReady)
+    yield error('process', `The node is not ready: ${readiness.reason}.`, 'If this persists, read its log.');
+}
+
+export function describeListenFailure(code: string, key: string): string {
+  const remedies: Readonly<Record<string, string>> = {
+    EADDRINUSE: `Stop the program that uses the port, or change \`${key}\` in node.yaml.`,
+    EADDRNOTAVAIL: `This machine does not have that address. Correct \`${key}\` in node.yaml.`,
+    EACCES: `Ports below 1024 need privileges. Choose a higher one for \`${key}\` in node.yaml.`,
+  };
+  return remedies[code] ?? `Correct \`${key}\` in node.yaml.`;
+}
+
+function* checkPorts({ ports }: Facts): Generator<Problem> {
+  for (const { key, failure, ...at } of ports)
+    if (failure !== null)
+      yield error(
+        'port',
+        `The node cannot listen on ${formatEndpoint(at)} (${failure}).`,
+        describeListenFailure(failure, key),
+      );
+}
+
+const FAILURES = {
+  refused: ['refuses connections', 'Start the node there, or check that it listens on that port.'],
+  timeout: [
+    'does not answer',
+    'Check that the machine is up, and that the firewalls on both sides allow that TCP port.',
+  ],
+  dns: ['has a name that does not resolve', "Correct the DNS record, or `address` in that node's node.yaml."],
+  'wrong-key': [
+    'answers with another key',
+    'Check that the address leads to that node, and that no proxy terminates TLS on the way.',
+  ],
+  other: ['does not complete a connection', "Check that the address leads to that node's peer port."],
+} as const;
+
+function* checkReachability({ members, ownProbe }: Facts): Generator<Problem> {
+  if (ownProbe !== null && ownProbe.failure !== null)
+    yield warning(
+      'reachability',
+      `This node's own address ${FAILURES[ownProbe.failure][0]} from this machine (${ownProbe.detail}).`,
+      'Check `address` and `listen` in node.yaml, and the port forwarding. Some routers fail this test although other machines get through.',
+    );
+  for (const member of members) {
+    const { probe, state, address } = member;
+    if (probe !== null && probe.failure !== null) {
+      const [symptom, remedy] = FAILURES[probe.failure];
+      yield warning('reachability', `${labelOf(member)} at ${address} ${symptom}.`, remedy);
+    } else if (state === 'dead')
+      yield warning(
+        'reachability',
+        `${labelOf(member)} is declared dead.`,
+        'Run `watershed node status` on its machine.',
+      );
+  }
+}
+
+function* checkClocks({ members, report }: Facts): Generator<Problem> {
+  const remedy = 'Turn on time synchronisation (NTP), e.g. with `timedatectl set-ntp true`';
+  const admittedMs = report?.admittedMs ?? 0;
+  if (admittedMs > Date.now())
+    yield error(
+      'clock',
+      `The clock is behind the start of the node's admission, ${new Date(admittedMs).toISOString()}.`,
+      `${remedy}.`,
+    );
+  const offsets = members.flatMap((member) => {
+    const { probe } = member;
+    return probe?.failure === null && probe.clockOffsetMs !== null
+      ? [{ member, offsetMs: probe.clockOffsetMs }]
+      : [];
+  });
+  const skewed = offsets.filter(({ offsetMs }) => Math.abs(offsetMs) >= WARN_CLOCK_MS);
+  const problemOf = (whose: string, offsetMs: number, others: string, where: string): Problem => {
+    const gap = `${Math.round(Math.abs(offsetMs) / 1_000)} s ${offsetMs > 0 ? 'ahead of' : 'behind'}`;
+    const make = Math.abs(offsetMs) >= MAX_CLOCK_ERROR_MS ? error : warning;
+    return make('clock', `The clock of ${whose} is ${gap} ${others}.`, `${remedy}, on ${where}.`);
+  };
+  // If several members agree with each other and none with this machine, the fault is here.
+  const isOwn =
+    offsets.length > 1 &&
+    offsets.every(({ offsetMs }) => Math.abs(offsetMs - offsets[0]!.offsetMs) < WARN_CLOCK_MS);
+  if (isOwn && skewed.length === offsets.length)
+    yield problemOf('this machine', -offsets[0]!.offsetMs, 'the other members', 'this machine');
+  else
+    for (const { member, offsetMs } of skewed)
+      yield problemOf(labelOf(member), offsetMs, "this machine's", 'both machines');
+}
+
+function* checkDisk({ disk, report, settings, damagedLogs }: Facts): Generator<Problem> {
+  const free = `${Math.floor(disk.freeBytes / 1e6)} MB`;
+  const remedy = 'Free some space or enlarge the disk. Old journal-*.jsonl files are safe to delete.';
+  const promised = (settings?.podStorage?.size ?? 0) - disk.dataBytes;
+  if (report?.isDiskFull === true || disk.freeBytes < 1e6)
+    yield error('disk', 'The disk is full, so the node refuses writes.', remedy);
+  else if (disk.freeBytes < LOW_DISK_BYTES)
+    yield warning('disk', `Only ${free} of the disk are free.`, remedy);
+  else if (disk.freeBytes < promised)
+    yield warning(
+      'disk',
+      `The node offers more space for pods than the ${free} that are free.`,
+      'Lower `podStorage.size` in node.yaml, or enlarge the disk.',
+    );
+  for (const path of damagedLogs)
+    yield warning(
+      'disk',
+      `The node found a damaged record log, and kept it as ${path}.`,
+      'Check the disk and your data, then delete that file.',
+    );
+}
+
+function* checkExpiries({ expiries }: Facts): Generator<Problem> {
+  for (const expiry of expiries) {
+    const [days, what, remedy] = [
+      daysLeft(expiry),
+      sentenceCase(expiry.what),
+      `${sentenceCase(expiry.remedy)}.`,
+    ];
+    const date = new Date(expiry.untilMs).toISOString().slice(0, 10);
+    if (days < 0) yield error('expiry', `${what} expired on ${date}.`, remedy);
+    else if (days < (expiry.warnDays ?? WARN_DAYS))
+      yield warning(
+        'expiry',
+        `${what} expires on ${date}, in ${days} ${days === 1 ? 'day' : 'days'}.`,
+        remedy,
+      );
+  }
+}
+
+function* checkUpkeep({ folder, report, members, isKeyExposed }: Facts): Generator<Problem> {
+  if (isKeyExposed)
+    yield warning(
+      'settings',
+      "Other users may be able to read the node's key.",
+      `Run: chmod 600 ${join(folder, 'key.pem')}`,
+    );
+  if (report !== null && report.staleSettings.length > 0)
+    yield warning(
+      'settings',
+      `Changes to node.yaml are not in effect: ${report.staleSettings.join(', ')}.`,
+      'Restart the node.',
+    );
+  for (const member of members)
+    if (member.incompatibility !== null)
+      yield error(
+        'release',
+        `${labelOf(member)}: ${member.incompatibility}`,
+        'Upgrade the node with the older release.',
+      );
+}
+
+export function labelOf({ name, id }: Pick<MemberReport, 'name' | 'id'>): string {
+  return name ?? `node ${id.slice(0, 12)}`;
+}
+
+function sentenceCase(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

@@ -1,0 +1,125 @@
+/** What a node knows about itself and its cluster: from the running core, or from its folder while it is down. */
+import { join } from 'node:path';
+import { bitOfType, MEMBER_STATES } from '../../core/membership/member.ts';
+import { certificateOf } from '../../core/membership/affiliation.ts';
+import { VERSION } from '../../core/node/version.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
+import { AFFILIATION_KEY, MEMBERSHIP_KEY } from '../../core/schema/disk-records.ts';
+import { NODE_TYPES } from '../../core/schema/manifest.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
+import { LiveIds, type Identity } from '../base/identity.ts';
+import { RecordLog } from '../devices/record-log.ts';
+import { RECORDS_FILE } from '../devices/stored-format.ts';
+import { readinessOf, type Readiness } from '../node/readiness.ts';
+import type { AdminHost } from './admin-host.ts';
+import { readDocuments } from './documents.ts';
+import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
+
+export interface MemberReport {
+  readonly id: string;
+  readonly name: string | null;
+  readonly roles: readonly string[];
+  readonly address: string;
+  /** `unknown` for a seed or a former contact that the node has not heard of since it started. */
+  readonly state: (typeof MEMBER_STATES)[number] | 'unknown';
+  /** Null until the nodes have exchanged their versions. */
+  readonly release: string | null;
+  /** Why this member's release cannot work with this node's, or null. */
+  readonly incompatibility: string | null;
+}
+
+export interface NodeReport {
+  readonly release: string;
+  /** Null while the node is down. */
+  readonly pid: number | null;
+  /** Null until the node has founded or joined a cluster. */
+  readonly cluster: string | null;
+  /** Null unless the core is running. */
+  readonly readiness: Readiness | null;
+  /** The start of the node's admission, or null if it has none. */
+  readonly admittedMs: number | null;
+  readonly standing: 'left' | 'removed' | null;
+  /** The other members. */
+  readonly members: readonly MemberReport[];
+  readonly expiries: readonly Expiry[];
+  readonly isDiskFull: boolean;
+  /** The keys of node.yaml that have changed since the node read them. */
+  readonly staleSettings: readonly string[];
+}
+
+const NO_CLUSTER: NodeReport = {
+  ...{ release: VERSION, pid: null, cluster: null, readiness: null, admittedMs: null, standing: null },
+  ...{ members: [], expiries: [], isDiskFull: false, staleSettings: [] },
+};
+
+export function reportRunning(host: AdminHost): NodeReport {
+  const { runtime, folder, identity } = host;
+  const own = { pid: process.pid, staleSettings: host.findStaleSettings?.() ?? [] };
+  if (runtime === null) return { ...reportStored(folder, identity), ...own };
+  const { live } = runtime;
+  const { node } = live.driver;
+  const { config, membership } = node;
+  const members = new Map<Peer, MemberReport>();
+  const add = (peer: Peer, address: string, state: MemberReport['state'], types = 0): void => {
+    const id = live.ids.idOf(peer);
+    const greeting = live.transport.greetings.get(id);
+    const roles = NODE_TYPES.filter((type) => (types & bitOfType(type)) !== 0);
+    const versions = {
+      release: greeting === undefined ? null : (greeting.release ?? '0.1.0'),
+      incompatibility: greeting?.fault ?? null,
+    };
+    members.set(peer, { id, name: live.names.get(id) ?? null, roles, address, state, ...versions });
+  };
+  const table = membership?.table;
+  if ((table?.liveCount ?? 1) === 1)
+    for (const { peer, address } of [...config.seeds, ...node.known])
+      if (peer !== null && peer !== node.self && !isRemoved(config.genesis, peer))
+        add(peer, address, 'unknown');
+  for (let row = 1; table !== undefined && row < table.count; row++)
+    add(table.peerAt(row), table.addressAt(row), MEMBER_STATES[table.stateAt(row)]!, table.typesAt(row));
+  const hasLeft = (node.affiliation?.leaving ?? null) !== null;
+  return {
+    release: VERSION,
+    cluster: config.genesis.cluster,
+    readiness: readinessOf(live),
+    admittedMs: startOf(certificateOf(node)),
+    standing: isRemoved(config.genesis, node.self) ? 'removed' : hasLeft ? 'left' : null,
+    members: [...members.values()],
+    expiries: expiriesOfNode(node),
+    isDiskFull: live.room.isFull,
+    ...own,
+  };
+}
+
+/** Throws if documents.json or the record log is unreadable. It writes nothing. */
+export function reportStored(folder: string, identity: Identity): NodeReport {
+  const ids = new LiveIds([]);
+  const documents = readDocuments(folder, ids);
+  if (documents === null) return NO_CLUSTER;
+  const { records } = new RecordLog(join(folder, RECORDS_FILE), ids);
+  const affiliation = records.get(AFFILIATION_KEY)?.record.affiliation;
+  const certificates = [documents.certificate, affiliation?.certificate].flatMap((one) => one ?? []);
+  const [certificate = null] = certificates.sort((left, right) => right.untilWallUs - left.untilWallUs);
+  const contacts: readonly Seed[] = [
+    ...documents.seeds,
+    ...(records.get(MEMBERSHIP_KEY)?.record.membership?.known ?? []),
+  ];
+  const addresses = new Map(
+    contacts.flatMap(({ peer, address }) => (peer === null ? [] : [[ids.idOf(peer), address]])),
+  );
+  addresses.delete(identity.id);
+  const unknown = { name: null, roles: [], state: 'unknown', release: null, incompatibility: null } as const;
+  return {
+    ...NO_CLUSTER,
+    cluster: documents.genesis.cluster,
+    admittedMs: startOf(certificate),
+    standing: affiliation?.hasLeft === true ? 'left' : null,
+    members: [...addresses].map(([id, address]) => ({ id, address, ...unknown })),
+    expiries: expiriesOf({ ...documents, certificate }),
+  };
+}
+
+function startOf(certificate: Certificate | null): number | null {
+  return certificate === null ? null : Math.floor(certificate.fromWallUs / 1_000);
+}
