@@ -4,6 +4,7 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { z } from 'zod';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
+import { oneOf } from '../../sim/scenario/fields.ts';
 import { Problems } from '../../sim/scenario/problems.ts';
 import { readText } from '../../sim/scenario/read-text.ts';
 import { formatProblems, type Problem } from '../../sim/scenario/scenario-error.ts';
@@ -38,14 +39,16 @@ export function readSettings(folder: string): NodeSettings {
 
 /** Throws SettingsError. Relative paths in the text are relative to `folder`. */
 export function parseSettings(text: string, folder: string): NodeSettings {
-  const { source, problems: found } = parseSource(join(folder, SETTINGS_FILE), text);
+  // Text copied from a web page often has no-break spaces, which YAML does not treat as whitespace.
+  const spaced = text.replaceAll('\u00a0', ' ');
+  const { source, problems: found } = parseSource(join(folder, SETTINGS_FILE), spaced);
   if (source === undefined) throw errorOf(found);
   const problems = new Problems();
   for (const problem of found) problems.push(problem);
   const root = new SourcePath(source, []);
   // A section whose lines are all commented out is absent.
   const data = Object.fromEntries(Object.entries(source.data).filter(([, value]) => value !== null));
-  const parsed = settingsSchema.safeParse(data);
+  const parsed = settingsSchema.safeParse(data, { error: expectationOf });
   if (!parsed.success) {
     problems.addIssues(root, data, parsed.error.issues);
     throw errorOf(problems.list);
@@ -164,17 +167,41 @@ function upstreamsOf(
   }
 }
 
+const TYPE_NAMES: Readonly<Record<string, string>> = {
+  number: 'a number',
+  int: 'a whole number',
+  string: 'a string',
+  boolean: 'true or false',
+  array: 'a list in square brackets',
+  object: 'a map of keys and values',
+};
+
+/** Words the errors of fields that have no message of their own, as `Problems` expects them. */
+function expectationOf(issue: z.core.$ZodRawIssue): string | undefined {
+  if (issue.code === 'unrecognized_keys') return oneOf(Object.keys((issue.inst as z.ZodObject).shape));
+  if (issue.code === 'invalid_type') return TYPE_NAMES[issue.expected];
+  if (issue.code === 'too_big') return `at most ${issue.maximum}`;
+  if (issue.code !== 'too_small') return undefined;
+  return issue.origin === 'number' ? `at least ${issue.minimum}` : 'a value that is not empty';
+}
+
 /** A line that may hold an API key is not quoted, because the message may end up in a log. */
 const SECRET = /api[-_]?key|\b(key|token|url)\s*:/i;
 
 function errorOf(problems: readonly Problem[]): SettingsError {
-  const reworded = problems.map((problem) => ({
-    ...problem,
-    expected: problem.expected
-      .replace('"scenario: quickstart"', '"region: eu/fr"')
-      .replace(/\b(a YAML|a|one) scenario\b/, "one node's settings"),
-    hint: problem.hint.startsWith('scenarios/') ? '`watershed node init` writes an example' : problem.hint,
-    excerpt: SECRET.test(problem.excerpt) ? '' : problem.excerpt,
-  }));
+  const reworded = problems.map(({ found, expected, hint, excerpt, ...place }) => {
+    // The rules of the `users` section state their remedy as a sentence.
+    const isSentence = /^(set |remove |a proxy on )/.test(expected);
+    return {
+      ...place,
+      found: isSentence ? `${found}; ${expected}` : found,
+      expected: (isSentence ? '' : expected)
+        .replace(/^expected /, '')
+        .replace('"scenario: quickstart"', '"region: eu/fr"')
+        .replace(/\b(a YAML|a|one) scenario\b/, "one node's settings"),
+      hint: hint.startsWith('scenarios/') ? '`watershed node init` writes an example' : hint,
+      excerpt: SECRET.test(excerpt) ? '' : excerpt,
+    };
+  });
   return new SettingsError(formatProblems(reworded.sort((left, right) => left.line - right.line)));
 }

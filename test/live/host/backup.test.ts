@@ -1,0 +1,91 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { expect } from 'chai';
+import { hashBytes, LiveIds, openIdentity } from '../../../live/base/identity.ts';
+import { recordOf } from '../../../core/schema/disk-records.ts';
+import { RecordLog } from '../../../live/devices/record-log.ts';
+import { encrypt } from '../../../live/host/backup-format.ts';
+import { makeFolder, removeFolder } from '../pilot.ts';
+import { runLine } from '../terminal.ts';
+
+const PASSPHRASE = 'crème brûlée by the river';
+
+describe('node backup and node restore', function () {
+  this.timeout(60_000);
+  const folder = makeFolder();
+  const at = (...names: string[]) => join(folder, ...names);
+  const large = randomBytes(2_500_000);
+  const restore = (file: string, secret = 'secret') =>
+    runLine(`node restore ~/${file} ~/restored --passphrase-file ~/${secret}`, folder);
+  let backup: Buffer;
+
+  before(async () => {
+    openIdentity(at('node'));
+    for (const name of ['contents', 'keys']) mkdirSync(at('node', name));
+    writeFileSync(at('node', 'contents', hashBytes(large)), large);
+    for (const name of ['keys/data-key', 'journal-1.jsonl', 'lock']) writeFileSync(at('node', name), 'x');
+    writeFileSync(at('node', 'cluster.json'), '');
+    const record = recordOf({ affiliation: { certificate: null, hasLeft: true } });
+    new RecordLog(at('node', 'records.log'), new LiveIds([])).append([{ key: 'affiliation', record }]);
+    writeFileSync(at('secret'), `${PASSPHRASE}\n`);
+    const { code, said } = await runLine('node backup ~/node ~/backup --passphrase-file ~/secret', folder);
+    expect(code, said).to.equal(0);
+    backup = readFileSync(at('backup'));
+  });
+  afterEach(() => removeFolder(at('restored')));
+  after(() => removeFolder(folder));
+
+  it('restores everything but data keys and run-time files, marked as a backup', async () => {
+    for (const plain of ['PRIVATE KEY', 'key.pem', large.subarray(0, 32)])
+      expect(backup.includes(plain)).to.equal(false);
+    writeFileSync(at('windows'), Buffer.from(`\ufeff${PASSPHRASE.normalize('NFD')}\r\n`, 'utf16le'));
+    expect((await restore('backup', 'windows')).code).to.equal(0);
+    expect(readdirSync(at('restored'))).to.have.members([
+      'key.pem',
+      'contents',
+      'cluster.json',
+      'records.log',
+    ]);
+    expect(readFileSync(at('restored', 'contents', hashBytes(large))).equals(large)).to.equal(true);
+    expect(statSync(at('restored', 'key.pem')).mode & 0o777).to.equal(0o600);
+    const log = new RecordLog(at('restored', 'records.log'), new LiveIds([]));
+    expect([log.isPutBack, [...log.records.keys()]]).to.deep.equal([true, ['affiliation']]);
+  });
+
+  const flipped = () => Buffer.from(backup).fill(backup[2e6]! ^ 1, 2e6, 2e6 + 1);
+  const escaping = () => {
+    const messages = Readable.from([Buffer.from('\x02../outside'), Buffer.from('\x03x')]);
+    return buffer(Readable.from(encrypt(messages, PASSPHRASE)));
+  };
+  for (const [what, make, expected] of [
+    ['a file that lacks only its end marker', () => backup.subarray(0, -20), 'incomplete'],
+    ['a flipped bit', flipped, 'the backup is damaged'],
+    ['another kind of file', () => Buffer.from('PK'), 'not a file that'],
+    ['a later format', () => Buffer.from('watershed backup 2\n'), 'later release'],
+    ['a name outside the folder', escaping, 'contents are invalid'],
+  ] as const)
+    it(`refuses ${what} and leaves nothing behind`, async () => {
+      writeFileSync(at('bad'), await make());
+      const { code, said } = await restore('bad');
+      expect([code, existsSync(at('restored'))]).to.deep.equal([1, false]);
+      expect(said).to.contain(expected);
+    });
+
+  it('refuses a wrong or short passphrase, and overwrites nothing', async () => {
+    writeFileSync(at('short'), 'short');
+    expect((await restore('backup', 'short')).said).to.contain('the passphrase is wrong');
+    for (const [line, expected] of [
+      ['backup ~/node ~/other --passphrase-file ~/short', 'at least 12 characters'],
+      ['backup ~/node ~/backup --passphrase-file ~/secret', 'already exists'],
+      ['backup ~/node ~/node/backup --passphrase-file ~/secret', "inside the node's folder"],
+      ['restore ~/backup ~/node --passphrase-file ~/secret', 'is not empty'],
+    ]) {
+      const { code, said } = await runLine(`node ${line.replaceAll('~', folder)}`, folder);
+      expect(code).not.to.equal(0);
+      expect(said).to.contain(expected);
+    }
+  });
+});
