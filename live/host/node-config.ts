@@ -1,6 +1,7 @@
 /** Combines a node's settings with its signed documents into the configuration that `LiveNode` runs. */
 import { isIP } from 'node:net';
 import type { Peer } from '../../core/kernel/peers.ts';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import type { Manifest } from '../../core/schema/manifest.ts';
 import { idOfConsole, openUser, type Identity, type LiveIds } from '../base/identity.ts';
@@ -56,7 +57,7 @@ export function liveConfigOf({ folder, identity, settings, documents, ids, model
     format: 1,
     name,
     ...(listenerOf(settings) ?? { host: '127.0.0.1', port: 0 }),
-    ...{ tls: true as const },
+    tls: true,
     ...(users !== undefined && { users }),
     ...(metrics !== undefined && { metrics }),
     provider: compute?.provider ?? 'cpu',
@@ -99,7 +100,7 @@ export function manifestOf(settings: NodeSettings, cluster: string, id: Peer): M
 
 /** Returns the address that the node announces: `https://HOST:PORT`, or NO_ADDRESS. */
 export function addressOf({ address }: NodeSettings): string {
-  return address === null ? 'none' : `https://${formatEndpoint(address)}`;
+  return address === null ? NO_ADDRESS : `https://${formatEndpoint(address)}`;
 }
 
 /** Returns where the node listens for peers, or null if it does not. Only a loopback address keeps it off the other interfaces. */
