@@ -30,6 +30,8 @@ export const KEYS_PULL = kindOf('REPLICATE', 30);
 export const KEYS_PAGE = kindOf('REPLICATE', 31);
 
 const ROUND_US = 5 * SECOND_US;
+/** Rounds are more frequent for this long after a boot, because the gateway refuses keys until one succeeds. */
+const STARTING_US = 10 * SECOND_US;
 const MAX_PAGE = 16;
 
 export const pullShape = record({
@@ -58,7 +60,7 @@ export const pageShape = record({
 export type Page = Readonly<Of<typeof pageShape>>;
 
 export function runRound(step: KeysStep, keys: ApiKeys, hasNews = false): void {
-  keys.nextRoundUs = step.now.monoUs + ROUND_US;
+  keys.nextRoundUs = step.now.monoUs + (step.now.monoUs < STARTING_US ? SECOND_US : ROUND_US);
   flushKeys(step, keys);
   if (!isStarted(step.node)) return;
   updateHosts(step, keys);

@@ -1,4 +1,5 @@
 /** Authenticates API keys at a gateway, and runs inference requests within their limits. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { KEY_SPEND, type KeySpend } from '../../core/api-keys/api-keys.ts';
 import type { Grant } from '../../core/api-keys/documents.ts';
 import { apiKeysIn, keyStatusOf, type KeyStatus } from '../../core/api-keys/key-status.ts';
@@ -92,6 +93,8 @@ export class KeyRequests {
     const scoped = idempotencyKey === null ? null : `${id}\n${idempotencyKey}`;
     const outcome = await this.user.askFor(grant.owner, question, scoped, client);
     if (outcome.answer !== null) this.countTokens(id, grant, outcome.answer);
+    // Let the core count the tokens before the client can send its next request.
+    await nextTurn();
     return outcome;
   }
 

@@ -8,7 +8,16 @@ import { openIdentity } from '../../live/base/identity.ts';
 import { GatewayCalls } from '../../live/client/gateway-calls.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { CHAT, journalledBytes, MODEL_FILES, waitUntilServed } from './chat-pilot.ts';
-import { ask, expectReplays, makeFolder, pilotNode, pilotOf, removeFolder, until, type Json } from './pilot.ts';
+import {
+  ask,
+  expectReplays,
+  makeFolder,
+  pilotNode,
+  pilotOf,
+  removeFolder,
+  until,
+  type Json,
+} from './pilot.ts';
 import { runLine } from './terminal.ts';
 
 const QUESTION = { model: CHAT, text: 'Where does the water go?', maxTokens: 4 };
@@ -34,7 +43,8 @@ describe('API keys in a live cluster', function () {
     expect(code, said).to.equal(0);
     const token = /^wsk_\w+/.exec(said)![0];
     tokens.push(token);
-    for (const url of [one, two]) expect(await until(() => isRefused(token, url, 200), 10_000)).to.equal(true);
+    for (const url of [one, two])
+      expect(await until(() => isRefused(token, url, 200), 10_000)).to.equal(true);
     return token;
   }
 
@@ -59,7 +69,10 @@ describe('API keys in a live cluster', function () {
     for (const line of ['tariff --fixed 1EUR --lifeline 20 --block 1EUR', `subscribe ${ann.id} --prepaid 0`])
       expect((await runLine(`ledger ${line} --dir ~`, folder)).code).to.equal(0);
     for (const url of [one, two])
-      await until(async () => (await runLine(`account --owner ~/ann --at ${url}`, folder)).code === 0, 30_000);
+      await until(
+        async () => (await runLine(`account --owner ~/ann --at ${url}`, folder)).code === 0,
+        30_000,
+      );
   });
   after(async () => {
     await federation?.stop();
@@ -88,7 +101,12 @@ describe('API keys in a live cluster', function () {
     const brief = await create('brief --expires 4s');
     const french = await create('french --rate 2');
     expect((await askWith(french, one, { regions: ['eu'] })).body['code']).to.equal('REGION_NOT_ALLOWED');
-    const replies = [await askWith(french), await askWith(french), await askWith(french), await askWith(french, two)];
+    const replies = [
+      await askWith(french),
+      await askWith(french),
+      await askWith(french),
+      await askWith(french, two),
+    ];
     expect(replies.map(({ status }) => status)).to.deep.equal([200, 200, 429, 200]);
     expect(Number(replies[2]!.headers.get('retry-after'))).to.be.within(1, 60);
 
@@ -128,9 +146,13 @@ describe('API keys in a live cluster', function () {
     const token = await create('slow');
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
     const held = request(`${one}/v1/ask`, { method: 'POST', headers });
-    const status = new Promise((resolve) => held.on('response', (reply) => resolve(reply.resume().statusCode)));
+    const status = new Promise((resolve) =>
+      held.on('response', (reply) => resolve(reply.resume().statusCode)),
+    );
     await new Promise((resolve) => held.write(' ', resolve));
-    expect((await key(`revoke ${token}`)).said).to.contain('Revoked').and.not.contain(token);
+    expect((await key(`revoke ${token}`)).said)
+      .to.contain('Revoked')
+      .and.not.contain(token);
     held.end(JSON.stringify(QUESTION));
     expect(await status).to.equal(401);
   });
@@ -142,7 +164,9 @@ describe('API keys in a live cluster', function () {
     cpSync(records, `${records}.backup`);
     expect((await key('revoke doomed')).code).to.equal(0);
     const client = new OpenAI({ baseURL: `${one}/openai/v1`, apiKey: doomed });
-    expect(await client.models.list().catch((error: unknown) => error)).to.be.instanceOf(OpenAI.AuthenticationError);
+    expect(await client.models.list().catch((error: unknown) => error)).to.be.instanceOf(
+      OpenAI.AuthenticationError,
+    );
     renameSync(`${records}.backup`, records);
     await federation.restart('france/two');
     const isRevoked = async () => {
@@ -156,7 +180,9 @@ describe('API keys in a live cluster', function () {
 
   it('stores no secret in any file or journal', async () => {
     await federation.stop();
-    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
+      entry.isFile(),
+    );
     const stored = Buffer.concat([
       ...files.map(({ parentPath, name }) => readFileSync(join(parentPath, name))),
       journalledBytes(federation),

@@ -34,10 +34,9 @@ describe('the user port', () => {
   function visit({ port, certificate }: UserListener, options: RequestOptions = {}): Promise<unknown> {
     const get = certificate === null ? getHttp : getHttps;
     return new Promise((resolve) =>
-      get({ host: '127.0.0.1', port, agent: false, ...options }, (reply) => resolve(reply.resume().statusCode)).on(
-        'error',
-        ({ code }: NodeJS.ErrnoException) => resolve(code),
-      ),
+      get({ host: '127.0.0.1', port, agent: false, ...options }, (reply) =>
+        resolve(reply.resume().statusCode),
+      ).on('error', ({ code }: NodeJS.ErrnoException) => resolve(code)),
     );
   }
 
@@ -51,22 +50,28 @@ describe('the user port', () => {
   }
 
   it('generates a P-256 certificate that clients can trust for the configured names only', async () => {
-    const listener = await open({ hostnames: ['AI.Example.org.', 'münchen.example', '2001:db8::1:0', '192.0.2.7'] });
+    const listener = await open({
+      hostnames: ['AI.Example.org.', 'münchen.example', '2001:db8::1:0', '192.0.2.7'],
+    });
     const ca = readFileSync(join(folder, 'users-cert.pem'), 'utf8');
     expect(await visit(listener)).to.equal('DEPTH_ZERO_SELF_SIGNED_CERT');
     expect(await visit(listener, { ca })).to.equal(200);
     for (const servername of ['ai.example.org', 'xn--mnchen-3ya.example'])
       expect(await visit(listener, { ca, servername })).to.equal(200);
-    expect(await visit(listener, { ca, servername: 'other.example' })).to.equal('ERR_TLS_CERT_ALTNAME_INVALID');
+    expect(await visit(listener, { ca, servername: 'other.example' })).to.equal(
+      'ERR_TLS_CERT_ALTNAME_INVALID',
+    );
     const certificate = new X509Certificate(ca);
     expect(certificate.checkIP('2001:db8::1:0')).to.equal('2001:db8::1:0');
     expect(certificate.publicKey.asymmetricKeyDetails?.namedCurve).to.equal('prime256v1');
     expect(certificate.ca).to.equal(false);
-    if (process.platform !== 'win32') expect(statSync(join(folder, 'users-key.pem')).mode & 0o077).to.equal(0);
+    if (process.platform !== 'win32')
+      expect(statSync(join(folder, 'users-key.pem')).mode & 0o077).to.equal(0);
   });
 
   it('keeps the generated certificate until it lacks a name', () => {
-    const load = (...hostnames: string[]) => loadCertificate(folder, usersSchema.parse({ hostnames }), log).pem.cert;
+    const load = (...hostnames: string[]) =>
+      loadCertificate(folder, usersSchema.parse({ hostnames }), log).pem.cert;
     const first = load('a.example', '::ffff:192.0.2.7');
     expect(load('a.example', '::ffff:192.0.2.7')).to.equal(first);
     expect(load()).to.equal(first);
@@ -89,8 +94,12 @@ describe('the user port', () => {
   it('names the cause when it cannot start', async () => {
     issue('own');
     const errorOf = (section: object) => open(section).then(String, ({ message }: Error) => message);
-    expect(await errorOf({ certificateFile: 'no.crt', keyFile: 'own.key' })).to.contain('check users.certificateFile');
-    expect(await errorOf({ certificateFile: 'own.key', keyFile: 'own.crt' })).to.contain('does not hold a certificate');
+    expect(await errorOf({ certificateFile: 'no.crt', keyFile: 'own.key' })).to.contain(
+      'check users.certificateFile',
+    );
+    expect(await errorOf({ certificateFile: 'own.key', keyFile: 'own.crt' })).to.contain(
+      'does not hold a certificate',
+    );
     expect(await errorOf({ port: (await open({})).port })).to.contain('(EADDRINUSE); change users.host');
   });
 
@@ -122,7 +131,8 @@ describe('the origin of a request', () => {
   });
 
   it('is not local if a proxy has forwarded it', () => {
-    const isLocal = (headers: object) => isDirectlyLocal({ headers, socket: { remoteAddress: '127.0.0.1' } } as never);
+    const isLocal = (headers: object) =>
+      isDirectlyLocal({ headers, socket: { remoteAddress: '127.0.0.1' } } as never);
     expect(isLocal({})).to.equal(true);
     for (const name of ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-proto', 'x-real-ip'])
       expect(isLocal({ [name]: '' }), name).to.equal(false);

@@ -2,16 +2,15 @@ import { keyStatusOf } from '../../../core/api-keys/key-status.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Invariant } from '../invariant.ts';
+import { Guarantee } from '../invariant.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;
 /** Faults that make a disk lose data without the node noticing. */
 const SILENT_LOSSES: readonly string[] = ['lostWrite', 'bitRot', 'tornWrite'];
 
-export class KeyRevocationCheck extends Invariant {
+export class KeyRevocationCheck extends Guarantee {
   readonly name = 'api-key-revocation';
-  readonly tier = 'guarantee';
   readonly promise =
     'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup';
   readonly watches = { ticks: true } as const;
