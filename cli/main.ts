@@ -14,6 +14,7 @@ import { addSimulationCommands } from './simulation/commands.ts';
 import { CliCommand } from './terminal/command.ts';
 import { fit } from './terminal/lines.ts';
 import { addTestingCommands } from './testing/commands.ts';
+import { addTrustCommands } from './trust/commands.ts';
 
 export function createProgram(): CliCommand {
   const root = new CliCommand('watershed')
@@ -33,6 +34,7 @@ export function createProgram(): CliCommand {
   addTestingCommands(root.commandsGroup('Testing:'));
   addFederationCommands(root.commandsGroup('Live federation:'));
   addNodeCommands(root.commandsGroup('Separate hosts:'));
+  addTrustCommands(root);
   addGovernanceCommands(root.commandsGroup('Governance:'));
   addBillingCommands(root.commandsGroup('Billing:'));
   return root.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");

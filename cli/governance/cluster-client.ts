@@ -81,6 +81,11 @@ export class ClusterClient {
       .map(({ url }) => url);
   }
 
+  /** Returns the URL of a node of the federation on this machine. */
+  localUrlOf(name: string): string | undefined {
+    return this.nodes.find((one) => one.name === name)?.url;
+  }
+
   /** Like `findNodes`, but throws Misused if there is none. */
   nodesOf(type: 'gateway' | 'bridge'): readonly string[] {
     const found = this.findNodes(type);

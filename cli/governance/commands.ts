@@ -90,6 +90,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       repeatable,
     )
     .option('--remove <operator>', 'remove an operator, by name or number', repeatable)
+    .option('--remove-node <node>', 'expel a node from the cluster, by name or id', repeatable)
     .option('--threshold <n>', 'set the number of operator signatures needed to admit a node', count)
     .option('--rule <rule>', 'change a voting rule, e.g. policy.ballot=3d', repeatable)
     .renamedOption(
@@ -104,12 +105,22 @@ export function addGovernanceCommands(program: CliCommand): void {
       '--model',
       new Option(
         '--model-version <version=off>',
-        'allow (on) or ban (off) a model version, e.g. my/model-v1@2=off',
+        'allow (on) or ban (off) a model version, e.g. my/model-v1@2=off; use NAME@local for a locally installed or upstream model',
       ).argParser(repeatable),
     )
     .option(
       '--join <log=on>',
       'follow (on) or leave (off) the decision log of a region or council, written SCOPE@CHARTER',
+      repeatable,
+    )
+    .option(
+      '--attestor <key=on>',
+      'let the key with this id change trust levels (on), or stop it (off)',
+      repeatable,
+    )
+    .option(
+      '--publisher <key=on>',
+      'accept models that the key with this id publishes (on), or stop (off)',
       repeatable,
     )
     .option('--confirm <decision>', 'make a temporary decision permanent, by number', repeatable)

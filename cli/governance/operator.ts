@@ -6,7 +6,14 @@ import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { hasIdentity, KeyError, LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
+import {
+  type Identity,
+  hasIdentity,
+  KeyError,
+  LiveIds,
+  openIdentity,
+  readIdentity,
+} from '../../live/base/identity.ts';
 import { fieldsOf, JsonError } from '../../live/base/json-shape.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
@@ -43,6 +50,11 @@ import { checkNewName, checkOperatorChanges, assignedValidators } from './operat
 import { findUnknownNames } from './unknown-names.ts';
 import { UsageError, USAGE } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
+import { attest, renewTrust, revoke } from '../trust/rulings.ts';
+import { showTrust, warnOfDemotions } from '../trust/show.ts';
+import { vouch } from '../trust/vouch.ts';
+import { warnOfStoppedModels } from './model-approval.ts';
+import { findNodeIds } from '../trust/session.ts';
 
 interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
@@ -70,6 +82,7 @@ const VERBS = {
   sign: signDocument,
   reverse: reverseEntry,
   debts: settleDebts,
+  ...{ showTrust, attest, revoke, renewTrust, vouch },
 };
 export type OperatorVerb = keyof typeof VERBS;
 
@@ -92,6 +105,7 @@ interface OperatorSession {
   readonly at: ClusterClient;
   readonly log: DecisionLog;
   readonly operator: Operator;
+  readonly identity: Identity;
 }
 
 async function withOperator(
@@ -103,7 +117,7 @@ async function withOperator(
   const identity = readIdentity(keyFolder(where, log.genesis.cluster));
   const caller = await Caller.open(url, identity, log.ids);
   try {
-    await act({ at, url, log, operator: new Operator(caller, log) });
+    await act({ at, url, log, identity, operator: new Operator(caller, log) });
     return 0;
   } finally {
     caller.close();
@@ -117,10 +131,11 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
       `the title must have 1 to ${MAX_TITLE_BYTES} bytes; add details with watershed discuss`,
     );
   const admit = options.admit?.map(readCandidate);
-  return withOperator(options, async ({ at, url, log, operator }) => {
+  return withOperator(options, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
     const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
-    const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
+    const removeNode = await findNodeIds({ at, url, log, identity }, options.removeNode ?? []);
+    const changes = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
     if (changes.length === 0)
       throw new UsageError(
         'the proposal changes nothing; watershed propose --help lists the possible changes',
@@ -148,15 +163,19 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
     printLine(`Voting is open until ${formatTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
     for (const warning of await findUnknownNames(changes, at, log.genesis.cluster))
       printError(escapeControls(warning));
+    await warnOfDemotions({ at, url, log, identity }, changes);
+    await warnOfStoppedModels(at, log, changes);
   });
 }
 
 /** Expands `my/model-v1@2=off` to one entry per version with that number, each identified by its hash. */
 async function withHashes(text: string, url: string): Promise<string[]> {
   const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
-  if (/@sha256:[0-9a-f]{64}=/.test(text)) return [text];
+  if (/@(sha256:[0-9a-f]{64}|local)=/.test(text)) return [text];
   if (name === undefined)
-    throw new UsageError(`--model-version ${text}: name one version, e.g. my/model-v1@2=off`);
+    throw new UsageError(
+      `--model-version ${text}: name one version, e.g. my/model-v1@2=off or my/model-v1@local=on`,
+    );
   const model = (await listModelsAt(url)).find((one) => one.name === name);
   const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
   if (found.length === 0) throw new UsageError(`this node knows no version ${version} of ${name}`);
@@ -176,7 +195,7 @@ const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abst
 function vote(word: string, choice: string, where: ClusterOptions): Promise<number> {
   const chosen = Object.hasOwn(CHOICES, choice) ? CHOICES[choice] : undefined;
   if (chosen === undefined) throw new UsageError(`${choice}: expected yes, no or abstain`);
-  return withOperator(where, async ({ log, operator }) => {
+  return withOperator(where, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
     const [name, proposal] = findProposal(log, word);
     const track = trackOf(chain, proposal);
@@ -201,6 +220,7 @@ function vote(word: string, choice: string, where: ClusterOptions): Promise<numb
     )?.ballot;
     if (cast && cast.choice.join() !== chosen.join())
       throw new CallFailed('you have already voted differently; a second vote would invalidate both');
+    if (choice === 'yes') await warnOfDemotions({ at, url, log, identity }, proposal.changes);
     const isNew = await operator.vote(name, chosen);
     printLine(`${log.shortNameOf(name)}  ${escapeControls(proposal.title)}: ${choice}`);
     if (!isNew) printLine('You had already cast this vote. It counts once.');

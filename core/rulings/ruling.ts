@@ -6,7 +6,7 @@ import type { NodeConfig, Ruled } from '../schema/config.ts';
 import { name } from '../schema/manifest.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { EXPERIMENTAL, VERIFIED } from '../trust/attestation.ts';
-import { isAttestor } from '../trust/authority.ts';
+import { isAttestor, type Attestors } from '../trust/authority.ts';
 import { genesisHash } from '../trust/genesis.ts';
 
 /** The longest time for which a ruling or a vouch made on a running node may grant a level. */
@@ -69,7 +69,7 @@ export function outranks(one: Ruling, other: Ruling): boolean {
  * Returns the effect of the rulings on one node. The latest ruling of a current attestor applies. A later ruling of a
  * former attestor grants nothing, but its ceiling stays, so that removing an attestor never restores a revoked node.
  */
-export function resolveRulings(config: NodeConfig, subject: Peer, all: readonly Ruling[]): Ruled {
+export function resolveRulings(config: Attestors, subject: Peer, all: readonly Ruling[]): Ruled {
   let latest: Ruling | null = null;
   for (const one of all)
     if (isAttestor(config, one.issuer) && (latest === null || outranks(one, latest))) latest = one;

@@ -8,7 +8,10 @@ export function isOperatorInOffice({ genesis }: Pick<NodeConfig, 'genesis'>, key
   return genesis.operators.includes(key);
 }
 
-export function isAttestor(config: NodeConfig, key: Peer): boolean {
+/** The part of a configuration that determines the attestors. */
+export type Attestors = Pick<NodeConfig, 'genesis' | 'attestors' | 'decided'>;
+
+export function isAttestor(config: Attestors, key: Peer): boolean {
   return hasRole(config, config.attestors, config.decided?.attestors, key);
 }
 
@@ -21,7 +24,7 @@ export function isPublisher(config: NodeConfig, key: Peer): boolean {
  * gives a role to a removed operator, because it may have been written before the removal.
  */
 function hasRole(
-  config: NodeConfig,
+  config: Pick<NodeConfig, 'genesis'>,
   configured: readonly Peer[],
   decided: ReadonlyMap<Peer, boolean> | undefined,
   key: Peer,

@@ -111,6 +111,10 @@ export interface ChangeOptions {
   readonly peering?: readonly string[];
   readonly model?: readonly string[];
   readonly join?: readonly string[];
+  /** Node ids. */
+  readonly removeNode?: readonly string[];
+  readonly attestor?: readonly string[];
+  readonly publisher?: readonly string[];
   readonly confirm?: readonly string[];
 }
 
@@ -124,6 +128,7 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
       }),
     ),
     ...(wanted.remove ?? []).map((word) => changeOf('remove-operator', { subject: findOperator(log, word) })),
+    ...(wanted.removeNode ?? []).map((id) => changeOf('node', { subject: ids.peerOf(id), value: 0 })),
     ...(wanted.threshold === undefined ? [] : [changeOf('threshold', { value: wanted.threshold })]),
     ...(wanted.set ?? []).map(readParameter),
     ...(wanted.rule ?? []).map((text) => {
@@ -133,6 +138,9 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
     }),
     ...(['export', 'peering', 'model', 'join'] as const).flatMap((what) =>
       (wanted[what] ?? []).map((text) => readSwitch(what, text)),
+    ),
+    ...(['attestor', 'publisher'] as const).flatMap((role) =>
+      (wanted[role] ?? []).map((text) => readRole(role, text, log)),
     ),
     ...(wanted.confirm ?? []).map((word) => {
       const step = log.steps.find(({ height }) => height === Number(word));
@@ -169,6 +177,13 @@ function readSwitch(what: ChangeName, text: string): Change {
   const place = ['off', 'on'].indexOf(value);
   if (place < 0) throw new RangeError(`${text}: on or off is expected`);
   return changeOf(what, { name, value: place });
+}
+
+function readRole(role: 'attestor' | 'publisher', text: string, { ids }: DecisionLog): Change {
+  const { name, value } = readSwitch(role, text);
+  if (!/^[0-9a-f]{64}$/.test(name))
+    throw new RangeError(`--${role} ${text}: expected the id of a key, which has 64 hexadecimal digits`);
+  return changeOf(role, { subject: ids.peerOf(name), value });
 }
 
 function splitAt(text: string, example: string): [string, string] {

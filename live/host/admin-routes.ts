@@ -7,12 +7,14 @@ import { fromJson } from '../base/json-shape.ts';
 import { AdminError } from './admin-socket.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { reportRunning } from './node-report.ts';
+import { vouch } from './vouching.ts';
 
 export function createAdminApp(host: AdminHost): Express {
   const app = express();
   app.use(express.json({ limit: '4mb' }));
   app.get('/status', (_request, response) => void response.json(reportRunning(host)));
   app.post('/certificate', async ({ body }, response) => void response.json(await renew(host, body)));
+  app.post('/vouch', async ({ body }, response) => void response.json(await vouch(host, body)));
   app.use(({ method, path }) => {
     throw new AdminError(`the running node does not know ${method} ${path}; restart it with this release`);
   });

@@ -130,6 +130,7 @@ const ROLE_NAMES: Readonly<Record<Role, string>> = {
   key: 'API keys',
   operator: 'operators in office',
   publisher: 'model publishers',
+  attestor: 'attestors',
   member: 'nodes of this cluster',
   bridge: 'bridges of peered clusters',
 };

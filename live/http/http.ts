@@ -9,7 +9,7 @@ import { READY, type Node } from '../../core/node/node-state.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
 import { loadOf } from '../../core/inference/load.ts';
 import { OVERLOADED } from '../../core/schema/outcomes.ts';
-import { effectiveTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { attestedTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { routeAccounts } from './accounts-http.ts';
 import { SignedAgents } from './signed-agents.ts';
 import { routeAgents } from './agents-http.ts';
@@ -37,6 +37,7 @@ import { countPods } from '../node/pod-counts.ts';
 import { Authenticator } from './authenticator.ts';
 import { routeAsk } from './ask-http.ts';
 import { routeSettlements } from './settlements-http.ts';
+import { routeTrust } from './trust-http.ts';
 
 const BODY_LIMIT = '512kb';
 const readJson = jsonReader(BODY_LIMIT);
@@ -85,6 +86,7 @@ export function createHttp(
   routeModels(app, live);
   routeDecisions(app, live);
   routeSettlements(app, live, authenticator);
+  routeTrust(app, live, authenticator);
   if (user !== null && keys !== null) {
     routeKeys(app, live, user, authenticator);
     routeAsk(app, live, { user, keys, metrics, authenticator, readBody: readJson });
@@ -104,7 +106,7 @@ export function createHttp(
     const detail =
       isOfGateways && user === null
         ? 'this node is not a gateway; use the address of a gateway'
-        : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/keys, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
+        : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/keys, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/trust, /v1/health, /v1/node, /metrics';
     sendError(response, 404, 'NOT_FOUND', detail);
   });
   app.use(handleError(onFault));
@@ -136,7 +138,7 @@ function describeNode(live: LiveNode): unknown {
   const { node } = live.driver;
   const { manifest, attestations } = node.config;
   const now = { monoUs: 0, wallUs: Date.now() * 1_000 };
-  const valid = node.phase === READY ? node.presence.valid : undefined;
+  const valid = node.phase === READY ? node.presence.valid : -1;
   return {
     name: live.config.name,
     phase: phaseOf(node),
@@ -145,7 +147,7 @@ function describeNode(live: LiveNode): unknown {
     provider: live.config.models.length === 0 ? null : live.config.provider,
     manifest: { ...manifest, id: live.identity.id },
     version: { epoch: node.epoch, version: node.manifestVersion },
-    trust: TRUST_LEVELS[effectiveTrust(now, manifest, attestations, valid)],
+    trust: TRUST_LEVELS[attestedTrust(node.config, now, manifest, attestations, valid)],
     load: loadOf(node, now),
     pods: countPods(node, live.names),
   };

@@ -2,7 +2,7 @@
 import { recordsOf, subscriptionOf } from '../../core/economy/ledger/accounts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import { isOperatorInOffice, isPublisher } from '../../core/trust/authority.ts';
+import { isAttestor, isOperatorInOffice, isPublisher } from '../../core/trust/authority.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 
 /**
@@ -11,9 +11,10 @@ import { isRemoved } from '../../core/trust/genesis.ts';
  * - `key`: presents a valid API key.
  * - `operator`: is an operator in office.
  * - `publisher`: may publish models.
+ * - `attestor`: may change trust levels.
  * - `member`, `bridge`: a node of this cluster, or a bridge of a peered cluster, on the peer port.
  */
-export type Role = 'user' | 'former' | 'key' | 'operator' | 'publisher' | 'member' | 'bridge';
+export type Role = 'user' | 'former' | 'key' | 'operator' | 'publisher' | 'attestor' | 'member' | 'bridge';
 
 /** Returns the roles of a key that has signed a request, according to this node's ledger and decisions. */
 export function rolesOf(node: Node, peer: Peer): Role[] {
@@ -25,5 +26,6 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   else if (subscriptions.some(({ fromWallUs }) => fromWallUs <= wallUs)) roles.push('former');
   if (isOperatorInOffice(node.config, peer)) roles.push('operator');
   if (isPublisher(node.config, peer)) roles.push('publisher');
+  if (isAttestor(node.config, peer)) roles.push('attestor');
   return roles;
 }

@@ -17,7 +17,7 @@ const USERS: readonly Role[] = ['user', 'operator'];
 const INFERENCE: readonly Role[] = [...USERS, 'key'];
 /** The end of an account must not lock its owner out of bills and personal data. */
 const OWNERS: readonly Role[] = [...USERS, 'former'];
-const CLUSTER_READERS: readonly Role[] = [...OWNERS, 'publisher', 'member'];
+const CLUSTER_READERS: readonly Role[] = [...OWNERS, 'publisher', 'attestor', 'member'];
 const POD = '/v1/pods/:owner/:number';
 
 export const ROUTES: readonly RouteRule[] = [
@@ -53,6 +53,7 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/receipts', allow: OWNERS },
   { method: 'get', path: '/v1/ledger', allow: OWNERS },
   { method: 'get', path: '/v1/settlements', allow: ['operator'] },
+  { method: 'get', path: '/v1/trust', allow: ['operator', 'attestor'] },
 
   { method: 'get', path: '/v1/decisions', allow: CLUSTER_READERS },
   { method: 'get', path: '/v1/models', allow: CLUSTER_READERS },

@@ -62,8 +62,8 @@ export interface PreparedNode {
 /** The model publisher's key folder, relative to the federation's folder. */
 export const PUBLISHER_FOLDER = join('publishers', '1');
 
-/** Lifetime of an attestation. It is long because a running node cannot receive a new one. */
-const ATTESTATION_MS = 10 * ADMISSION_MS;
+/** Lifetime of an attestation. Each start signs new ones, and `trust renew` extends them on running nodes. */
+const ATTESTATION_MS = ADMISSION_MS;
 
 export function foldersOf({ nodes }: ResolvedScenario, folder: string): string[] {
   return nodes.map(({ name }) => join(folder, 'nodes', name.replaceAll('/', '.')));

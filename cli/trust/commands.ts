@@ -1,0 +1,92 @@
+import { InvalidArgumentError, Option } from 'commander';
+import { MAX_GRANT_US } from '../../core/rulings/ruling.ts';
+import { parseDuration } from '../../sim/scenario/units.ts';
+import { operatorAction, withOperatorKey } from '../governance/commands.ts';
+import type { CliCommand } from '../terminal/command.ts';
+
+const NODE_HELP = 'node name, or at least 8 digits of its id';
+const DEFAULT_LIFETIME = '180d';
+
+export function addTrustCommands(program: CliCommand): void {
+  const trust = program
+    .add('trust', 'Show and change the trust levels of nodes', 'Changes apply to running nodes.')
+    .examples('trust show', 'trust attest gpu-1 --level community', 'trust revoke gpu-1');
+  withOperatorKey(trust.add('show', 'List the nodes with their levels and expiry dates'))
+    .option('--json', 'print JSON')
+    .examples('trust show', 'trust show --json')
+    .action(operatorAction('showTrust'));
+  withOperatorKey(
+    trust.add(
+      'attest',
+      'Promote or demote a node',
+      'The level also becomes the ceiling for all attestations and vouches of the node. Any operator in office, and any attestor named by a decision, can do this.',
+    ),
+  )
+    .argument('<node>', NODE_HELP)
+    .addOption(
+      new Option('--level <level>', 'the new level')
+        .choices(['peer', 'community', 'verified'])
+        .makeOptionMandatory(),
+    )
+    .addOption(lifetimeOption())
+    .option('--run-by <organisation>', 'organisation that runs the node (default: unchanged)', organisation)
+    .examples('trust attest gpu-1 --level community', 'trust attest gpu-1 --level verified --expires 30d')
+    .action(operatorAction('attest'));
+  withOperatorKey(
+    trust.add(
+      'revoke',
+      'Lower a node to experimental',
+      'The node stays a member, but gets only test requests until `trust attest` promotes it again. It need not cooperate.',
+    ),
+  )
+    .argument('<node>', `${NODE_HELP}; or the full id of a peered cluster's bridge`)
+    .examples('trust revoke gpu-1')
+    .action(operatorAction('revoke'));
+  withOperatorKey(
+    trust.add(
+      'renew',
+      'Sign the current level of every node with your key',
+      'Run it before levels expire, and before an operator who has attested nodes is removed.',
+    ),
+  )
+    .addOption(lifetimeOption())
+    .option(
+      '--from <operator>',
+      'also restore the levels that this removed operator or attestor had granted (name, number or key id)',
+    )
+    .examples('trust renew', 'trust renew --from 1 --key 2')
+    .action(operatorAction('renewTrust'));
+  trust
+    .add(
+      'vouch',
+      'Make your node vouch for another node',
+      'Run it on the machine of your node, which must be running and be attested as community or verified.',
+    )
+    .argument('<dir>', 'folder of your node')
+    .argument('<node>', NODE_HELP)
+    .addOption(
+      new Option('--level <level>', 'the level to vouch for').choices(['peer', 'community']).default('peer'),
+    )
+    .addOption(lifetimeOption())
+    .addOption(new Option('--withdraw', 'withdraw the vouch').conflicts(['level', 'expires']))
+    .examples('trust vouch my-node gpu-1', 'trust vouch my-node gpu-1 --withdraw')
+    .action(operatorAction('vouch'));
+}
+
+function lifetimeOption(): Option {
+  return new Option('--expires <time>', 'lifetime, at most 366d')
+    .argParser(lifetime)
+    .default(lifetime(DEFAULT_LIFETIME), DEFAULT_LIFETIME);
+}
+
+function lifetime(text: string): number {
+  const us = parseDuration(text);
+  if (us === null || us < 1_000_000 || us > MAX_GRANT_US)
+    throw new InvalidArgumentError('Expected a duration from 1s to 366d, e.g. 90d.');
+  return us;
+}
+
+function organisation(text: string): string {
+  if (Buffer.byteLength(text) > 128) throw new InvalidArgumentError('Expected at most 128 bytes.');
+  return text;
+}

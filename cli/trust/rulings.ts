@@ -1,0 +1,171 @@
+/** `watershed trust attest`, `revoke` and `renew`: signs rulings, and checks that the members have stored them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hashRuling, type Ruling, type RulingTerms } from '../../core/rulings/ruling.ts';
+import { RULE, TRUST_RESULT, type TrustResult } from '../../core/rulings/rulings.ts';
+import { COMMUNITY, EXPERIMENTAL, TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import { signHash } from '../../live/base/identity.ts';
+import { findNode } from '../../live/base/node-names.ts';
+import { Caller, CallFailed } from '../../live/client/caller.ts';
+import { findOperator } from '../../live/client/change-text.ts';
+import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
+import type { ClusterOptions } from '../governance/cluster-client.ts';
+import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { AN_ID, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';
+import { formatDay } from './show.ts';
+
+interface GrantOptions extends ClusterOptions {
+  /** The lifetime in microseconds. */
+  readonly expires: number;
+}
+
+interface Wanted extends Pick<RulingTerms, 'level' | 'ceiling' | 'runBy'> {
+  readonly node: NodeTrust;
+}
+
+/** How long to wait for the members to store a ruling. */
+const CONFIRM_MS = 5_000;
+const POLL_MS = 250;
+
+export async function attest(
+  word: string,
+  options: GrantOptions & { level: string; runBy?: string },
+): Promise<number> {
+  const context = await openTrust(options);
+  const view = await readTrust(context);
+  const node = findNode(view.nodes, word);
+  if (typeof node === 'string') throw new UsageError(node);
+  const level = (TRUST_LEVELS as readonly string[]).indexOf(options.level);
+  const runBy = options.runBy ?? view.attestedOf(node).runBy;
+  await rule(context, view, [{ node, level, ceiling: level, runBy }], options.expires);
+  const claimed = node.listed?.claimed ?? VERIFIED;
+  if (claimed < level)
+    warn(
+      `${node.name} claims only ${TRUST_LEVELS[claimed]}, so it stays at that level until its owner raises the trust in its configuration`,
+    );
+  return 0;
+}
+
+export async function revoke(word: string, options: ClusterOptions): Promise<number> {
+  const context = await openTrust(options);
+  const view = await readTrust(context);
+  const found = findNode(view.nodes, word);
+  if (typeof found === 'string' && !AN_ID.test(word)) throw new UsageError(found);
+  const foreign = {
+    id: word,
+    name: word.slice(0, 12),
+    types: [],
+    listed: null,
+    rulings: [],
+    attestations: [],
+  };
+  const node = typeof found === 'string' ? foreign : found;
+  await rule(context, view, [{ node, level: EXPERIMENTAL, ceiling: EXPERIMENTAL, runBy: '' }], 0);
+  if (node === foreign)
+    warn(`${word} is not a member of this cluster; check the id unless it is a peered cluster's bridge`);
+  return 0;
+}
+
+export async function renewTrust(options: GrantOptions & { from?: string }): Promise<number> {
+  const context = await openTrust(options);
+  const { log } = context;
+  const { from } = options;
+  const former =
+    from === undefined ? [] : [AN_ID.test(from) ? log.ids.peerOf(from) : findOperator(log, from)];
+  const view = await readTrust(context);
+  const wanted = view.nodes
+    .map((node) => ({ node, ...view.attestedOf(node, [...view.attestors, ...former]) }))
+    .filter(({ level, ceiling }) => level > EXPERIMENTAL || ceiling < VERIFIED);
+  if (wanted.length === 0) printLine('No node has an attested level to renew.');
+  else await rule(context, view, wanted, options.expires);
+  const missed = view.nodes.filter((node) => node.types.length > 0 && node.listed === null);
+  if (missed.length > 0)
+    warn(
+      `the attestations of ${missed.map(({ name }) => name).join(', ')} are unknown, because no index node lists them now; run this again when they are up`,
+    );
+  return 0;
+}
+
+async function rule(
+  context: TrustContext,
+  view: TrustView,
+  wanted: readonly Wanted[],
+  lastsUs: number,
+): Promise<void> {
+  const { url, identity, log } = context;
+  const { ids } = log;
+  const rulings: Ruling[] = [];
+  const caller = await Caller.open(url, identity, ids);
+  try {
+    for (const { node, level, ceiling, runBy } of wanted) {
+      // Use the node's clock, because the local one may be wrong, and outrank every known ruling.
+      const wallUs = Math.max(view.wallUs, ...node.rulings.map((one) => one.wallUs + 1));
+      const terms = {
+        ...{
+          genesis: genesisHash(ids, log.genesis),
+          subject: ids.peerOf(node.id),
+          issuer: ids.peerOf(identity.id),
+        },
+        ...{ wallUs, level, untilWallUs: wallUs + lastsUs, ceiling, runBy },
+      };
+      const ruling = { ...terms, signature: signHash(identity, hashRuling(ids, terms)) };
+      const { fault } = await caller.ask<TrustResult>(RULE, { ruling }, TRUST_RESULT);
+      if (fault !== '')
+        throw new CallFailed(`${caller.card.name} reports a problem with the change: ${fault}`);
+      rulings.push(ruling);
+      const state =
+        level > EXPERIMENTAL
+          ? `${TRUST_LEVELS[level]} until ${formatDay(terms.untilWallUs)}`
+          : ceiling === EXPERIMENTAL
+            ? 'revoked'
+            : `limited to ${TRUST_LEVELS[ceiling]}`;
+      printLine(escapeControls(`${node.name} is ${state}.`));
+    }
+  } finally {
+    caller.close();
+  }
+  await confirm(context, view, rulings);
+  warnOfBridges(view, wanted);
+}
+
+/** Reports which members have the rulings. The node that received them could be the one that they demote. */
+async function confirm(context: TrustContext, view: TrustView, rulings: readonly Ruling[]): Promise<void> {
+  const members = view.nodes.filter(({ types }) => types.length > 0);
+  const untilMs = performance.now() + CONFIRM_MS;
+  const hasAll = async (member: NodeTrust): Promise<boolean> => {
+    for (;;) {
+      const report = await readReportOf(context, member);
+      if (report === null) return false;
+      const stored = new Set(
+        report.nodes.flatMap((node) => node.rulings).map((one) => (one as Ruling).signature),
+      );
+      if (rulings.every(({ signature }) => stored.has(signature))) return true;
+      if (performance.now() > untilMs) return false;
+      await sleep(POLL_MS);
+    }
+  };
+  const results = await Promise.all(members.map(hasAll));
+  const lacking = members.filter((_, i) => !results[i]).map(({ name }) => name);
+  printLine(`In force on ${members.length - lacking.length} of ${counted(members.length, 'node')}.`);
+  if (lacking.length > 0)
+    warn(
+      `not confirmed by ${lacking.join(', ')}. A node learns of the change within seconds of reaching one that has it.`,
+    );
+}
+
+function warnOfBridges(view: TrustView, wanted: readonly Wanted[]): void {
+  const bridges = view.nodes.filter(({ types }) => types.includes('bridge'));
+  const demoted = wanted.filter(({ node, ceiling }) => ceiling < COMMUNITY && bridges.includes(node));
+  const isTrusted = (node: NodeTrust): boolean =>
+    view.attestedOf(node).ceiling >= COMMUNITY && demoted.every((one) => one.node !== node);
+  if (bridges.some(isTrusted)) return;
+  for (const { node } of demoted)
+    warn(
+      `no trusted bridge is left to tell peered clusters. Ask their operators to run: watershed trust revoke ${node.id}`,
+    );
+}
+
+function warn(text: string): void {
+  printError(escapeControls(`warning: ${text}`));
+}

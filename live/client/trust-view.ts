@@ -1,0 +1,114 @@
+/**
+ * The trust levels of a cluster, combined from the reports of several nodes. Signatures are verified here, so an index
+ * node cannot make an attestor renew a level that nobody has granted.
+ */
+import type { Peer } from '../../core/kernel/peers.ts';
+import { hashRuling, resolveRulings, rulingShape, type Ruling } from '../../core/rulings/ruling.ts';
+import type { Genesis } from '../../core/schema/admission-documents.ts';
+import { attestationShape, type Attestation } from '../../core/schema/manifest.ts';
+import { hashAttestation } from '../../core/trust/attestation.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import { attestedLevelOf } from '../../core/trust/standing-log.ts';
+import type { Identity, LiveIds } from '../base/identity.ts';
+import { fromJson } from '../base/json-shape.ts';
+import type { NodeTrustReport, TrustReport } from '../http/trust-http.ts';
+import { CallFailed } from './caller.ts';
+import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
+
+const PATIENCE_MS = 3_000;
+
+/** Rejects with CallFailed. */
+export async function readTrustReport(url: string, identity: Identity): Promise<TrustReport> {
+  const call = { method: 'GET', path: '/v1/trust', patienceMs: PATIENCE_MS } as const;
+  const answer = await new GatewayCalls(identity, [url]).ask(call).catch((error: unknown) => {
+    throw error instanceof GatewayRefused ? new CallFailed(error.message) : error;
+  });
+  return JSON.parse(Buffer.from(answer).toString('utf8'));
+}
+
+export interface NodeTrust extends Pick<NodeTrustReport, 'id' | 'name' | 'types' | 'listed'> {
+  readonly rulings: readonly Ruling[];
+  readonly attestations: readonly Attestation[];
+}
+
+/** A node's attested level. Levels earned through vouches are not included. */
+export interface Attested {
+  readonly level: number;
+  readonly ceiling: number;
+  readonly untilWallUs: number;
+  readonly runBy: string;
+  /** The keys whose current attestations grant this level. */
+  readonly issuers: readonly Peer[];
+}
+
+export class TrustView {
+  readonly wallUs: number;
+  readonly attestors: readonly Peer[];
+  readonly publishers: readonly Peer[];
+  readonly nodes: readonly NodeTrust[];
+  private readonly ids: LiveIds;
+  private readonly genesis: Genesis;
+
+  /** @param first the report of the node that the user has chosen, which alone supplies the attestors and the members */
+  constructor(ids: LiveIds, genesis: Genesis, first: TrustReport, others: readonly TrustReport[]) {
+    this.ids = ids;
+    this.genesis = genesis;
+    this.wallUs = first.wallMs * 1_000;
+    this.attestors = first.attestors.map((id) => ids.peerOf(id));
+    this.publishers = first.publishers.map((id) => ids.peerOf(id));
+    const all = [first, ...others].flatMap(({ nodes }) => nodes);
+    this.nodes = first.nodes
+      .map((node) =>
+        this.merge(
+          node,
+          all.filter(({ id }) => id === node.id),
+        ),
+      )
+      .sort((left, right) => left.name.localeCompare(right.name, 'en', { numeric: true }));
+  }
+
+  /** Returns what a node would be attested as if exactly these keys were attestors. */
+  attestedOf(node: NodeTrust, attestors = this.attestors): Attested {
+    const authority = { genesis: { ...this.genesis, operators: [...attestors] }, attestors: [] };
+    const { ceiling, grant } = resolveRulings(authority, this.ids.peerOf(node.id), node.rulings);
+    const counted = [...node.attestations, ...(grant === null ? [] : [grant])]
+      .filter(
+        ({ issuer, fromWallUs, untilWallUs }) =>
+          attestors.includes(issuer) && fromWallUs <= this.wallUs && this.wallUs < untilWallUs,
+      )
+      .map((one) => ({ ...one, level: Math.min(one.level, ceiling) }));
+    const root = attestedLevelOf(counted, this.wallUs);
+    const issuers = new Set(counted.filter(({ level }) => level === root.level).map(({ issuer }) => issuer));
+    return { ...root, ceiling, issuers: [...issuers] };
+  }
+
+  /** Returns true if the node's ceiling comes only from former attestors. Nodes that join later do not learn of it. */
+  hasOrphanedCeiling(node: NodeTrust, attestors = this.attestors): boolean {
+    const rulings = node.rulings.filter(({ issuer }) => attestors.includes(issuer));
+    return (
+      this.attestedOf(node, attestors).ceiling < this.attestedOf({ ...node, rulings }, attestors).ceiling
+    );
+  }
+
+  private merge({ id, name, types }: NodeTrustReport, reports: readonly NodeTrustReport[]): NodeTrust {
+    const { ids } = this;
+    const [subject, cluster] = [ids.peerOf(id), genesisHash(ids, this.genesis)];
+    const listings = reports.flatMap(({ listed }) => listed ?? []);
+    // Only the first node is believed about the rulings of former attestors, which anybody could sign.
+    const rulings = reports.flatMap((report, i) =>
+      report.rulings
+        .map((json) => fromJson(rulingShape, json, ids, 'ruling'))
+        .filter((one) => one.subject === subject && one.genesis === cluster)
+        .filter((one) => i === 0 || this.attestors.includes(one.issuer))
+        .filter((one) => ids.verify(one.issuer, hashRuling(ids, one), one.signature)),
+    );
+    const attestations = listings
+      .flatMap((listed) => listed.attestations)
+      .map((json) => fromJson(attestationShape, json, ids, 'attestation'))
+      .filter(
+        (one) => one.subject === subject && ids.verify(one.issuer, hashAttestation(ids, one), one.signature),
+      );
+    const [listed = null] = listings.toSorted((left, right) => left.level - right.level);
+    return { id, name, types, listed, rulings, attestations };
+  }
+}

@@ -1,0 +1,61 @@
+/** The admin route with which a node's owner makes it vouch for another node. */
+import { membersOf } from '../../core/membership/members.ts';
+import { TRUST_RESULT, VOUCH, type TrustResult } from '../../core/rulings/rulings.ts';
+import { integer, record, text, upTo, type Of } from '../../core/kernel/shape.ts';
+import { NODE_TYPES } from '../../core/schema/manifest.ts';
+import { hashVouch } from '../../core/trust/standing-hashes.ts';
+import { signHash } from '../base/identity.ts';
+import { fromJson } from '../base/json-shape.ts';
+import { findNode } from '../base/node-names.ts';
+import { runtimeOf, type AdminHost } from './admin-host.ts';
+import { AdminError } from './admin-socket.ts';
+
+/** `subject` is a node's name or id. Level 0 withdraws the vouch. */
+const orderShape = record({ subject: text(256), level: upTo(3), lastsUs: integer });
+export type VouchOrder = Of<typeof orderShape>;
+
+export interface Vouched {
+  readonly voucher: string;
+  readonly subject: string;
+  /** How long index nodes observe the subject before the vouch can raise it. */
+  readonly observationUs: number;
+}
+
+export async function vouch(host: AdminHost, json: unknown): Promise<Vouched> {
+  const { live, console } = runtimeOf(host);
+  const { ids, identity } = live;
+  const { self, config } = live.driver.node;
+  const { subject: word, level, lastsUs } = fromJson(orderShape, json, ids, 'vouch');
+  const members = NODE_TYPES.flatMap((type) => membersOf(live.driver.node, type));
+  const known = [...new Set([...members, ...config.vouches.map(({ subject }) => subject)])].map((peer) => {
+    const id = ids.idOf(peer);
+    return { peer, id, name: live.names.get(id) ?? id.slice(0, 12) };
+  });
+  const subject = findNode(known, word);
+  if (typeof subject === 'string') throw new AdminError(subject);
+  const before = config.vouches.filter((one) => one.subject === subject.peer);
+  if (level === 0 && before.length === 0)
+    throw new AdminError(`this node does not vouch for ${subject.name}`);
+  const fromWallUs = Date.now() * 1_000;
+  // A timestamp also outranks vouches that were made after the backup from which this node was restored.
+  const version = Math.max(Date.now(), ...before.map((one) => one.version + 1));
+  const terms = {
+    voucher: self,
+    subject: subject.peer,
+    version,
+    level,
+    fromWallUs,
+    untilWallUs: fromWallUs + lastsUs,
+  };
+  const reply = await console.order(VOUCH, {
+    vouch: { ...terms, signature: signHash(identity, hashVouch(ids, terms)) },
+  });
+  const fault = reply?.kind === TRUST_RESULT ? (reply.body as TrustResult).fault : 'the node did not reply';
+  if (fault !== '') throw new AdminError(fault);
+  const { risePeerUs, riseCommunityUs } = config.parameters;
+  return {
+    voucher: live.config.name,
+    subject: subject.name,
+    observationUs: level === 3 ? riseCommunityUs : risePeerUs,
+  };
+}
