@@ -8,6 +8,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { tokenIn } from '../base/api-token.ts';
 import { findSiteFault } from '../base/host-check.ts';
 import { isSigned } from '../base/signed-request.ts';
+import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { authenticateKey, type ApiKey } from './api-key-access.ts';
 import { SignatureError, type Authenticator } from './authenticator.ts';
@@ -105,12 +106,7 @@ function identify(live: LiveNode, authenticator: Authenticator, request: Request
     const key = authenticateKey(live, token);
     return { peer: key.grant.owner, roles: ['key'], key };
   }
-  if (!isSigned(request.get('Authorization')))
-    throw new Denied(
-      401,
-      'NOT_SIGNED',
-      'this request needs a signature (Authorization: Watershed key=…) or, for inference, an API key from `watershed key create`',
-    );
+  if (!isSigned(request.get('Authorization'))) return identifyNode(live, request);
   let id: string;
   try {
     id = authenticator.signerOf(request);
@@ -122,6 +118,23 @@ function identify(live: LiveNode, authenticator: Authenticator, request: Request
   if (peer !== null && roles.length > 0) return { peer, roles };
   const detail = `this key has no account in ${node.config.genesis.cluster} and is not an operator; ask an operator to run: watershed ledger subscribe ${id}`;
   throw new Denied(403, 'NOT_ADMITTED', detail);
+}
+
+/** Identifies a node by the key that it proved in the TLS handshake on the peer port. Throws Denied for anybody else. */
+function identifyNode({ transport, ids }: LiveNode, { socket }: Request): Principal {
+  const id = peerIdOf(socket);
+  if (id === null) {
+    const detail =
+      'this request needs a signature (Authorization: Watershed key=…) or, for inference, an API key from `watershed key create`';
+    throw new Denied(401, 'NOT_SIGNED', detail);
+  }
+  const standing = transport.standingOf(id);
+  if (standing !== 'stranger') return { peer: ids.peerOf(id), roles: [standing] };
+  throw new Denied(
+    403,
+    'NOT_ADMITTED',
+    'this key belongs to no member of the cluster and to no peered bridge',
+  );
 }
 
 const ROLE_NAMES: Readonly<Record<Role, string>> = {
