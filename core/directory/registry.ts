@@ -13,7 +13,7 @@ import {
 } from '../base/refusals.ts';
 import { note, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
-import { countValid, EXPERIMENTAL, validMask } from '../trust/attestation.ts';
+import { countValid, keepMasked, EXPERIMENTAL, validMask } from '../trust/attestation.ts';
 import { fingerprintOf } from './directory.ts';
 import { evidenceChanged, saveEvidence } from './persistence.ts';
 import { indexNodesOf } from '../membership/members.ts';
@@ -44,8 +44,8 @@ export type MergeResult = 'new' | 'old' | 'refused';
 /**
  * Merges an announcement into the directory. The result is independent of order, route and duplication (R3-2).
  *
- * The higher (epoch, version) wins. For the same manifest, the announcement with more valid attestations wins. Two
- * different manifests with one version prove equivocation, and the one with the lower hash is kept. `heardUs` is the
+ * The higher (epoch, version) wins. For the same manifest, the announcement whose valid attestations last longest
+ * wins, and then the one with more of them. Two different manifests with one version prove equivocation, and the one with the lower hash is kept. `heardUs` is the
  * time of last contact to record for a new entry.
  */
 export function mergeAnnouncement(
@@ -77,7 +77,10 @@ export function mergeAnnouncement(
   }
   const valid = validMask(node, manifest, attestations);
   if (isSameBody) {
-    const difference = countValid(valid) - countValid(directory.validAt(slot));
+    const knownValid = directory.validAt(slot);
+    const difference =
+      lastExpiryOf(announced, valid) - lastExpiryOf(known, knownValid) ||
+      countValid(valid) - countValid(knownValid);
     const isBetter =
       difference > 0 || (difference === 0 && compareFingerprints(node, index, slot, announced, hash) > 0);
     if (!isBetter) return 'old';
@@ -95,6 +98,10 @@ export function mergeAnnouncement(
   if (isEquivocation || index.evidence.has(manifest.id)) directory.quarantine(node.pure, place);
   if (known === null) note(node, out, null, NOTE_JOINED, manifest.id);
   return 'new';
+}
+
+function lastExpiryOf({ attestations }: Announcement, valid: number): number {
+  return Math.max(0, ...keepMasked(attestations, valid).map(({ untilWallUs }) => untilWallUs));
 }
 
 /** Returns the reason to reject an announcement, or −1. */

@@ -159,6 +159,8 @@ function findApplicationFault(
   if (address === '') return { reason: REFUSAL_UNREACHED, detail: 'no address to be reached at' };
   if (address === NO_ADDRESS && manifest.types.some((type) => type !== 'compute'))
     return { reason: REFUSAL_UNREACHED, detail: 'only a compute node may join without an address' };
+  if (certificate === null && config.hasSuppliedDocuments === true)
+    return { reason: REFUSAL_UNADMITTED, detail: 'this cluster admits nodes by invitation only' };
   const why = certificate === null ? null : admit(pure, config.genesis, certificate, from, now);
   return why === null ? null : { reason: REFUSAL_UNADMITTED, detail: why };
 }

@@ -1,4 +1,5 @@
 import { apiKeys } from '../api-keys/api-keys.ts';
+import { documents } from '../documents/documents.ts';
 import { ledger } from '../economy/ledger/ledger.ts';
 import { settlement } from '../economy/settlement/settlement.ts';
 import { usage } from '../economy/usage/metering.ts';
@@ -12,6 +13,7 @@ export const FEATURES: readonly Feature[] = [
   // One feature per line. If two change the same configuration value, the later one wins.
   settings,
   governance,
+  documents,
   rulings,
   ledger,
   settlement,

@@ -33,7 +33,10 @@ import {
   sendClusterRecords,
   type MergeContext,
 } from './cluster-directory.ts';
-import { otherSideOf } from './peering.ts';
+import { otherSideOf, peeringHash } from './peering.ts';
+import type { ClusterRecord } from '../schema/border-documents.ts';
+import type { AgreedPeering } from '../schema/config.ts';
+import { genesisHash } from '../trust/genesis.ts';
 import {
   alignSessions,
   onSessionsAlarm,
@@ -54,6 +57,28 @@ export function startBorder(node: Node, border: Border, now: Now, out: Outbox): 
   sendClusterRecords(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
   const { bridges = [], genesis } = node.config.record ?? {};
   if (bridges.length === 1) noteAlone(node, out, node.self, `bridge of ${genesis!.cluster}`);
+}
+
+/** Replaces the bridge's peerings and the records of their clusters with those that its owner has verified. */
+export function replaceAgreements(
+  node: Node,
+  border: Border,
+  now: Now,
+  out: Outbox,
+  partners: readonly (AgreedPeering & { readonly record: ClusterRecord })[],
+): void {
+  const { agreements, directory } = border;
+  startClusterDirectory(node, directory, agreements.own, now);
+  agreements.held.clear();
+  for (const { record, peering, revocation } of partners) {
+    const key = genesisHash(node.pure, record.genesis);
+    if (otherSideOf(peering, agreements.own)?.genesis !== key) continue;
+    agreements.held.set(key, { peering, revocation, hash: peeringHash(node.pure, peering), isProven: true });
+    directory.entries.set(key, { record, source: node.self, hops: 1, heardUs: now.monoUs, ageUs: 0 });
+    for (const { peer, address } of record.bridges) sendRoute(node, out, peer, address);
+  }
+  alignSessions(node, border, now, out);
+  broadcastExports(node, border, out);
 }
 
 export function onBorderAlarm(node: Node, border: Border, now: Now, out: Outbox): void {
@@ -91,6 +116,7 @@ export function onClusterNews(node: Node, border: Border, now: Now, out: Outbox,
 /** Merges a received peering. Only its signatures matter, not its sender. */
 export function onPeering(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
   const { agreements, directory } = border;
+  if (node.config.hasSuppliedDocuments === true) return;
   const body = envelope.body as PeeringNews;
   const key = otherSideOf(body.peering, agreements.own)?.genesis;
   const record = key === undefined ? null : recordOf(directory, key);

@@ -84,6 +84,7 @@ export function mergeClusterRecords(
   const learnt: string[] = [];
   for (const item of records) {
     const key = genesisHash(node.pure, item.record.genesis);
+    if (node.config.hasSuppliedDocuments === true && (key === hearing.own || hearing.isPeered(key))) continue;
     const known = directory.entries.get(key);
     const order = known === undefined ? 1 : compareVersions(item.record.version, known.record.version);
     if (order < 0 || item.ageUs >= node.config.parameters.clusterForgetUs) continue;

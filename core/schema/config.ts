@@ -114,6 +114,8 @@ export interface NodeConfig {
    * a job runs. Only the simulator sets it, for scenarios without streams and cancellations.
    */
   readonly hasAtomicJobs?: boolean;
+  /** True once the node's owner supplies its signed documents at run time; see `core/documents/`. */
+  readonly hasSuppliedDocuments?: boolean;
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
   /** Set by rulings, by subject. Absent until the first ruling. */

@@ -12,7 +12,7 @@ import {
   type Certificate,
   type Genesis,
 } from '../schema/admission-documents.ts';
-import { genesisHash, isRemoved, termAt } from './genesis.ts';
+import { genesisHash, isBackdated, isRemoved, termAt } from './genesis.ts';
 import { countSigners } from './signatures.ts';
 
 /** The hash that operators sign to admit a node. */
@@ -74,6 +74,7 @@ export function admit(
   if (now.wallUs < fromWallUs) return 'the certificate does not hold yet';
   if (now.wallUs >= untilWallUs) return 'the certificate has run out';
   if (isRemoved(genesis, subject)) return 'the operators have removed it';
+  if (isBackdated(genesis, certificate)) return 'the certificate is signed by earlier operators';
   if (signers >= needed) return null;
   return `${signers} of the ${needed} signatures of operators that are needed`;
 }

@@ -1,6 +1,6 @@
 import type { Peer, Pure } from '../kernel/peers.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
-import { genesisShape, type Genesis } from '../schema/admission-documents.ts';
+import { genesisShape, type Certificate, type Genesis } from '../schema/admission-documents.ts';
 
 /** The operators that may admit nodes from a given time. */
 export interface Term extends Pick<Genesis, 'operators' | 'threshold'> {
@@ -13,7 +13,10 @@ interface Succession {
   /** In time order. The last term is current. */
   readonly terms: readonly Term[];
   readonly removed: readonly Peer[];
+  /** If present, a certificate of an earlier term counts only for these nodes, and until these dates. */
+  readonly recorded?: readonly RecordedAdmission[];
 }
+type RecordedAdmission = Pick<Certificate, 'subject' | 'untilWallUs'>;
 const successions = new WeakMap<Genesis, Succession>();
 
 /**
@@ -29,6 +32,22 @@ export function withOperatorTerms(
   const next = { ...genesis, operators, threshold };
   successions.set(next, { founding: successions.get(genesis)?.founding ?? genesis, terms, removed });
   return next;
+}
+
+/** Returns a genesis record under which removed operators cannot admit a node by backdating its certificate. */
+export function withRecordedAdmissions(genesis: Genesis, recorded: readonly RecordedAdmission[]): Genesis {
+  const succession = successions.get(genesis);
+  if (succession === undefined) return genesis;
+  const next = { ...genesis };
+  successions.set(next, { ...succession, recorded });
+  return next;
+}
+
+/** Returns true if a certificate is dated in an earlier term, but was not recorded during that term. */
+export function isBackdated(genesis: Genesis, { subject, fromWallUs, untilWallUs }: Certificate): boolean {
+  const recorded = successions.get(genesis)?.recorded;
+  if (recorded === undefined || fromWallUs >= presentSinceWallUs(genesis)) return false;
+  return !recorded.some((one) => one.subject === subject && one.untilWallUs >= untilWallUs);
 }
 
 /** Returns the operators and the admission threshold at a given time. */

@@ -1,0 +1,101 @@
+/**
+ * Signed documents that reach a running node: renewed admissions and attestations, cluster records and peerings.
+ *
+ * The node's owner verifies them against the operators in office, stores them, and supplies the complete set after
+ * every boot and every change. From then on the node takes its peerings and their records from its owner only, because
+ * a bridge cannot tell from gossip whether the signers of another cluster are still in office.
+ */
+import { sendOwnTestimony } from '../directory/trust-reports.ts';
+import type { Feature, Step } from '../feature/feature.ts';
+import { integer, list, optional, peer, record, type Of } from '../kernel/shape.ts';
+import { announceTo } from '../membership/announcing.ts';
+import { isOwnAdmitted, renewOwn } from '../membership/expiry.ts';
+import { hasLeft } from '../membership/affiliation.ts';
+import { startDetector } from '../membership/detector.ts';
+import { isStarted, liveMembersOf } from '../membership/members.ts';
+import { replaceAgreements } from '../peering/border.ts';
+import { certificateShape, MAX_SEEDS, seedShape } from '../schema/admission-documents.ts';
+import { clusterRecordShape, peeringShape, revocationShape } from '../schema/border-documents.ts';
+import { kindOf } from '../schema/kinds.ts';
+import { attestationShape, MAX_ATTESTATIONS, name } from '../schema/manifest.ts';
+import { CONTROL } from '../schema/message-classes.ts';
+import { isAdmitted } from '../trust/admission.ts';
+import { validMask } from '../trust/attestation.ts';
+import { withRecordedAdmissions } from '../trust/genesis.ts';
+
+export const DOCUMENTS = kindOf('ANNOUNCE', 23);
+
+export const MAX_ADMITTED = 256;
+export const MAX_PARTNERS = 64;
+export const MAX_KNOWN_MODELS = 1_024;
+
+export const knownModelShape = record({ name, requiredMemoryBytes: integer });
+/** The admissions that the owner saw signed while their signers were in office. */
+const admitted = list(record({ subject: peer, untilWallUs: integer }), MAX_ADMITTED);
+const savedShape = record({ admitted });
+
+/** These replace the configuration's fields of the same names. */
+const overridesShape = record({
+  attestations: list(attestationShape, MAX_ATTESTATIONS),
+  record: optional(clusterRecordShape),
+  seeds: list(seedShape, MAX_SEEDS),
+  models: list(knownModelShape, MAX_KNOWN_MODELS),
+});
+const stateShape = record({ admitted, overrides: optional(overridesShape) });
+type State = Of<typeof stateShape>;
+
+const documentsBody = record({
+  admitted,
+  overrides: overridesShape,
+  /** A renewal of the node's admission. A first admission goes through JOIN. */
+  certificate: optional(certificateShape),
+  partners: list(
+    record({ record: clusterRecordShape, peering: peeringShape, revocation: optional(revocationShape) }),
+    MAX_PARTNERS,
+  ),
+});
+export type SuppliedDocuments = Of<typeof documentsBody>;
+
+export const documents: Feature<State, Of<typeof savedShape>> = {
+  name: 'documents',
+  state: stateShape,
+  disk: savedShape,
+  messages: [
+    {
+      kind: DOCUMENTS,
+      operation: 'documents',
+      direction: 'owner → own node',
+      section: 'R5.1-2',
+      body: documentsBody,
+      class: CONTROL,
+      costUs: 400,
+      saidBy: 'operators',
+      on: (step, body: SuppliedDocuments) => onDocuments(step, body),
+    },
+  ],
+  // The list is stored, so that a restart opens no window for backdated certificates.
+  onRestored: (step, _, saved) => void (step.state = { admitted: saved.admitted, overrides: null }),
+  configure: (state, { genesis }) => ({
+    ...state.overrides,
+    genesis: withRecordedAdmissions(genesis, state.admitted),
+    hasSuppliedDocuments: true,
+  }),
+};
+
+function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
+  const { node, now, out } = step;
+  const { certificate, overrides } = body;
+  step.state = { admitted: body.admitted, overrides };
+  step.keep('admitted', { admitted: body.admitted });
+  if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {
+    renewOwn(node, now, out, certificate!);
+    // If every admission has expired, no member is left to sponsor the others.
+    if (!isStarted(node) && !hasLeft(node) && isOwnAdmitted(node, now)) startDetector(node, now, out);
+  }
+  node.presence.valid = validMask(node, node.config.manifest, node.config.attestations);
+  for (const index of liveMembersOf(node, 'index')) {
+    announceTo(node, out, index);
+    sendOwnTestimony(node, now, out, index);
+  }
+  if (node.bridge !== null) replaceAgreements(node, node.bridge, now, out, body.partners);
+}
