@@ -1,0 +1,105 @@
+/** Signs and verifies batches, and extracts the core's documents from complete ones. */
+import type { Peer } from '../../core/kernel/peers.ts';
+import { clusterRecordHash } from '../../core/peering/cluster-record.ts';
+import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
+import type { Certificate, OperatorSignature } from '../../core/schema/admission-documents.ts';
+import type { ClusterRecord, Revocation } from '../../core/schema/border-documents.ts';
+import { MAX_ATTESTATIONS, type Attestation } from '../../core/schema/manifest.ts';
+import { admissionHash } from '../../core/trust/admission.ts';
+import { EXPERIMENTAL, hashAttestation } from '../../core/trust/attestation.ts';
+import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
+import {
+  batchTermsShape,
+  DAY_US,
+  hashOf,
+  type Admission,
+  type Batch,
+  type BatchTerms,
+  type Endorsement,
+  type Offer,
+} from './shapes.ts';
+
+const MAX_ATTESTATION_US = 365 * DAY_US;
+
+export function batchHash(terms: BatchTerms, ids: LiveIds): string {
+  return hashOf('batch', batchTermsShape, terms, ids);
+}
+
+/** Returns the hashes that an operator signs: the batch, the certificates, the attestations, the peerings, the revocations and the record. */
+function hashesOf(terms: BatchTerms, operator: Peer, ids: LiveIds): string[] {
+  const { genesis, fromWallUs, untilWallUs, admissions, record } = terms;
+  return [
+    batchHash(terms, ids),
+    ...admissions.map(({ subject }) => admissionHash(ids, { genesis, subject, fromWallUs, untilWallUs })),
+    ...admissions.map((admission) => hashAttestation(ids, attestationTerms(terms, admission, operator))),
+    ...terms.peerings.map((peering) => peeringHash(ids, peering)),
+    ...terms.revocations.map((peering) => revocationHash(ids, peering)),
+    ...(record === null ? [] : [clusterRecordHash(ids, record)]),
+  ];
+}
+
+function attestationTerms(
+  { fromWallUs, untilWallUs }: BatchTerms,
+  { subject, trust, runBy }: Admission,
+  issuer: Peer,
+): Omit<Attestation, 'signature'> {
+  const until = Math.min(untilWallUs, fromWallUs + MAX_ATTESTATION_US);
+  return { subject, level: trust, issuer, fromWallUs, untilWallUs: until, runBy };
+}
+
+/** Returns a batch with one operator's signatures. */
+export function endorse(terms: BatchTerms, key: Identity, ids: LiveIds): Batch {
+  const operator = ids.peerOf(key.id);
+  const signatures = hashesOf(terms, operator, ids).map((hash) => signHash(key, hash));
+  return { terms, endorsements: [{ operator, signatures }], isComplete: false };
+}
+
+export function isEndorsed(terms: BatchTerms, { operator, signatures }: Endorsement, ids: LiveIds): boolean {
+  const hashes = hashesOf(terms, operator, ids);
+  return (
+    hashes.length === signatures.length &&
+    hashes.every((hash, i) => ids.verify(operator, hash, signatures[i]!))
+  );
+}
+
+function signaturesAt({ endorsements }: Batch, place: number): OperatorSignature[] {
+  return endorsements.map(({ operator, signatures }) => ({ operator, signature: signatures.at(place)! }));
+}
+
+/** A node's admission, with the documents that result from it. */
+export interface Grant extends Admission {
+  readonly certificate: Certificate;
+  readonly attestations: Attestation[];
+}
+
+export function grantsOf(batch: Batch): Grant[] {
+  const { terms } = batch;
+  const { genesis, fromWallUs, untilWallUs, admissions } = terms;
+  return admissions.map((admission, i) => {
+    const { subject, trust } = admission;
+    const attested = trust > EXPERIMENTAL ? signaturesAt(batch, 1 + admissions.length + i) : [];
+    return {
+      ...admission,
+      certificate: { genesis, subject, fromWallUs, untilWallUs, signatures: signaturesAt(batch, 1 + i) },
+      attestations: attested
+        .slice(0, MAX_ATTESTATIONS)
+        .map(({ operator, signature }) => ({ ...attestationTerms(terms, admission, operator), signature })),
+    };
+  });
+}
+
+export function offersOf(batch: Batch): Offer[] {
+  const first = 1 + 2 * batch.terms.admissions.length;
+  return batch.terms.peerings.map((terms, i) => ({ terms, signatures: signaturesAt(batch, first + i) }));
+}
+
+export function revocationsOf(batch: Batch): Revocation[] {
+  const { admissions, peerings, revocations } = batch.terms;
+  const first = 1 + 2 * admissions.length + peerings.length;
+  return revocations.map((peering, i) => ({ peering, signatures: signaturesAt(batch, first + i) }));
+}
+
+export function recordOf(batch: Batch): ClusterRecord | null {
+  const { record } = batch.terms;
+  return record === null ? null : { ...record, signatures: signaturesAt(batch, -1) };
+}

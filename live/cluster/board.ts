@@ -1,0 +1,239 @@
+/**
+ * A cluster's board: the cards of its nodes, the batches that its operators sign, and the reports of its partners.
+ *
+ * Boards merge in any order. A merge verifies every signature, and takes an operator's signature only while that
+ * operator is in office. A batch that was complete stays complete when its signers leave office.
+ */
+import { MAX_ADMITTED } from '../../core/documents/documents.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import type { Genesis } from '../../core/schema/admission-documents.ts';
+import type { ClusterRecord } from '../../core/schema/border-documents.ts';
+import { compareVersions } from '../../core/schema/manifest.ts';
+import { genesisHash, isRemoved, presentSinceWallUs, termAt } from '../../core/trust/genesis.ts';
+import { hashBytes, signHash, type Identity, type LiveIds } from '../base/identity.ts';
+import { batchHash, grantsOf, isEndorsed, recordOf, type Grant } from './batches.ts';
+import { mergeReport } from './reports.ts';
+import {
+  boardShape,
+  cardTermsShape,
+  ClusterError,
+  DAY_US,
+  hashOf,
+  jsonOf,
+  MAX_AHEAD_US,
+  MAX_BATCHES,
+  MAX_CARDS,
+  PENDING_US,
+  wallUs,
+  type Batch,
+  type BoardContents,
+  type Card,
+  type CardTerms,
+  type Partner,
+  type Report,
+} from './shapes.ts';
+
+/** An expired admission can be renewed for this long. After that the node needs a new invitation. */
+const RENEWABLE_US = 365 * DAY_US;
+
+export function signCard(terms: CardTerms, key: Identity, ids: LiveIds): Card {
+  return { ...terms, signature: signHash(key, hashOf('card', cardTermsShape, terms, ids)) };
+}
+
+export class Board {
+  readonly ids: LiveIds;
+  /** The cluster's genesis hash. */
+  readonly genesis: string;
+  readonly cards = new Map<Peer, Card>();
+  /** By batch hash. */
+  readonly batches = new Map<string, Batch>();
+  /** By genesis hash. */
+  readonly partners = new Map<string, Partner>();
+  /** Rises with every change. */
+  revision = 0;
+  private readonly authorityOf: () => Genesis;
+
+  /** `authorityOf` returns the genesis record as amended by the decisions so far. */
+  constructor(ids: LiveIds, authorityOf: () => Genesis) {
+    this.ids = ids;
+    this.authorityOf = authorityOf;
+    this.genesis = genesisHash(ids, authorityOf());
+  }
+
+  get authority(): Genesis {
+    return this.authorityOf();
+  }
+
+  /** Takes contents without verifying them. They must come from the node's own disk, or from the sponsor that its invitation names. */
+  adopt({ cards, batches, partners }: BoardContents): this {
+    for (const card of cards) this.cards.set(card.node, card);
+    for (const batch of batches) this.batches.set(batchHash(batch.terms, this.ids), batch);
+    for (const one of partners) this.partners.set(genesisHash(this.ids, one.report.record.genesis), one);
+    this.revision++;
+    return this;
+  }
+
+  /** Takes the contents that a node shows to an operator. A complete batch needs the signatures of the operators of its date. */
+  review({ cards, batches, partners }: BoardContents): this {
+    const isSigned = ({ terms, endorsements, isComplete }: Batch): boolean => {
+      const { operators, threshold } = termAt(this.authority, terms.fromWallUs);
+      const valid = endorsements.filter((one) => isComplete && isEndorsed(terms, one, this.ids));
+      const signers = operators.filter((operator) => valid.some((one) => one.operator === operator));
+      return terms.genesis === this.genesis && signers.length >= threshold;
+    };
+    this.adopt({ cards: [], batches: batches.filter(isSigned), partners });
+    this.merge({ cards, batches, partners: [] });
+    return this;
+  }
+
+  /** Merges another copy of the board, and skips whatever in it is invalid. */
+  merge({ cards, batches, partners }: BoardContents): void {
+    for (const batch of batches) this.mergeBatch(batch);
+    for (const card of cards) this.mergeCard(card);
+    for (const { report } of partners) {
+      try {
+        this.mergeReport(report);
+      } catch (error) {
+        if (!(error instanceof ClusterError)) throw error;
+      }
+    }
+  }
+
+  /** Returns true if the card is now on the board. */
+  mergeCard(card: Card): boolean {
+    const { node, issuedWallUs } = card;
+    const held = this.cards.get(node);
+    if (held !== undefined && held.issuedWallUs >= issuedWallUs) return held.signature === card.signature;
+    if (card.genesis !== this.genesis || issuedWallUs > wallUs() + MAX_AHEAD_US) return false;
+    if (held === undefined && (this.cards.size >= MAX_CARDS || this.isStale(card))) return false;
+    if (!this.ids.verify(node, hashOf('card', cardTermsShape, card, this.ids), card.signature)) return false;
+    this.cards.set(node, card);
+    this.revision++;
+    return true;
+  }
+
+  /** Returns null if the batch is now on the board, and otherwise the reason. */
+  mergeBatch({ terms, endorsements }: Batch): string | null {
+    const { ids, authority } = this;
+    const hash = batchHash(terms, ids);
+    const held = this.batches.get(hash);
+    if (terms.genesis !== this.genesis) return 'it belongs to another cluster';
+    if (terms.fromWallUs > wallUs() + MAX_AHEAD_US) return 'it is dated in the future; check the clocks';
+    if (terms.fromWallUs < presentSinceWallUs(authority))
+      return held?.isComplete === true ? null : 'the operators have changed since it was drafted';
+    const all = [...(held?.endorsements ?? [])];
+    for (const one of endorsements) {
+      const isNew = !all.some(({ operator }) => operator === one.operator);
+      if (isNew && authority.operators.includes(one.operator) && isEndorsed(terms, one, ids)) all.push(one);
+    }
+    if (all.length === 0) return 'no operator in office has signed it';
+    if (all.length === held?.endorsements.length) return null;
+    all.sort((left, right) => (ids.idOf(left.operator) < ids.idOf(right.operator) ? -1 : 1));
+    const batch = { terms, endorsements: all, isComplete: all.length >= authority.threshold };
+    if (this.isObsolete(batch)) return 'it has expired';
+    if (held === undefined && this.batches.size >= MAX_BATCHES) return 'the board is full';
+    this.batches.set(hash, batch);
+    this.revision++;
+    return null;
+  }
+
+  /** Throws ClusterError if the report is invalid. An outdated report changes nothing. */
+  mergeReport(report: Report): void {
+    const key = genesisHash(this.ids, report.record.genesis);
+    const partner = mergeReport(this, report);
+    if (partner === this.partners.get(key)) return;
+    this.partners.set(key, partner);
+    this.revision++;
+  }
+
+  /** Drops the batches and applications that can no longer have an effect. */
+  prune(): void {
+    const before = this.batches.size + this.cards.size;
+    for (const [hash, batch] of this.batches) if (this.isObsolete(batch)) this.batches.delete(hash);
+    for (const [node, card] of this.cards) if (this.isStale(card)) this.cards.delete(node);
+    if (this.batches.size + this.cards.size < before) this.revision++;
+  }
+
+  private isObsolete({ terms, isComplete }: Batch): boolean {
+    const { fromWallUs, untilWallUs, peerings } = terms;
+    if (!isComplete)
+      return fromWallUs < Math.max(wallUs() - PENDING_US, presentSinceWallUs(this.authority));
+    return Math.max(untilWallUs, ...peerings.map((one) => one.untilWallUs)) < wallUs() - RENEWABLE_US;
+  }
+
+  private isStale({ node, issuedWallUs }: Card): boolean {
+    const isNamed = ({ terms }: Batch): boolean => terms.admissions.some(({ subject }) => subject === node);
+    return issuedWallUs < wallUs() - PENDING_US && ![...this.batches.values()].some(isNamed);
+  }
+
+  /** The complete batches, oldest first. */
+  get complete(): Batch[] {
+    return sortedByKey(this.batches)
+      .filter(({ isComplete }) => isComplete)
+      .sort((left, right) => left.terms.fromWallUs - right.terms.fromWallUs);
+  }
+
+  /** The batches that wait for more signatures, oldest first. */
+  get pending(): Batch[] {
+    return sortedByKey(this.batches)
+      .filter((batch) => !batch.isComplete && !this.isObsolete(batch))
+      .sort((left, right) => left.terms.fromWallUs - right.terms.fromWallUs);
+  }
+
+  /** The latest admission of every node that has not been removed, in the order of their first admissions. */
+  get grants(): Map<Peer, Grant> {
+    const { authority } = this;
+    const grants = this.complete.flatMap(grantsOf).filter(({ subject }) => !isRemoved(authority, subject));
+    return new Map(grants.map((grant) => [grant.subject, grant]));
+  }
+
+  /** The admitted nodes that have not left. Their admissions may have expired. */
+  get members(): { readonly grant: Grant; readonly card: Card | undefined }[] {
+    return [...this.grants.values()]
+      .map((grant) => ({ grant, card: this.cards.get(grant.subject) }))
+      .filter(({ card }) => card?.hasLeft !== true)
+      .slice(0, MAX_ADMITTED);
+  }
+
+  /** The cards of the nodes that wait for their first admission. */
+  get applications(): Card[] {
+    const { grants, authority } = this;
+    return [...this.cards.values()]
+      .filter(({ node, hasLeft }) => !hasLeft && !grants.has(node) && !isRemoved(authority, node))
+      .filter((card) => !this.isStale(card))
+      .sort((left, right) => left.issuedWallUs - right.issuedWallUs);
+  }
+
+  get record(): ClusterRecord | null {
+    const records = this.complete.flatMap((batch) => recordOf(batch) ?? []);
+    return records.sort((left, right) => compareVersions(left.version, right.version)).at(-1) ?? null;
+  }
+
+  get contents(): BoardContents {
+    const cards = new Map([...this.cards].map(([node, card]) => [this.ids.idOf(node), card]));
+    return {
+      cards: sortedByKey(cards),
+      batches: sortedByKey(this.batches),
+      partners: sortedByKey(this.partners),
+    };
+  }
+
+  /** Equal on two nodes if they have nothing to exchange. */
+  get digest(): string {
+    const { cards, batches, partners } = this.contents;
+    const signatures = [
+      ...cards.map(({ signature }) => signature),
+      ...batches.flatMap(({ endorsements }) => endorsements.map((one) => one.signatures[0])),
+      ...partners.map(({ report }) => report.signature),
+    ];
+    return hashBytes(signatures.join('\n'));
+  }
+
+  toJson(): unknown {
+    return jsonOf(boardShape, this.contents, this.ids);
+  }
+}
+
+function sortedByKey<T>(map: ReadonlyMap<string, T>): T[] {
+  return [...map].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, value]) => value);
+}

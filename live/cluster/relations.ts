@@ -1,0 +1,78 @@
+/** Combines a cluster's own signatures with those of its partners into peerings. */
+import { peeringHash } from '../../core/peering/peering.ts';
+import type {
+  ClusterRecord,
+  Peering,
+  PeeringTerms,
+  Revocation,
+} from '../../core/schema/border-documents.ts';
+import { offersOf, revocationsOf } from './batches.ts';
+import type { Board } from './board.ts';
+import { MAX_PEERINGS, wallUs, type Offer, type Partner } from './shapes.ts';
+
+/** The state of the relation with one partner. */
+export interface Relation {
+  /** The partner's genesis hash and name. */
+  readonly genesis: string;
+  readonly name: string;
+  readonly partner: Partner;
+  readonly record: ClusterRecord;
+  /** The peerings and revocations that this cluster's operators have signed. */
+  readonly ownOffers: Offer[];
+  readonly ownRevocations: Revocation[];
+  /** The newest peering that both sides have signed, and its revocation by either side. */
+  readonly peering: Peering | null;
+  readonly revocation: Revocation | null;
+  /** The newest peering, if only one side has signed it and it can still take effect. */
+  readonly open: { readonly terms: PeeringTerms; readonly isOurs: boolean } | null;
+}
+
+export function relationsOf(board: Board): Relation[] {
+  const { ids, complete } = board;
+  const offers = complete.flatMap(offersOf).sort((left, right) => left.terms.version - right.terms.version);
+  const revocations = complete.flatMap(revocationsOf);
+  const hashOf = ({ terms }: Pick<Offer, 'terms'>): string => peeringHash(ids, terms);
+  return [...board.partners].map(([genesis, partner]): Relation => {
+    const ownOffers = offers
+      .filter(({ terms }) => terms.left.genesis === genesis || terms.right.genesis === genesis)
+      .slice(-MAX_PEERINGS);
+    const ours = new Set(ownOffers.map(hashOf));
+    const theirs = new Map(partner.offers.map((offer) => [hashOf(offer), offer]));
+    const ownRevocations = revocations
+      .filter(({ peering }) => ours.has(peering) || theirs.has(peering))
+      .slice(-MAX_PEERINGS);
+    const revocationOf = (offer: Offer): Revocation | null =>
+      [...ownRevocations, ...partner.revocations].find(({ peering }) => peering === hashOf(offer)) ?? null;
+    const agreed = ownOffers.findLast((offer) => theirs.has(hashOf(offer)));
+    const newest = [...ownOffers, ...partner.offers]
+      .filter(({ terms }) => terms.version > (agreed?.terms.version ?? -1))
+      .sort((left, right) => left.terms.version - right.terms.version)
+      .at(-1);
+    const isOpen = newest !== undefined && revocationOf(newest) === null && newest.terms.untilWallUs > wallUs();
+    return {
+      genesis,
+      name: partner.report.record.genesis.cluster,
+      partner,
+      record: partner.report.record,
+      ownOffers,
+      ownRevocations,
+      peering: agreed === undefined ? null : combine(agreed, theirs.get(hashOf(agreed))!, board.genesis),
+      revocation: agreed === undefined ? null : revocationOf(agreed),
+      open: isOpen ? { terms: newest.terms, isOurs: ours.has(hashOf(newest)) } : null,
+    };
+  });
+}
+
+function combine(ours: Offer, theirs: Offer, own: string): Peering {
+  const { terms } = ours;
+  const [left, right] = terms.left.genesis === own ? [ours, theirs] : [theirs, ours];
+  return {
+    ...terms,
+    left: { ...terms.left, signatures: left.signatures },
+    right: { ...terms.right, signatures: right.signatures },
+  };
+}
+
+export function isPeered({ peering, revocation }: Relation): boolean {
+  return peering !== null && revocation === null && peering.untilWallUs > wallUs();
+}

@@ -1,0 +1,115 @@
+/** Verifies the reports of other clusters against the operators that their own decision logs put in office. */
+import { MAX_PARTNERS } from '../../core/documents/documents.ts';
+import { clusterRecordHash } from '../../core/peering/cluster-record.ts';
+import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
+import type { Genesis, OperatorSignature } from '../../core/schema/admission-documents.ts';
+import type { PeeringTerms } from '../../core/schema/border-documents.ts';
+import { compareVersions } from '../../core/schema/manifest.ts';
+import { findGenesisFault, genesisHash, isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
+import { countSigners } from '../../core/trust/signatures.ts';
+import type { LiveIds } from '../base/identity.ts';
+import { fieldsOf, JsonError, parseJson } from '../base/json-shape.ts';
+import { DecisionLog } from '../client/decision-log.ts';
+import {
+  ClusterError,
+  hashOf,
+  MAX_AHEAD_US,
+  MAX_PEERINGS,
+  reportTermsShape,
+  wallUs,
+  type Partner,
+  type Report,
+} from './shapes.ts';
+
+/** The cluster that receives a report. */
+interface Receiver {
+  readonly ids: LiveIds;
+  readonly genesis: string;
+  readonly authority: Genesis;
+  readonly partners: ReadonlyMap<string, Partner>;
+}
+
+/** Returns the partner with the report merged, or the stored partner if the report is outdated. Throws ClusterError. */
+export function mergeReport(receiver: Receiver, report: Report): Partner {
+  const { ids } = receiver;
+  const { record, bridge } = report;
+  const key = genesisHash(ids, record.genesis);
+  const held = receiver.partners.get(key);
+  const isOld = held !== undefined && !isNewer(report, held.report);
+  if (isOld && report.decisions === held.report.decisions) return held;
+  const refuse = (reason: string): never => {
+    throw new ClusterError(`the report of cluster ${record.genesis.cluster} is refused: ${reason}`);
+  };
+  const fault = findAddressingFault(receiver, report, held === undefined);
+  if (fault !== null) refuse(fault);
+  if (!ids.verify(bridge, hashOf('report', reportTermsShape, report, ids), report.signature))
+    refuse('its signature is invalid');
+  const authority = authorityOf(report, ids) ?? refuse('its decision log is invalid');
+  const sinceWallUs = presentSinceWallUs(authority);
+  // A later term wins over any version, which the earlier operators could have raised.
+  if (isOld && sinceWallUs <= held.sinceWallUs) return held;
+  if (sinceWallUs < (held?.sinceWallUs ?? 0)) refuse('it omits a change of operators');
+  const isSigned = (hash: string, signatures: readonly OperatorSignature[]): boolean =>
+    countSigners(ids, authority, hash, signatures) >= authority.threshold;
+  const recordHash = clusterRecordHash(ids, record);
+  const isKnown = held !== undefined && recordHash === clusterRecordHash(ids, held.report.record);
+  if (!isKnown && !isSigned(recordHash, record.signatures))
+    refuse('its operators in office have not signed its record; they must run `watershed cluster sign`');
+  if (!record.bridges.some(({ peer }) => peer === bridge) || isRemoved(authority, bridge))
+    refuse('it does not come from one of its bridges');
+
+  const offers = new Map((held?.offers ?? []).map((offer) => [peeringHash(ids, offer.terms), offer]));
+  for (const offer of report.offers) {
+    const hash = peeringHash(ids, offer.terms);
+    const isOurs =
+      isParty(offer.terms, key, record.genesis) && isParty(offer.terms, receiver.genesis, receiver.authority);
+    if (isOurs && !offers.has(hash) && isSigned(hash, offer.signatures)) offers.set(hash, offer);
+  }
+  const revocations = new Map((held?.revocations ?? []).map((one) => [one.peering, one]));
+  for (const one of report.revocations)
+    if (!revocations.has(one.peering) && isSigned(revocationHash(ids, one.peering), one.signatures))
+      revocations.set(one.peering, one);
+  const byVersion = [...offers.values()].sort((left, right) => left.terms.version - right.terms.version);
+  return {
+    report,
+    sinceWallUs,
+    offers: byVersion.slice(-MAX_PEERINGS),
+    revocations: [...revocations.values()].slice(-MAX_PEERINGS),
+  };
+}
+
+/** A newer record wins over a later date, so that a bridge that was dropped from the record cannot hold on to its place. */
+function isNewer(report: Report, held: Report): boolean {
+  const order = compareVersions(report.record.version, held.record.version);
+  return (order || report.issuedWallUs - held.issuedWallUs) > 0;
+}
+
+function findAddressingFault(receiver: Receiver, report: Report, isNew: boolean): string | null {
+  const { genesis } = report.record;
+  if (report.to !== receiver.genesis) return 'it is meant for another cluster';
+  if (report.issuedWallUs > wallUs() + MAX_AHEAD_US) return 'it is dated in the future; check the clocks';
+  if (!isNew) return null;
+  if (receiver.partners.size >= MAX_PARTNERS) return `a cluster can have ${MAX_PARTNERS} partners at most`;
+  const others = [...receiver.partners.values()].map((one) => one.report.record.genesis);
+  if ([receiver.authority, ...others].some(({ cluster }) => cluster === genesis.cluster))
+    return 'another cluster with that name is already known here';
+  return findGenesisFault(genesis);
+}
+
+function isParty({ left, right }: PeeringTerms, hash: string, { cluster }: Genesis): boolean {
+  return [left, right].some((side) => side.genesis === hash && side.cluster === cluster);
+}
+
+/** Returns null if the report's decision log is invalid or belongs to another cluster. */
+function authorityOf({ decisions, record }: Report, ids: LiveIds): Genesis | null {
+  if (decisions === '') return record.genesis;
+  try {
+    const fields = fieldsOf(parseJson(Buffer.from(decisions), 'decisions'), 'decisions');
+    const log = new DecisionLog({ ...fields, wallMs: Date.now() }, ids, 'decisions');
+    const isSame = genesisHash(ids, log.genesis) === genesisHash(ids, record.genesis);
+    return isSame && log.faults.length === 0 ? log.authority : null;
+  } catch (error) {
+    if (error instanceof JsonError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,164 @@
+/**
+ * The documents with which operators run a cluster, and their JSON form.
+ *
+ * Every node keeps a copy of the cluster's board (board.ts) and exchanges it with the other members (sync.ts). The board
+ * holds a card from each node, the batches that operators sign (batches.ts), and a report from each partner cluster
+ * (reports.ts). service.ts derives the node's documents from the board and supplies them to the core.
+ */
+import { knownModelShape, MAX_ADMITTED, MAX_PARTNERS } from '../../core/documents/documents.ts';
+import type { Ids } from '../../core/kernel/peers.ts';
+import {
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  text,
+  upTo,
+  type Of,
+  type Shape,
+} from '../../core/kernel/shape.ts';
+import { address, MAX_OPERATORS, operatorSignatureShape } from '../../core/schema/admission-documents.ts';
+import {
+  clusterRecordShape,
+  clusterTermsShape,
+  peeringTermsShape,
+  revocationShape,
+} from '../../core/schema/border-documents.ts';
+import { MAX_MODELS, name } from '../../core/schema/manifest.ts';
+import { VERIFIED } from '../../core/trust/attestation.ts';
+import { hashBytes } from '../base/identity.ts';
+import { toJson } from '../base/json-shape.ts';
+
+export const DAY_US = 24 * 3_600_000_000;
+/** An application or a batch is dropped if it has not been fully signed within this time. */
+export const PENDING_US = 30 * DAY_US;
+/** A document dated further ahead than this is refused. */
+export const MAX_AHEAD_US = 600_000_000;
+export const MAX_CARDS = 2 * MAX_ADMITTED;
+export const MAX_BATCHES = 1_024;
+/** The number of peerings and of revocations that are kept for one partner. */
+export const MAX_PEERINGS = 64;
+/** The size limit of a board or a report as JSON. */
+export const MAX_BOARD_BYTES = 4_000_000;
+
+const hash = text(64);
+const signature = text(256);
+
+const cardFields = {
+  genesis: hash,
+  node: peer,
+  /** The name within the cluster, without the cluster's name. */
+  name,
+  roles: list(name, 16),
+  region: name,
+  address,
+  /** The models that are pinned on the node or served by its upstreams. */
+  models: list(knownModelShape, MAX_MODELS),
+  hasLeft: flag,
+  issuedWallUs: integer,
+};
+export const cardTermsShape = record(cardFields);
+export type CardTerms = Of<typeof cardTermsShape>;
+export const cardShape = record({ ...cardFields, signature });
+/** A node's signed description of itself. The card of a node that has never been admitted is its application. */
+export type Card = Of<typeof cardShape>;
+
+const admissionShape = record({ subject: peer, name, trust: upTo(VERIFIED), runBy: name });
+export type Admission = Of<typeof admissionShape>;
+
+export const batchTermsShape = record({
+  genesis: hash,
+  /** The validity of the certificates and attestations. */
+  fromWallUs: integer,
+  untilWallUs: integer,
+  admissions: list(admissionShape, MAX_ADMITTED),
+  record: optional(clusterTermsShape),
+  peerings: list(peeringTermsShape, MAX_PARTNERS),
+  /** The hashes of the peerings that end. */
+  revocations: list(hash, MAX_PEERINGS),
+});
+export type BatchTerms = Of<typeof batchTermsShape>;
+
+/** One operator's signatures, in the order of `hashesOf`. */
+const endorsementShape = record({ operator: peer, signatures: list(signature, 4 * MAX_ADMITTED) });
+export type Endorsement = Of<typeof endorsementShape>;
+
+const batchShape = record({
+  terms: batchTermsShape,
+  endorsements: list(endorsementShape, MAX_OPERATORS),
+  /** True once enough operators in office have signed. Each node determines this itself. */
+  isComplete: flag,
+});
+/** Documents that operators sign together. */
+export type Batch = Of<typeof batchShape>;
+
+const offerShape = record({
+  terms: peeringTermsShape,
+  signatures: list(operatorSignatureShape, MAX_OPERATORS),
+});
+/** A peering with the signatures of one side. */
+export type Offer = Of<typeof offerShape>;
+
+const sideFields = {
+  offers: list(offerShape, MAX_PEERINGS),
+  revocations: list(revocationShape, MAX_PEERINGS),
+};
+const reportFields = {
+  /** The genesis hash of the cluster that the report is for. */
+  to: hash,
+  bridge: peer,
+  record: clusterRecordShape,
+  /** The charter and the decisions as JSON, or '' while the founders are the operators. */
+  decisions: text(MAX_BOARD_BYTES),
+  ...sideFields,
+  /** The exported models, and the nodes that can appear in answers. Both are empty without a peering in force. */
+  models: list(knownModelShape, MAX_MODELS),
+  names: list(record({ node: peer, name }), MAX_ADMITTED),
+  issuedWallUs: integer,
+};
+export const reportTermsShape = record(reportFields);
+export type ReportTerms = Of<typeof reportTermsShape>;
+export const reportShape = record({ ...reportFields, signature });
+/** A bridge's signed statement of its cluster's side of the relation with another cluster. */
+export type Report = Of<typeof reportShape>;
+
+const partnerShape = record({
+  report: reportShape,
+  /** The start of the partner's current operator term. A report with an earlier term is refused. */
+  sinceWallUs: integer,
+  ...sideFields,
+});
+/** Another cluster: its latest report, and the verified offers and revocations of all its reports. */
+export type Partner = Of<typeof partnerShape>;
+
+export const boardShape = record({
+  cards: list(cardShape, MAX_CARDS),
+  batches: list(batchShape, MAX_BATCHES),
+  partners: list(partnerShape, MAX_PARTNERS),
+});
+export type BoardContents = Of<typeof boardShape>;
+
+/** A command or request cannot be carried out. The message names the cause and the remedy. */
+export class ClusterError extends Error {
+  override readonly name = 'ClusterError';
+}
+
+export function jsonOf<T>(shape: Shape<T>, value: T, ids: Ids): unknown {
+  return toJson(shape, value, (one) => ids.idOf(one));
+}
+
+/** The shape fixes the order of the fields, so the text is canonical. `domain` keeps the kinds of document apart. */
+export function hashOf<T>(domain: string, shape: Shape<T>, value: T, ids: Ids): string {
+  return hashBytes(`watershed ${domain}\n${JSON.stringify(jsonOf(shape, value, ids))}`);
+}
+
+/** Returns the first 80 bits of an id or a hash, in groups that people can read aloud. */
+export function fingerprintOf(hex: string): string {
+  return hex.slice(0, 20).replace(/(.{4})(?=.)/g, '$1-');
+}
+
+export function wallUs(): number {
+  return Date.now() * 1_000;
+}
