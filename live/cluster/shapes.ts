@@ -85,7 +85,7 @@ export type BatchTerms = Of<typeof batchTermsShape>;
 const endorsementShape = record({ operator: peer, signatures: list(signature, 4 * MAX_ADMITTED) });
 export type Endorsement = Of<typeof endorsementShape>;
 
-const batchShape = record({
+export const batchShape = record({
   terms: batchTermsShape,
   endorsements: list(endorsementShape, MAX_OPERATORS),
   /** True once enough operators in office have signed. Each node determines this itself. */

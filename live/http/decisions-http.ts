@@ -39,7 +39,7 @@ export function routeDecisions(app: Express, live: LiveNode): void {
   app.get('/v1/decisions', (_request, response) => void response.json(describeDecisions(live)));
 }
 
-function describeDecisions(live: LiveNode): DecisionsResponse & SettingsResponse {
+export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsResponse {
   const { ids, config, driver } = live;
   const { node } = driver;
   const { genesis, manifest } = node.given;

@@ -1,0 +1,242 @@
+/** Works out what waits for the operators' signatures, and drafts the batches. It runs on the operator's machine. */
+import { MAX_ADMITTED } from '../../core/documents/documents.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { peeringHash } from '../../core/peering/peering.ts';
+import type { Genesis } from '../../core/schema/admission-documents.ts';
+import type { ClusterTerms, PeeringTerms } from '../../core/schema/border-documents.ts';
+import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
+import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
+import { compareVersions } from '../../core/schema/manifest.ts';
+import { batchHash } from './batches.ts';
+import type { Board } from './board.ts';
+import { isDue } from './expiries.ts';
+import { relationsOf, type Relation } from './relations.ts';
+import {
+  ClusterError,
+  fingerprintOf,
+  MAX_PEERINGS,
+  wallUs,
+  type Admission,
+  type BatchTerms,
+  type Card,
+} from './shapes.ts';
+import { hasAddress, memberCardsOf, nodeNamesOf } from './supply.ts';
+
+/** Something that waits for signatures. */
+export interface Item {
+  readonly kind: 'admission' | 'renewal' | 'record' | 'peering' | 'ending' | 'other';
+  /** The word that selects the item: a fingerprint, `renewal` or `record`. */
+  readonly code: string;
+  readonly terms: BatchTerms;
+  /** The operators who have signed. It is empty for a draft. */
+  readonly signers: readonly Peer[];
+}
+
+export interface AdmissionChoices {
+  readonly trust: number;
+  readonly runBy: string;
+}
+
+export class Agenda {
+  readonly board: Board;
+  private readonly founding: Genesis;
+  private readonly admissionUs: number;
+
+  /** @param founding the genesis record without the later decisions */
+  constructor(board: Board, founding: Genesis, admissionUs: number) {
+    this.board = board;
+    this.founding = founding;
+    this.admissionUs = admissionUs;
+  }
+
+  /** Lists the partly signed batches, and a draft for everything else that is due. */
+  list(choices: AdmissionChoices, forcesRenewal = false): Item[] {
+    const { board } = this;
+    const begun = board.pending
+      .filter(({ terms }) => this.hasEffect(terms))
+      .map(({ terms, endorsements }) => this.itemOf(terms, endorsements.map(({ operator }) => operator)));
+    const isRenewed = forcesRenewal || this.renewalReason !== null;
+    const offers = relationsOf(board).flatMap(({ open }) => (open?.isOurs === false ? [open.terms] : []));
+    const drafts = [
+      ...board.applications.map((card) => this.draftAdmission(card, choices)),
+      ...(isRenewed ? [this.draftRenewal()] : this.isRecordStale ? [this.draft({ record: this.recordWith([]) })] : []),
+      ...offers.map((terms) => this.draft({ peerings: [terms] })),
+    ].map((terms) => this.itemOf(terms, []));
+    // Two operators may have drafted the same thing differently. The hash of each batch then tells them apart.
+    const distinct = begun.map((item) =>
+      begun.find(({ code }) => code === item.code) === item ? item : { ...item, code: this.codeOf(item.terms) },
+    );
+    return [...distinct, ...drafts.filter((draft) => !begun.some(({ code }) => code === draft.code))];
+  }
+
+  /** Why the operators should renew the cluster's documents now, or null. */
+  get renewalReason(): string | null {
+    const { board } = this;
+    const grants = board.members.map(({ grant }) => grant);
+    const sinceWallUs = presentSinceWallUs(board.authority);
+    if (grants.some(({ certificate }) => certificate.fromWallUs < sinceWallUs))
+      return 'the operators have changed';
+    const isOld = grants.some(({ certificate, attestations }) => [certificate, ...attestations].some(isDue));
+    return isOld || this.duePeerings.length > 0 ? 'more than half of the time has passed' : null;
+  }
+
+  draftAdmission(card: Card, { trust, runBy }: AdmissionChoices): BatchTerms {
+    const admission: Admission = { subject: card.node, name: card.name, trust, runBy };
+    const needsRecord = isBridge(card) || this.board.record === null;
+    return this.draft({ admissions: [admission], record: needsRecord ? this.recordWith([card]) : null });
+  }
+
+  /** Drafts a peering, which replaces any earlier one with that cluster once both sides have signed it. */
+  draftPeering(relation: Relation, terms: Omit<PeeringTerms, 'version' | 'fromWallUs' | 'untilWallUs'>, forUs: number): BatchTerms {
+    return this.draft({ peerings: [dated(terms, relation, forUs)] });
+  }
+
+  /** Drafts the end of the peering with a cluster, and of every later offer by either side. */
+  draftEnding({ peering, revocation, ownOffers, partner, open, name }: Relation): BatchTerms {
+    if ((peering === null || revocation !== null) && open === null)
+      throw new ClusterError(`there is no peering with ${name}, and no offer of one`);
+    const hashes = [...ownOffers, ...partner.offers]
+      .filter(({ terms }) => terms.version >= (peering?.version ?? 0))
+      .map(({ terms }) => peeringHash(this.board.ids, terms));
+    return this.draft({ revocations: [...new Set(hashes)].slice(0, MAX_PEERINGS) });
+  }
+
+  itemOf(terms: BatchTerms, signers: readonly Peer[]): Item {
+    const { ids } = this.board;
+    const kind = this.kindOf(terms);
+    const item = { kind, terms, signers };
+    if (kind === 'admission') return { ...item, code: fingerprintOf(ids.idOf(terms.admissions[0]!.subject)) };
+    if (kind === 'peering') return { ...item, code: fingerprintOf(peeringHash(ids, terms.peerings[0]!)) };
+    return { ...item, code: kind === 'renewal' || kind === 'record' ? kind : this.codeOf(terms) };
+  }
+
+  private codeOf(terms: BatchTerms): string {
+    return fingerprintOf(batchHash(terms, this.board.ids));
+  }
+
+  /** Classifies a batch by its contents, so that a short code never selects a batch that does more than the code says. */
+  private kindOf(terms: BatchTerms): Item['kind'] {
+    const { admissions, record, peerings, revocations } = terms;
+    const { grants, cards } = this.board;
+    const count = admissions.length + peerings.length + revocations.length + (record === null ? 0 : 1);
+    if (revocations.length === count) return 'ending';
+    if (peerings.length === 1 && count === 1) return 'peering';
+    const applicants = admissions.filter(({ subject }) => !grants.has(subject));
+    const known = [...memberCardsOf(this.board), ...applicants.flatMap(({ subject }) => cards.get(subject) ?? [])];
+    const isRecordPlain = (record?.bridges ?? []).every(({ peer, address }) =>
+      known.some((card) => card.node === peer && card.address === address && isBridge(card)),
+    );
+    const isTooLong = terms.untilWallUs - terms.fromWallUs > this.admissionUs + WALL_SKEW_BOUND_US;
+    if (revocations.length > 0 || !isRecordPlain || isTooLong) return 'other';
+    if (applicants.length > 0) return admissions.length === 1 && peerings.length === 0 ? 'admission' : 'other';
+    if (admissions.length === 0) return peerings.length === 0 ? 'record' : 'other';
+    const isUnchanged = ({ subject, trust, runBy }: Admission): boolean =>
+      grants.get(subject)!.trust === trust && grants.get(subject)!.runBy === runBy;
+    const current = relationsOf(this.board).flatMap(({ peering, revocation }) =>
+      peering === null || revocation !== null ? [] : [this.essenceOf(peering)],
+    );
+    const isRenewal = admissions.every(isUnchanged) && peerings.every((one) => current.includes(this.essenceOf(one)));
+    return isRenewal ? 'renewal' : 'other';
+  }
+
+  /** Equal for two peerings that differ only in their version and start. */
+  private essenceOf(terms: PeeringTerms): string {
+    const untilWallUs = terms.untilWallUs - terms.fromWallUs;
+    return peeringHash(this.board.ids, { ...terms, version: 0, fromWallUs: 0, untilWallUs });
+  }
+
+  /** Returns false for a batch that later batches or decisions have made pointless. */
+  private hasEffect({ admissions, record, peerings, revocations, fromWallUs }: BatchTerms): boolean {
+    const { grants, authority, record: current } = this.board;
+    const relations = relationsOf(this.board);
+    const offers = relations.flatMap(({ ownOffers }) => ownOffers.map(({ terms }) => terms));
+    const ended = relations.flatMap((one) => [...one.ownRevocations, ...one.partner.revocations]);
+    const isEnded = (hash: string): boolean => ended.some(({ peering }) => peering === hash);
+    const isSuperseded = (terms: PeeringTerms): boolean =>
+      offers.some((one) => one.version >= terms.version && partiesOf(one) === partiesOf(terms));
+    const isNew = ({ subject }: Admission): boolean => {
+      const held = grants.get(subject)?.certificate.fromWallUs ?? -1;
+      return !isRemoved(authority, subject) && held < fromWallUs && (admissions.length > 1 || held < 0 || grants.size === 1);
+    };
+    if (admissions.length > 0) return admissions.some(isNew);
+    return (
+      peerings.some((one) => !isSuperseded(one) && !isEnded(peeringHash(this.board.ids, one))) ||
+      revocations.some((hash) => !isEnded(hash)) ||
+      (record !== null && (current === null || compareVersions(record.version, current.version) > 0))
+    );
+  }
+
+  private get duePeerings(): Relation[] {
+    return relationsOf(this.board).filter(
+      ({ peering, revocation, open }) => peering !== null && revocation === null && open === null && isDue(peering),
+    );
+  }
+
+  private draftRenewal(): BatchTerms {
+    const names = nodeNamesOf(this.board);
+    return this.draft({
+      admissions: this.board.members
+        .map(({ grant: { subject, trust, runBy } }) => ({ subject, name: names.get(subject)!, trust, runBy }))
+        .slice(0, MAX_ADMITTED),
+      record: this.recordWith([]),
+      peerings: this.duePeerings.map((relation) => {
+        const { peering } = relation;
+        return dated(peering!, relation, peering!.untilWallUs - peering!.fromWallUs - WALL_SKEW_BOUND_US);
+      }),
+    });
+  }
+
+  private get isRecordStale(): boolean {
+    const { record } = this.board;
+    const keysOf = ({ bridges }: ClusterTerms): string =>
+      bridges
+        .map(({ peer, region, address }) => `${peer} ${region} ${address}`)
+        .sort()
+        .join();
+    return record !== null && keysOf(record) !== keysOf(this.recordWith([]));
+  }
+
+  /** Drafts the cluster record with the current bridges, and those among the given applicants. */
+  private recordWith(applicants: readonly Card[]): ClusterTerms {
+    const bridges = [...memberCardsOf(this.board), ...applicants].filter(isBridge);
+    const version = Math.max(Date.now(), (this.board.record?.version.version ?? 0) + 1);
+    return {
+      genesis: this.founding,
+      region: this.founding.region,
+      bridges: bridges.map(({ node, region, address }) => ({ peer: node, region, address })),
+      exports: ['*'],
+      version: { epoch: 1, version },
+    };
+  }
+
+  private draft(parts: Partial<BatchTerms>): BatchTerms {
+    const { genesis, authority, complete } = this.board;
+    // The start is backdated by the clock skew, but stays within the current term and after every earlier batch.
+    const fromWallUs = Math.max(
+      wallUs() - WALL_SKEW_BOUND_US,
+      presentSinceWallUs(authority),
+      (complete.at(-1)?.terms.fromWallUs ?? 0) + 1,
+    );
+    const untilWallUs = Math.min(wallUs(), fromWallUs + WALL_SKEW_BOUND_US) + this.admissionUs;
+    return { genesis, fromWallUs, untilWallUs, admissions: [], record: null, peerings: [], revocations: [], ...parts };
+  }
+}
+
+function isBridge(card: Card): boolean {
+  return card.roles.includes('bridge') && hasAddress(card);
+}
+
+function partiesOf({ left, right }: PeeringTerms): string {
+  return [left.genesis, right.genesis].sort().join();
+}
+
+function dated(
+  { left, right, maxInFlight, price }: Omit<PeeringTerms, 'version' | 'fromWallUs' | 'untilWallUs'>,
+  { ownOffers, partner }: Relation,
+  forUs: number,
+): PeeringTerms {
+  const nowUs = wallUs();
+  const versions = [...ownOffers, ...partner.offers].map(({ terms }) => terms.version + 1);
+  const version = Math.max(nowUs / 1_000, ...versions);
+  return { left, right, maxInFlight, price, version, fromWallUs: nowUs - WALL_SKEW_BOUND_US, untilWallUs: nowUs + forUs };
+}

@@ -1,0 +1,150 @@
+/** What a node does for the callers of its cluster routes. Each operation takes and returns JSON, and throws ClusterError. */
+import { list } from '../../core/kernel/shape.ts';
+import { certificateShape } from '../../core/schema/admission-documents.ts';
+import { genesisHash, isRemoved } from '../../core/trust/genesis.ts';
+import { LiveIds } from '../base/identity.ts';
+import { fieldsOf, fromJson } from '../base/json-shape.ts';
+import { documentsToJson, readDocuments } from '../host/documents.ts';
+import { describeDecisions } from '../http/decisions-http.ts';
+import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
+import type { ClusterService } from './service.ts';
+import {
+  batchShape,
+  boardShape,
+  cardShape,
+  ClusterError,
+  jsonOf,
+  MAX_BATCHES,
+  reportShape,
+} from './shapes.ts';
+import { hasAddress, memberCardsOf } from './supply.ts';
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** For an operator or the node's owner: returns the board, with the decision log that is needed to verify it. */
+export function view({ live, board }: ClusterService): object {
+  const { format, node, wallMs, genesis, names, documents } = describeDecisions(live);
+  return {
+    format: 1,
+    decisions: { format, node, wallMs, genesis, names, documents },
+    admissionUs: live.driver.node.config.parameters.admissionUs,
+    board: board.toJson(),
+  };
+}
+
+/** For an operator or the node's owner: stores signed batches, and returns the new view. */
+export function submit(service: ClusterService, body: Fields): object {
+  const batches = fromJson(list(batchShape, MAX_BATCHES), body['batches'], service.live.ids, 'batches');
+  const faults = batches.flatMap((batch) => service.board.mergeBatch(batch) ?? []);
+  service.store();
+  return { ...view(service), faults };
+}
+
+/** For an operator or the node's owner: issues an invitation with this node as the sponsor. */
+export function invite(service: ClusterService, body: Fields): object {
+  const { live, board } = service;
+  const purpose = body['purpose'] === 'peer' ? 'peer' : 'join';
+  const { address } = live.driver.node.given;
+  checkMember(service);
+  if (purpose === 'peer') service.partners.checkBridge();
+  if (!hasAddress({ address }))
+    throw new ClusterError(`${live.config.name} has no address; invite from a node that others can reach`);
+  const { secret, issued } = issue(service.invitations, purpose);
+  service.invitations = issued;
+  service.store();
+  return { line: formatInvitation({ purpose, address, sponsor: live.identity.id, genesis: board.genesis, secret }) };
+}
+
+/** For an operator or the node's owner: makes this bridge exchange reports with the bridge in an invitation. */
+export async function introduce(service: ClusterService, body: Fields): Promise<object> {
+  const { genesis, sponsor, address, secret } = parseInvitation(String(body['line']), 'peer');
+  checkMember(service);
+  if (genesis === service.board.genesis)
+    throw new ClusterError("this is your own cluster's invitation; give it to the other cluster's operator");
+  await service.partners.exchange(genesis, { id: sponsor, address }, secret);
+  service.store();
+  await service.sync.withAllMembers();
+  return view(service);
+}
+
+/** For a node with an invitation: stores its application, and returns the cluster's founding documents. */
+export function apply(service: ClusterService, body: Fields, id: string): object {
+  const { live, board } = service;
+  const { ids } = live;
+  const invitation = findUsable(service.invitations, 'join', body['secret'], id);
+  checkMember(service);
+  const founding = readDocuments(live.folder, ids)!;
+  const documents = documentsToJson(
+    { ...founding, certificate: null, attestations: [], seeds: [], record: null, peerings: [] },
+    ids,
+  );
+  if (fieldsOf(body['card'], 'card')['node'] !== id) throw new ClusterError('the card is of another node');
+  const card = fromJson(cardShape, body['card'], ids.forStrangers, 'card');
+  if (isRemoved(board.authority, card.node))
+    throw new ClusterError('the operators have removed this node; create a new one with `watershed node init`');
+  if (memberCardsOf(board).some(({ node, name }) => name === card.name && node !== card.node))
+    throw new ClusterError(`the cluster already has a node named ${card.name}; change the name in node.yaml`);
+  if (!board.mergeCard(card))
+    throw new ClusterError("the application is invalid or the board is full; check this machine's clock");
+  invitation.usedBy = id;
+  service.store();
+  service.log.info({ applicant: card.name, id }, 'a node has applied; the operators can sign its admission');
+  return { documents, isAdmitted: board.grants.has(card.node), needed: board.authority.threshold };
+}
+
+/** For a node outside the cluster: returns its certificate and the board once the operators have signed, and nothing before. */
+export function admission({ live, board }: ClusterService, _body: Fields, id: string): object {
+  const peer = live.ids.find(id);
+  const grant = board.members.find((one) => one.grant.subject === peer)?.grant;
+  if (grant !== undefined && grant.certificate.untilWallUs > Date.now() * 1_000)
+    return { certificate: jsonOf(certificateShape, grant.certificate, live.ids), board: board.toJson() };
+  if (grant !== undefined || board.applications.some(({ node }) => node === peer)) return {};
+  throw new ClusterError(
+    'this node has no admission or open application; ask for an invitation and run `watershed node join`',
+  );
+}
+
+/** For a member: merges its board, or returns this node's board if the digests differ. */
+export function sync(service: ClusterService, body: Fields): object {
+  const { board, live } = service;
+  if (body['board'] === undefined) {
+    const { digest } = board;
+    return body['digest'] === digest ? { digest } : { digest, board: board.toJson() };
+  }
+  board.merge(fromJson(boardShape, body['board'], live.ids, 'board'));
+  return {};
+}
+
+/** For a bridge of a partner, or of a cluster with an invitation: merges its report and returns this cluster's. */
+export function report(service: ClusterService, body: Fields, id: string): object {
+  const { board, live, partners } = service;
+  const { ids } = live;
+  const invitation =
+    body['secret'] === undefined ? null : findUsable(service.invitations, 'peer', body['secret'], id);
+  checkMember(service);
+  partners.checkBridge();
+  if (fieldsOf(body['report'], 'report')['bridge'] !== id)
+    throw new ClusterError('the report is of another node');
+  // A stranger's report must not fill the node's table of ids, so the cluster is identified with a table of its own.
+  const scratch = new LiveIds([]);
+  const genesis = genesisHash(scratch, fromJson(reportShape, body['report'], scratch, 'report').record.genesis);
+  const isKnown = board.partners.has(genesis);
+  if (!isKnown && (invitation === null || invitation.usedBy !== ''))
+    throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');
+  board.mergeReport(fromJson(reportShape, body['report'], ids.forStrangers, 'report'));
+  const { bridges } = board.partners.get(genesis)!.report.record;
+  if (!bridges.some(({ peer }) => ids.idOf(peer) === id))
+    throw new ClusterError("this node is not a bridge in its cluster's latest record");
+  if (invitation !== null) {
+    invitation.usedBy = id;
+    service.store();
+  }
+  return { report: partners.reportFor(genesis) };
+}
+
+function checkMember({ isMember, isRunning, live }: ClusterService): void {
+  if (!isMember || !isRunning)
+    throw new ClusterError(
+      `${live.config.name} is not a member of its cluster yet; \`watershed node status\` on its machine says why`,
+    );
+}

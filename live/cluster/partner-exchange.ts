@@ -1,0 +1,106 @@
+/** A bridge's exchange of reports with the bridges of other clusters. */
+import { memoryOf } from '../../core/models/registry.ts';
+import { doesExport, sideOf } from '../../core/peering/peering.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import { signHash } from '../base/identity.ts';
+import { fromJson } from '../base/json-shape.ts';
+import { describeDecisions } from '../http/decisions-http.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import type { Board } from './board.ts';
+import { callPeer, type Contact } from './peer-calls.ts';
+import { isPeered, relationsOf } from './relations.ts';
+import {
+  ClusterError,
+  hashOf,
+  jsonOf,
+  reportShape,
+  reportTermsShape,
+  wallUs,
+  type Report,
+  type ReportTerms,
+} from './shapes.ts';
+import { memberCardsOf, nodeNamesOf } from './supply.ts';
+
+export class PartnerExchange {
+  private readonly live: LiveNode;
+  private readonly board: Board;
+  /** The latest report for each partner. It is signed again only when its contents change. */
+  private readonly issued = new Map<string, { readonly contents: string; readonly report: Report }>();
+
+  constructor(live: LiveNode, board: Board) {
+    this.live = live;
+    this.board = board;
+  }
+
+  /** True if the cluster's signed record lists this node. */
+  get isBridge(): boolean {
+    return this.board.record?.bridges.some(({ peer }) => peer === this.live.driver.node.self) === true;
+  }
+
+  /** Throws ClusterError unless this node is a bridge. */
+  checkBridge(): void {
+    if (!this.isBridge)
+      throw new ClusterError(
+        `${this.live.config.name} is not a bridge in the cluster's record; use a node with the bridge role, after \`watershed cluster sign\` has added it`,
+      );
+  }
+
+  /** Sends this cluster's report to a bridge of another, and merges the report in its answer. */
+  async exchange(genesis: string, contact: Contact, secret?: string): Promise<void> {
+    const { ids, identity } = this.live;
+    const answer = await callPeer(identity, contact, 'report', { report: this.reportFor(genesis), secret });
+    const report = fromJson(reportShape, answer['report'], ids.forStrangers, 'report');
+    if (genesisHash(ids, report.record.genesis) !== genesis)
+      throw new ClusterError(`${contact.address} belongs to another cluster than expected`);
+    this.board.mergeReport(report);
+  }
+
+  /** Returns the signed report as JSON. */
+  reportFor(genesis: string): unknown {
+    this.checkBridge();
+    const { ids, identity } = this.live;
+    const undated = this.termsFor(genesis);
+    const contents = hashOf('report', reportTermsShape, undated, ids);
+    let last = this.issued.get(genesis);
+    if (last?.contents !== contents) {
+      const terms = { ...undated, issuedWallUs: Math.max(wallUs(), (last?.report.issuedWallUs ?? 0) + 1) };
+      const signature = signHash(identity, hashOf('report', reportTermsShape, terms, ids));
+      this.issued.set(genesis, (last = { contents, report: { ...terms, signature } }));
+    }
+    return jsonOf(reportShape, last.report, ids);
+  }
+
+  private termsFor(genesis: string): ReportTerms {
+    const { board } = this;
+    const { node } = this.live.driver;
+    const relation = relationsOf(board).find((one) => one.genesis === genesis);
+    const side =
+      relation !== undefined && isPeered(relation) ? sideOf(relation.peering!, board.genesis) : null;
+    const names = nodeNamesOf(board);
+    const visible = memberCardsOf(board).filter(({ roles }) =>
+      roles.some((role) => role === 'bridge' || role === 'compute'),
+    );
+    return {
+      to: genesis,
+      bridge: node.self,
+      record: board.record!,
+      decisions: this.decisions(),
+      offers: relation?.ownOffers ?? [],
+      revocations: relation?.ownRevocations ?? [],
+      models: (node.bridge?.sessions.ownModels ?? [])
+        .filter((name) => side !== null && doesExport(side, name))
+        .map((name) => ({ name, requiredMemoryBytes: memoryOf(node, name) ?? 0 })),
+      names: side === null ? [] : visible.map((card) => ({ node: card.node, name: names.get(card.node)! })),
+      issuedWallUs: 0,
+    };
+  }
+
+  /** A partner sees the decisions only once it needs them to follow a change of operators or the removal of a node. */
+  private decisions(): string {
+    const { config, given } = this.live.driver.node;
+    if (config.genesis === given.genesis) return '';
+    const { format, genesis, documents } = describeDecisions(this.live);
+    const decided = documents.filter((one) => 'charter' in (one as object) || 'decision' in (one as object));
+    return JSON.stringify({ format, genesis, names: {}, documents: decided });
+  }
+}

@@ -1,0 +1,52 @@
+/** JSON requests to another node's peer port, pinned to that node's key. */
+import type { Identity } from '../base/identity.ts';
+import { fieldsOf, parseJson } from '../base/json-shape.ts';
+import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
+import { ClusterError, MAX_BOARD_BYTES } from './shapes.ts';
+
+const CALL_MS = 15_000;
+
+export interface Contact {
+  readonly id: string;
+  readonly address: string;
+}
+
+/** Throws ClusterError if the node is unreachable, is another node, or refuses. */
+export async function callPeer(
+  identity: Identity,
+  { id, address }: Contact,
+  route: 'apply' | 'admission' | 'sync' | 'report',
+  body: object,
+): Promise<Record<string, unknown>> {
+  let fields: Record<string, unknown>;
+  try {
+    const response = await peerRequest(identity, id, new URL(`/v1/cluster/${route}`, address), {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+      signal: AbortSignal.timeout(CALL_MS),
+    });
+    const pieces: Buffer[] = [];
+    let length = 0;
+    for await (const piece of response as AsyncIterable<Buffer>) {
+      if ((length += piece.length) > MAX_BOARD_BYTES) throw new Error('its answer is too large');
+      pieces.push(piece);
+    }
+    fields = fieldsOf(parseJson(Buffer.concat(pieces), 'its answer'), 'its answer');
+    if (response.statusCode === 200) return fields;
+  } catch (error) {
+    if (error instanceof WrongPeer)
+      throw new ClusterError(`the node at ${address} has another key than expected; nothing was sent to it`);
+    const { message, code } = error as NodeJS.ErrnoException;
+    throw new ClusterError(
+      `cannot reach ${address} (${message || code}); check that the node is running and that its port is open`,
+    );
+  }
+  throw new ClusterError(`${address} refuses: ${detailOf(fields)}`);
+}
+
+/** Returns the text of an error response. */
+export function detailOf({ error, detail }: Record<string, unknown>): string {
+  const text = detail ?? (error as { detail?: unknown } | null | undefined)?.detail;
+  return typeof text === 'string' ? text.slice(0, 500) : 'no reason was given';
+}

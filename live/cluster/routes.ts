@@ -1,0 +1,91 @@
+/** Mounts the cluster operations on the node's HTTP listeners and on its admin socket. */
+import type { Express, Request, RequestHandler } from 'express';
+import { JsonError, fieldsOf } from '../base/json-shape.ts';
+import { runtimeOf, type AdminHost } from '../host/admin-host.ts';
+import { AdminError } from '../host/admin-socket.ts';
+import { sendError } from '../http/http-replies.ts';
+import { jsonReader } from '../http/json-body.ts';
+import { peerIdOf } from '../net/peer-tls.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import * as operations from './operations.ts';
+import { clusterOf, type ClusterService } from './service.ts';
+import { ClusterError, MAX_BOARD_BYTES } from './shapes.ts';
+
+type Operation = (service: ClusterService, body: operations.Fields, id: string) => object | Promise<object>;
+
+const readLarge = jsonReader(`${MAX_BOARD_BYTES}b`);
+const readReport = jsonReader('1mb');
+const readSmall = jsonReader('32kb');
+
+/** The route policy decides who reaches each route. The last three are open to any node key, and check it themselves. */
+export function routeCluster(app: Express, live: LiveNode): void {
+  // Without TLS the listener is anonymous, and the node has no board.
+  if (live.config.tls !== true) return;
+  const handle =
+    (operation: Operation, isForNodes = false): RequestHandler =>
+    async (request, response) => {
+      const id = peerIdOf(request.socket);
+      if (isForNodes && id === null)
+        return sendError(response, 403, 'NOT_ADMITTED', 'this route is only for nodes, on the peer port');
+      try {
+        response.json(await operation(serviceOf(live), bodyOf(request), id ?? ''));
+      } catch (error) {
+        if (error instanceof JsonError) sendError(response, 400, 'BAD_REQUEST', error.message);
+        else if (error instanceof ClusterError)
+          sendError(response, isForNodes ? 403 : 409, 'NOT_ADMITTED', error.message);
+        else throw error;
+      }
+    };
+  app.get('/v1/cluster', handle(operations.view));
+  app.post('/v1/cluster', readLarge, handle(operations.submit));
+  app.post('/v1/cluster/invitations', readSmall, handle(operations.invite));
+  app.post('/v1/cluster/partners', readSmall, handle(operations.introduce));
+  app.post('/v1/cluster/sync', readLarge, handle(operations.sync, true));
+  app.post('/v1/cluster/apply', readSmall, handle(operations.apply, true));
+  app.post('/v1/cluster/admission', readSmall, handle(operations.admission, true));
+  app.post('/v1/cluster/report', readReport, handle(operations.report, true));
+}
+
+export function routeClusterAdmin(app: Express, host: AdminHost): void {
+  const handle =
+    (operation: Operation): RequestHandler =>
+    async (request, response) => {
+      try {
+        response.json(await operation(serviceOf(runtimeOf(host).live), bodyOf(request), ''));
+      } catch (error) {
+        const isExpected = error instanceof ClusterError || error instanceof JsonError;
+        throw isExpected ? new AdminError(error.message) : error;
+      }
+    };
+  app.get('/v1/cluster', handle(operations.view));
+  app.post('/v1/cluster', handle(operations.submit));
+  app.post('/v1/cluster/invitations', handle(operations.invite));
+  app.post('/v1/cluster/partners', handle(operations.introduce));
+  app.get(
+    '/v1/cluster/membership',
+    handle(({ isMember, joinFault }) => ({ isMember, joinFault })),
+  );
+  app.post(
+    '/v1/cluster/leave',
+    handle((service) => service.leave()),
+  );
+  app.post(
+    '/v1/cluster/rejoin',
+    handle((service) => {
+      service.rejoin();
+      return {};
+    }),
+  );
+}
+
+function serviceOf(live: LiveNode): ClusterService {
+  const service = clusterOf(live);
+  if (service === null)
+    throw new ClusterError('this command is for nodes of a cluster made by `watershed cluster found`');
+  if (!service.isRunning) throw new ClusterError('the node is starting; retry in a few seconds');
+  return service;
+}
+
+function bodyOf(request: Request): operations.Fields {
+  return fieldsOf(request.body ?? {}, 'the body');
+}

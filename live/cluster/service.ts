@@ -1,0 +1,223 @@
+/**
+ * Keeps a running node's board, and applies it. The service stores every change, supplies the resulting documents to
+ * the core, and makes the node join once it is admitted. sync.ts does the talking to other nodes.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Logger } from 'pino';
+import { DOCUMENTS, type SuppliedDocuments } from '../../core/documents/documents.ts';
+import type { Join, Left } from '../../core/membership/affiliation-bodies.ts';
+import { certificateOf, isDeparting } from '../../core/membership/affiliation.ts';
+import { isStarted } from '../../core/membership/members.ts';
+import type { Certificate } from '../../core/schema/admission-documents.ts';
+import { JOIN, JOINED, LEAVE, LEFT, type Refused } from '../../core/schema/kinds.ts';
+import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
+import { readDocuments, writeDocuments } from '../host/documents.ts';
+import type { LiveConsole } from '../node/console.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { Board, signCard } from './board.ts';
+import { expiriesOn, type DocumentExpiry } from './expiries.ts';
+import type { Issued } from './invitations.ts';
+import { PartnerExchange } from './partner-exchange.ts';
+import { ClusterError, wallUs, type CardTerms } from './shapes.ts';
+import { readState, writeState, type ClusterState } from './state-file.ts';
+import { displayNamesOf, suppliedDocumentsOf } from './supply.ts';
+import { Sync } from './sync.ts';
+
+const TICK_MS = 500;
+/** The documents are supplied again this often, which repeats an announcement that an index node may have missed. */
+const RESUPPLY_MS = 600_000;
+/** The core refuses a JOIN after three rounds through its contacts, and ends a departure after its own time limits. */
+const JOIN_MS = 300_000;
+const JOIN_RETRY_MS = 5_000;
+export const LEAVE_MS = 3_600_000;
+
+const services = new WeakMap<LiveNode, ClusterService>();
+
+/** Returns null for a node that was not made by `cluster found` or `node join`. */
+export function clusterOf(live: LiveNode): ClusterService | null {
+  return services.get(live) ?? null;
+}
+
+/** Returns the expiry dates of the cluster's admissions, attestations and peerings. */
+export function listExpiries(live: LiveNode): DocumentExpiry[] {
+  const service = clusterOf(live);
+  return service === null ? [] : expiriesOn(service.board);
+}
+
+export class ClusterService {
+  readonly live: LiveNode;
+  readonly log: Logger;
+  readonly board: Board;
+  readonly partners: PartnerExchange;
+  readonly sync: Sync;
+  invitations: Issued[];
+  hasLeft: boolean;
+  /** Why the latest attempt to join failed, or null. */
+  joinFault: string | null = null;
+  private readonly console: LiveConsole;
+  private timer: NodeJS.Timeout | undefined;
+  private storedRevision: number;
+  /** Describes the inputs of the latest `apply`. */
+  private applied = '';
+  private supplied: SuppliedDocuments | null = null;
+  private joinAtMs = 0;
+  private isLeaving = false;
+  private lastFault = '';
+
+  /** Returns null if the node's folder has no board. Throws JsonError if the file is damaged. */
+  static open(live: LiveNode, console: LiveConsole, log: Logger): ClusterService | null {
+    const state = readState(live.folder, live.ids);
+    return state === null ? null : new ClusterService(live, console, log, state);
+  }
+
+  private constructor(live: LiveNode, console: LiveConsole, log: Logger, state: ClusterState) {
+    this.live = live;
+    this.console = console;
+    this.log = log;
+    this.board = new Board(live.ids, () => live.driver.node.config.genesis).adopt(state.board);
+    this.storedRevision = this.board.revision;
+    this.invitations = state.invitations;
+    this.hasLeft = state.hasLeft;
+    this.partners = new PartnerExchange(live, this.board);
+    this.sync = new Sync(this);
+    services.set(live, this);
+  }
+
+  /** Call this once the core has booted. Before that, the node has not read which operators are in office. */
+  start(): void {
+    this.timer = setInterval(() => this.tick(), TICK_MS).unref();
+    this.tick();
+  }
+
+  close(): void {
+    clearInterval(this.timer);
+    this.timer = undefined;
+  }
+
+  get isRunning(): boolean {
+    return this.timer !== undefined;
+  }
+
+  get isMember(): boolean {
+    return isStarted(this.live.driver.node);
+  }
+
+  /** Writes the board and the invitations to disk. A request that changes them is answered only after this. */
+  store(): void {
+    const { board, invitations, hasLeft, live } = this;
+    writeState(live.folder, { board: board.contents, invitations, hasLeft }, live.ids);
+    this.storedRevision = board.revision;
+  }
+
+  /** Tells the other members, so that the node is not renewed again, and then hands over its work and its pods. */
+  async leave(): Promise<Left> {
+    this.hasLeft = this.isLeaving = true;
+    try {
+      this.updateCard();
+      this.store();
+      await this.sync.withAllMembers();
+      const reply = await this.console.order(LEAVE, {}, LEAVE_MS);
+      if (reply?.kind === LEFT) return reply.body as Left;
+      throw new ClusterError(`the node has not left: ${reasonOf(reply)}`);
+    } finally {
+      this.isLeaving = false;
+    }
+  }
+
+  rejoin(): void {
+    this.hasLeft = false;
+    this.joinFault = null;
+    this.joinAtMs = 0;
+    this.store();
+  }
+
+  /** Joins with a certificate. The core verifies it, and fetches the decision log if it does not know the signers. */
+  join(certificate: Certificate): void {
+    if (performance.now() < this.joinAtMs || certificate.untilWallUs <= wallUs()) return;
+    this.joinAtMs = Infinity;
+    const order: Join = { application: null, certificate, seeds: [] };
+    void this.console.order(JOIN, order, JOIN_MS).then((reply) => {
+      this.joinAtMs = performance.now() + JOIN_RETRY_MS;
+      const fault = reply?.kind === JOINED ? null : reasonOf(reply);
+      if (fault === null) this.log.info({ cluster: this.board.authority.cluster }, 'joined the cluster');
+      else if (fault !== this.joinFault)
+        this.log.warn({ reason: fault }, 'the node is admitted but cannot join; retrying');
+      this.joinFault = fault;
+    });
+  }
+
+  private tick(): void {
+    try {
+      const { node } = this.live.driver;
+      const { genesis } = node.config;
+      const inputs = [
+        ...[this.board.revision, this.isMember, this.hasLeft, presentSinceWallUs(genesis)],
+        [...this.board.cards.keys()].filter((one) => isRemoved(genesis, one)),
+        Math.floor(performance.now() / RESUPPLY_MS),
+      ].join(' ');
+      if (inputs !== this.applied) this.apply();
+      this.applied = inputs;
+      this.followWish();
+      this.sync.tick();
+      this.lastFault = '';
+    } catch (error) {
+      const reason = (error as Error).message;
+      if (reason !== this.lastFault) this.log.error({ reason }, 'cannot apply the signed documents; retrying');
+      this.lastFault = reason;
+    }
+  }
+
+  /** Makes the node join or leave, as its owner has last asked. */
+  private followWish(): void {
+    const { node } = this.live.driver;
+    const isIn = this.isMember && !isDeparting(node);
+    const certificate = this.supplied?.certificate ?? null;
+    if (!this.hasLeft && !isIn && certificate !== null) this.join(certificate);
+    if (this.hasLeft && isIn && !this.isLeaving)
+      this.leave().catch((error: Error) => this.log.error({ reason: error.message }, 'cannot leave'));
+  }
+
+  private apply(): void {
+    const { live, board } = this;
+    const { node } = live.driver;
+    board.prune();
+    this.updateCard();
+    const supplied = (this.supplied = suppliedDocumentsOf(board, node.given));
+    // A node that has never been a member must join through a sponsor, which checks its address.
+    const certificate = certificateOf(node) === null ? null : supplied.certificate;
+    this.console.ask(DOCUMENTS, { ...supplied, certificate }, () => true);
+    for (const [peer, name] of displayNamesOf(board)) live.names.set(live.ids.idOf(peer), name);
+    // Writing comes last, so that a node with a full disk still takes its renewal.
+    if (board.revision !== this.storedRevision) this.store();
+    if (certificate !== null) this.storeDocuments(supplied);
+  }
+
+  private storeDocuments({ certificate, overrides, partners }: SuppliedDocuments): void {
+    const { folder, ids } = this.live;
+    const stored = readDocuments(folder, ids);
+    if (stored === null) return;
+    const { attestations, record, seeds } = overrides;
+    const peerings = partners.map(({ peering, revocation }) => ({ peering, revocation }));
+    const documents = { ...stored, certificate, attestations, record, seeds, peerings };
+    if (!isDeepStrictEqual(documents, stored)) writeDocuments(folder, documents, ids);
+  }
+
+  /** Signs a new card if node.yaml has changed, or if the node leaves or returns. */
+  private updateCard(): void {
+    const { board, hasLeft, live } = this;
+    const { manifest, address, models, installedModels } = live.driver.node.given;
+    const held = board.cards.get(manifest.id);
+    const terms: CardTerms = {
+      ...{ genesis: board.genesis, node: manifest.id, name: live.config.name, roles: manifest.types },
+      ...{ region: manifest.region, address, hasLeft, issuedWallUs: held?.issuedWallUs ?? 0 },
+      models: models.filter(({ name }) => installedModels.includes(name)),
+    };
+    if (isDeepStrictEqual({ ...terms, signature: held?.signature }, held)) return;
+    const issuedWallUs = Math.max(wallUs(), terms.issuedWallUs + 1);
+    board.mergeCard(signCard({ ...terms, issuedWallUs }, live.identity, live.ids));
+  }
+}
+
+function reasonOf(reply: { readonly body: unknown } | null): string {
+  return reply === null ? 'it timed out' : (reply.body as Refused).detail;
+}

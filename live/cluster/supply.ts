@@ -1,0 +1,76 @@
+/** Derives from the board what a node needs: its documents, its seeds, and the names and models of the other nodes. */
+import { MAX_KNOWN_MODELS, type SuppliedDocuments } from '../../core/documents/documents.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import type { Seed } from '../../core/schema/admission-documents.ts';
+import type { NodeConfig } from '../../core/schema/config.ts';
+import type { Board } from './board.ts';
+import { isPeered, relationsOf } from './relations.ts';
+import type { Card } from './shapes.ts';
+
+const SEEDS = 3;
+
+export function hasAddress({ address }: Pick<Card, 'address'>): boolean {
+  return address.startsWith('https://');
+}
+
+/** The cards of the admitted nodes that have not left. */
+export function memberCardsOf(board: Board): Card[] {
+  return board.members.flatMap(({ card }) => card ?? []);
+}
+
+/** `given` is the node's configuration at boot. Its seeds apply until the node is admitted. */
+export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDocuments {
+  const self = given.manifest.id;
+  const grant = board.grants.get(self);
+  const cards = memberCardsOf(board);
+  const relations = relationsOf(board);
+  const seeds: Seed[] = cards
+    .filter((card) => card.node !== self && hasAddress(card))
+    .slice(0, SEEDS)
+    .map(({ node, address }) => ({ peer: node, address }));
+  // The node's own entries come first and win, because it reserves memory by them.
+  const models = new Map(given.models.map((model) => [model.name, model]));
+  const offered = [...cards, ...relations.filter(isPeered).map(({ partner }) => partner.report)];
+  for (const model of offered.flatMap((one) => one.models))
+    if (!models.has(model.name)) models.set(model.name, model);
+  return {
+    admitted: board.members.map(({ grant: { subject, certificate } }) => ({
+      subject,
+      untilWallUs: certificate.untilWallUs,
+    })),
+    overrides: {
+      attestations: grant?.attestations ?? [],
+      record: board.record,
+      seeds: grant === undefined ? [...given.seeds] : seeds,
+      models: [...models.values()].slice(0, MAX_KNOWN_MODELS),
+    },
+    certificate: grant?.certificate ?? null,
+    partners: relations.flatMap(({ record, peering, revocation }) =>
+      peering === null ? [] : [{ record, peering, revocation }],
+    ),
+  };
+}
+
+/** Returns each node's own name. A name that an earlier member has is followed by the start of the node's id. */
+export function nodeNamesOf(board: Board): Map<Peer, string> {
+  const names = new Map<Peer, string>();
+  const taken = new Set<string>();
+  for (const { subject, name: admittedAs } of board.grants.values()) {
+    const card = board.cards.get(subject);
+    const name = card?.name ?? admittedAs;
+    const isPlain = !taken.has(name) && card?.hasLeft !== true;
+    names.set(subject, isPlain ? name : `${name}-${board.ids.idOf(subject).slice(0, 8)}`);
+    if (isPlain) taken.add(name);
+  }
+  return names;
+}
+
+/** Returns names of the form `cluster/node`, for this cluster and its peers. A partner cannot rename this cluster's nodes. */
+export function displayNamesOf(board: Board): Map<Peer, string> {
+  const names = new Map<Peer, string>();
+  for (const { name: cluster, partner } of relationsOf(board).filter(isPeered))
+    for (const { node, name } of partner.report.names)
+      if (!board.cards.has(node)) names.set(node, `${cluster}/${name}`);
+  for (const [node, name] of nodeNamesOf(board)) names.set(node, `${board.authority.cluster}/${name}`);
+  return names;
+}
