@@ -1,0 +1,119 @@
+/** How a command reaches a cluster's board: through a gateway, or through a node's folder on this machine. */
+import { list } from '../../core/kernel/shape.ts';
+import { genesisShape } from '../../core/schema/admission-documents.ts';
+import { hashBytes, LiveIds, type Identity } from '../../live/base/identity.ts';
+import { fieldsOf, fromJson, JsonError } from '../../live/base/json-shape.ts';
+import { authorize, MAX_CLOCK_ERROR_MS } from '../../live/base/signed-request.ts';
+import { CallFailed, fetchFrom, readCard } from '../../live/client/caller.ts';
+import { DecisionLog } from '../../live/client/decision-log.ts';
+import { Agenda } from '../../live/cluster/agenda.ts';
+import { Board } from '../../live/cluster/board.ts';
+import { detailOf } from '../../live/cluster/peer-calls.ts';
+import { batchShape, boardShape, jsonOf, MAX_BATCHES, type Batch } from '../../live/cluster/shapes.ts';
+import { readState, writeState } from '../../live/cluster/state-file.ts';
+import { callAdmin, NodeNotRunning } from '../../live/host/admin-socket.ts';
+import { readDocuments } from '../../live/host/documents.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { readKey } from './operator-keys.ts';
+
+const CALL_MS = 45_000;
+
+export interface AccessOptions {
+  readonly gateway?: string;
+  readonly folder?: string;
+  readonly key?: string;
+}
+
+type Fields = Record<string, unknown>;
+/** Calls a route below /v1/cluster. A call without a body is a GET. */
+export type Call = (route: '' | '/invitations' | '/partners', body?: object) => Promise<Fields>;
+
+/** --folder wins, because --gateway may come from the environment. */
+export function accessOf({ gateway, folder, key }: AccessOptions): Call {
+  if (folder !== undefined) return (route, body) => callFolder(folder, route, body);
+  if (gateway === undefined)
+    throw new UsageError("give a gateway of the cluster with --gateway, or a node's folder on this machine");
+  const identity = readKey(key);
+  return (route, body) => callGateway(gateway, identity, `/v1/cluster${route}`, body);
+}
+
+async function callGateway(url: string, key: Identity, path: string, body?: object): Promise<Fields> {
+  const { id } = await readCard(url);
+  const text = body === undefined ? '' : JSON.stringify(body);
+  const method = body === undefined ? 'GET' : 'POST';
+  const untilMs = Date.now() + MAX_CLOCK_ERROR_MS;
+  const terms = { method, target: path, gateway: id, key: '', untilMs, bodyHash: hashBytes(text) };
+  const response = await fetchFrom(url, path, {
+    method,
+    headers: { authorization: authorize(key, terms), 'content-type': 'application/json' },
+    ...(body !== undefined && { body: text }),
+    signal: AbortSignal.timeout(CALL_MS),
+  });
+  const fields = fieldsOf(await response.json().catch(() => ({})), url);
+  if (response.ok) return fields;
+  if (response.status === 403)
+    throw new CallFailed(`${url} refuses: this key is not that of an operator in office; check --key`);
+  throw new CallFailed(`${url} refuses: ${detailOf(fields)}`);
+}
+
+async function callFolder(folder: string, route: string, body?: object): Promise<Fields> {
+  try {
+    return await callAdmin<Fields>(folder, body === undefined ? 'GET' : 'POST', `/v1/cluster${route}`, body, CALL_MS);
+  } catch (error) {
+    const view = error instanceof NodeNotRunning && route === '' ? callFounder(folder, body) : null;
+    if (view === null) throw error;
+    return view;
+  }
+}
+
+/** Serves the board of a first node that has never been a member. Its cluster can have no decisions yet. Returns null for any other node. */
+function callFounder(folder: string, body?: object): Fields | null {
+  const ids = new LiveIds([]);
+  const [documents, state] = [readDocuments(folder, ids), readState(folder, ids)];
+  if (state === null || documents?.certificate !== null || documents.seeds.length > 0) return null;
+  const { genesis, parameters } = documents;
+  const board = new Board(ids, () => genesis).adopt(state.board);
+  const { batches = [] } = (body ?? {}) as Fields;
+  const faults = fromJson(batchesShape, batches, ids, 'batches').flatMap((one) => board.mergeBatch(one) ?? []);
+  if (body !== undefined) writeState(folder, { ...state, board: board.contents }, ids);
+  const log = { genesis: jsonOf(genesisShape, genesis, ids), names: {}, documents: [] };
+  const decisions = { format: 1, node: folder, wallMs: Date.now(), ...log };
+  return { format: 1, decisions, admissionUs: parameters.admissionUs, board: board.toJson(), faults };
+}
+
+const batchesShape = list(batchShape, MAX_BATCHES);
+
+/** A board as a node has shown it, verified against the decision log that came with it. */
+export class BoardView {
+  readonly log: DecisionLog;
+  readonly board: Board;
+  readonly agenda: Agenda;
+  private readonly fields: Fields;
+
+  /** Throws JsonError. `what` names the source in errors. */
+  constructor(json: unknown, ids: LiveIds, what: string) {
+    const { format, decisions, admissionUs, board } = fieldsOf(json, what);
+    if (format !== 1 || board === undefined || !Number.isSafeInteger(admissionUs))
+      throw new JsonError(`${what}: expected a file from \`watershed cluster sign --export\``);
+    this.fields = { format, decisions, admissionUs };
+    this.log = new DecisionLog(decisions, ids, what);
+    const { authority, genesis } = this.log;
+    this.board = new Board(ids, () => authority).review(fromJson(boardShape, board, ids, what));
+    this.agenda = new Agenda(this.board, genesis, admissionUs as number);
+  }
+
+  toJson(): object {
+    return { ...this.fields, board: this.board.toJson() };
+  }
+}
+
+/** Sends batches to a node. Returns its new board, and the reasons why it has refused any of them. */
+export async function submitBatches(
+  call: Call,
+  batches: Batch[],
+  ids: LiveIds,
+): Promise<{ view: BoardView; faults: string[] }> {
+  const answer = await call('', { batches: jsonOf(batchesShape, batches, ids) });
+  const faults = Array.isArray(answer['faults']) ? answer['faults'].map(String) : [];
+  return { view: new BoardView(answer, ids, 'the node'), faults };
+}

@@ -1,0 +1,138 @@
+import { InvalidArgumentError, Option } from 'commander';
+import { parseDuration } from '../../sim/scenario/units.ts';
+import { FORCE_HELP, positiveNumber, repeatable, type CliCommand } from '../terminal/command.ts';
+import type { ClusterVerb } from './run.ts';
+
+const TEN_YEARS_US = 3_650 * 24 * 3_600_000_000;
+
+function action(verb: ClusterVerb) {
+  return async (...words: readonly unknown[]): Promise<void> => {
+    const { runClusterVerb } = await import('./run.ts');
+    // Commander passes the command itself as the last argument.
+    process.exitCode = await runClusterVerb(verb, words.slice(0, -1));
+  };
+}
+
+function keyOption(): Option {
+  return new Option('--key <dir>', 'folder of your operator key').env('WATERSHED_KEY');
+}
+
+function withAccess(command: CliCommand): CliCommand {
+  return command
+    .gatewayOptions()
+    .option('--folder <dir>', "a node's folder on this machine, instead of --gateway")
+    .addOption(keyOption());
+}
+
+function withAdmission(command: CliCommand, usual: string): CliCommand {
+  const trust = new Option('--trust <level>', `trust level of the admitted node (default: ${usual})`);
+  return command
+    .addOption(trust.choices(['experimental', 'peer', 'community', 'verified']))
+    .option('--run-by <name>', 'organisation that runs the admitted node');
+}
+
+export function addClusterCommands(program: CliCommand): CliCommand {
+  const cluster = program
+    .add('cluster', 'Found a cluster, admit nodes and peer with others')
+    .examples('cluster key ./my-key', 'cluster found ./paris --name france --key ./my-key');
+
+  cluster
+    .add('key', "Create an operator's key, or show its public part", 'The private key never leaves the folder.')
+    .argument('<dir>', 'folder of the key; created if missing')
+    .examples('cluster key ./my-key')
+    .action(action('key'));
+
+  withAdmission(
+    cluster
+      .add('found', 'Found a cluster on its first node', 'With --key, it also signs the admission of that node.')
+      .argument('<dir>', "the node's folder")
+      .requiredOption('--name <name>', "the cluster's name, which is permanent")
+      .option('--operators <key...>', "every operator's public key or key folder (default: --key alone)")
+      .option('--threshold <n>', 'number of operators who must sign (default: a majority)', positiveNumber)
+      .option('--region <region>', "the cluster's region (default: the node's)")
+      .option('--set <parameter=value>', 'protocol parameter for all nodes (repeatable)', repeatable)
+      .addOption(keyOption()),
+    'verified',
+  )
+    .examples(
+      'cluster found ./paris --name france --key ./my-key',
+      'cluster found ./paris --name france --operators "$ANN" "$BO" "$CY"',
+    )
+    .action(action('found'));
+
+  cluster
+    .add('invite', 'Print a line with which one node can apply', "It is valid for an hour. Only the operators' signatures admit the node.")
+    .argument('[dir]', "a running member's folder on this machine, instead of --gateway")
+    .gatewayOptions()
+    .addOption(keyOption())
+    .examples('cluster invite ./paris', 'cluster invite --gateway https://a.example.org:7443 --key ./my-key')
+    .action(action('invite'));
+
+  withAdmission(
+    withAccess(
+      cluster.add(
+        'sign',
+        'Show and sign admissions, renewals and peerings',
+        'On a terminal it asks about each item. Signatures are collected for up to 30 days.',
+      ),
+    )
+      .argument('[file]', 'exported file to sign offline, or to deliver with --gateway or --folder')
+      .option('--approve <fingerprint>', 'sign this item, or "renewal" or "record" (repeatable)', repeatable)
+      .option('--export <file>', 'write what waits to a file, for signing offline')
+      .option('--force', FORCE_HELP),
+    'peer',
+  )
+    .examples(
+      'cluster sign --gateway https://a.example.org:7443 --key ./my-key',
+      'cluster sign --approve 3f9a-07c2-b1d4-66e0-9a5b --trust community',
+      'cluster sign --approve renewal',
+      'cluster sign founding.json --key ./my-key',
+    )
+    .action(action('sign'));
+
+  withAccess(
+    cluster.add(
+      'peer',
+      'Offer, list or end peerings with other clusters',
+      'A peering is in force once the operators of both clusters have signed it. Without arguments, this lists the peerings.',
+    ),
+  )
+    .argument('[line]', 'the other cluster\'s invitation ("-" reads it from stdin), or its name once it is known')
+    .option('--invite', 'print a line with which another cluster can make an offer')
+    .option('--export <model>', 'model that your cluster serves to the other, or "all" (repeatable)', repeatable)
+    .option('--import <model>', 'model that the other cluster serves to yours, or "all" (repeatable)', repeatable)
+    .option('--price <amount>', 'price per 1,000 tokens, e.g. 0.002EUR (default: free)')
+    .option('--import-price <amount>', "the other cluster's price, if it differs")
+    .option('--max-in-flight <n>', 'limit on open requests each way (default: none)', positiveNumber)
+    .option('--valid-for <time>', 'lifetime of the peering (default: 365d)', lifetime)
+    .option('--end', 'end the peering, or decline an offer')
+    .examples(
+      'cluster peer --invite',
+      'cluster peer "$LINE" --import lifeos/summary-v1 --price 0.002EUR',
+      'cluster peer brazil --end',
+    )
+    .action(action('peer'));
+  return cluster;
+}
+
+export function addMembershipCommands(node: CliCommand): void {
+  node
+    .add('join', 'Apply to a cluster with an invitation', 'The node need not be running. It joins once the operators have signed.')
+    .argument('<dir>', "the node's folder")
+    .argument('<line>', 'the line from `cluster invite`; "-" reads it from stdin')
+    .option('--wait', 'wait until the node is a member')
+    .examples('node join ./lyon "$LINE"')
+    .action(action('join'));
+  node
+    .add('leave', 'Take a running node out of its cluster', 'It first finishes its open requests and hands over its pods.')
+    .argument('<dir>', "the node's folder")
+    .examples('node leave ./lyon')
+    .action(action('leave'));
+}
+
+function lifetime(text: string): number {
+  const us = parseDuration(text);
+  if (us === null || us < 1_000_000 || us > TEN_YEARS_US)
+    throw new InvalidArgumentError('Expected a duration from 1s to 3650d, e.g. 90d.');
+  return us;
+}

@@ -1,0 +1,82 @@
+/** Describes what an operator is about to sign. The text is derived from the signed terms, and covers all of them. */
+import { peeringHash } from '../../core/peering/peering.ts';
+import type { PeeringTerms } from '../../core/schema/border-documents.ts';
+import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { formatAmount } from '../../live/client/amount-text.ts';
+import type { Item } from '../../live/cluster/agenda.ts';
+import type { Board } from '../../live/cluster/board.ts';
+import { relationsOf } from '../../live/cluster/relations.ts';
+import { fingerprintOf, type Admission, type BatchTerms } from '../../live/cluster/shapes.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
+import type { BoardView } from './board-access.ts';
+
+const TITLES: Readonly<Record<Item['kind'], string>> = {
+  admission: 'Admit a node',
+  renewal: 'Renew all documents',
+  record: "Update the cluster's list of bridges",
+  peering: 'Peer with another cluster',
+  ending: 'End a peering',
+  other: 'Unusual batch: read every line',
+};
+
+export function dateOf(wallUs: number): string {
+  const date = new Date(wallUs / 1_000);
+  return `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+export function printItem({ board, log, agenda }: BoardView, { kind, code, terms, signers }: Item): void {
+  const reason = kind === 'renewal' ? agenda.renewalReason : null;
+  const signed = signers.map((one) => log.callOperator(one)).join(', ');
+  const lines = [
+    ...terms.admissions.flatMap((admission) => describeAdmission(board, admission)),
+    ...(terms.admissions.length > 0 ? [`valid until ${dateOf(terms.untilWallUs)}`] : []),
+    ...describeRecord(board, terms),
+    ...terms.peerings.flatMap((peering) => describePeering(peering, board.genesis)),
+    ...new Set(terms.revocations.map((hash) => describeRevocation(board, hash))),
+    `${signers.length} of ${board.authority.threshold} signatures${signed === '' ? '' : ` (${signed})`}`,
+  ];
+  printLine(`${code}  ${TITLES[kind]}${reason === null ? '' : `, because ${reason}`}`);
+  for (const line of lines) printLine(`    ${escapeControls(line)}`);
+}
+
+function describeAdmission(board: Board, { subject, name, trust, runBy }: Admission): string[] {
+  const line = `${name}: trust level ${TRUST_LEVELS[trust]}${runBy === '' ? '' : `, run by ${runBy}`}`;
+  if (board.grants.has(subject)) return [line];
+  const card = board.cards.get(subject);
+  const fingerprint = `fingerprint ${fingerprintOf(board.ids.idOf(subject))}`;
+  if (card === undefined) return [line, `  ${fingerprint}; this node has not applied`];
+  return [line, `  ${fingerprint}`, `  ${card.roles.join(', ')} in ${card.region}; address ${card.address}`];
+}
+
+function describeRecord({ cards, ids }: Board, { record }: BatchTerms): string[] {
+  if (record === null) return [];
+  const bridges = record.bridges.map(
+    ({ peer, region, address }) =>
+      `bridge ${cards.get(peer)?.name ?? fingerprintOf(ids.idOf(peer))} in ${region} at ${address}`,
+  );
+  return bridges.length === 0 ? ['the cluster has no bridge'] : bridges;
+}
+
+export function describePeering(terms: PeeringTerms, own: string): string[] {
+  const { left, right, price, maxInFlight, untilWallUs } = terms;
+  const other = left.genesis === own ? right : left;
+  const sides = [[left, price?.leftMicros], [right, price?.rightMicros]] as const;
+  return [
+    `peering with ${other.cluster}, whose fingerprint is ${fingerprintOf(other.genesis)}`,
+    ...sides.map(([{ cluster, exports }, micros = 0]) => {
+      if (exports.length === 0) return `  ${cluster} exports nothing`;
+      const models = exports.includes('*') ? 'all its models' : exports.join(', ');
+      const cost = micros === 0 ? 'free of charge' : `at ${formatAmount(micros, price!.currency)} per 1,000 tokens`;
+      return `  ${cluster} exports ${models}, ${cost}`;
+    }),
+    `  ${maxInFlight === 0 ? 'no limit on open requests' : `at most ${maxInFlight} open requests each way`}`,
+    `  valid until ${dateOf(untilWallUs)}`,
+  ];
+}
+
+function describeRevocation(board: Board, hash: string): string {
+  const relation = relationsOf(board).find(({ ownOffers, partner }) =>
+    [...ownOffers, ...partner.offers].some(({ terms }) => peeringHash(board.ids, terms) === hash),
+  );
+  return `the peering with ${relation?.name ?? `the hash ${fingerprintOf(hash)}`} ends`;
+}

@@ -1,0 +1,95 @@
+/** `watershed node join` and `watershed node leave`. */
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Left } from '../../core/membership/affiliation-bodies.ts';
+import { LiveIds } from '../../live/base/identity.ts';
+import { applyToCluster } from '../../live/cluster/enrolment.ts';
+import { parseInvitation } from '../../live/cluster/invitations.ts';
+import { fingerprintOf, LEAVE_MS } from '../../live/cluster/shapes.ts';
+import { readState, writeState } from '../../live/cluster/state-file.ts';
+import { AdminError, callAdmin, NodeNotRunning } from '../../live/host/admin-socket.ts';
+import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+
+const POLL_MS = 250;
+/** A node that downloads a model boots later than this. The commands then go on without it. */
+const BOOT_MS = 15_000;
+
+interface Membership {
+  readonly isMember: boolean;
+  readonly joinFault: string | null;
+}
+
+/** Reads an invitation from standard input if the argument is `-`, which keeps its secret out of the process list. */
+export function readLine(line: string): Promise<string> | string {
+  return line === '-' ? text(process.stdin) : line;
+}
+
+export async function join(folder: string, line: string, options: { readonly wait?: boolean }): Promise<number> {
+  const invitation = parseInvitation(await readLine(line), 'join');
+  const { cluster, id, isReturning, isAdmitted } = await applyToCluster(folder, invitation);
+  if (isReturning) await rejoin(folder, { id: invitation.sponsor, address: invitation.address });
+  const isRunning = await waitForBoot(folder);
+  printLine(`Applied to the cluster ${escapeControls(cluster)} (${fingerprintOf(invitation.genesis)}).`);
+  printLine(`This node's fingerprint is ${fingerprintOf(id)}.`);
+  printLine(
+    isAdmitted
+      ? 'The operators have admitted it before. It joins now, or once they have renewed an expired admission.'
+      : 'Give it to the operators, who compare it when they run `watershed cluster sign`. The node joins by itself once they have signed, within 30 days.',
+  );
+  if (!isRunning) printLine(`Start the node with: watershed node start ${folder}`);
+  if (options.wait !== true) return 0;
+  printError('Waiting for the admission. Ctrl-C stops the waiting, and keeps the application.');
+  for (let fault: string | null = null; ; await sleep(4 * POLL_MS)) {
+    const membership = await membershipOf(folder).catch(ignoreAdminError);
+    if (membership?.isMember === true) break;
+    const latest = membership?.joinFault ?? null;
+    if (latest !== null && latest !== fault) printError(`The node is admitted but cannot join: ${latest}`);
+    fault = latest;
+  }
+  printLine(`The node is a member of ${escapeControls(cluster)}.`);
+  return 0;
+}
+
+async function rejoin(folder: string, sponsor: object): Promise<void> {
+  try {
+    await callAdmin(folder, 'POST', '/v1/cluster/rejoin', sponsor);
+  } catch (error) {
+    if (!(error instanceof NodeNotRunning)) throw error;
+    const ids = new LiveIds([]);
+    const board = { cards: [], batches: [], partners: [] };
+    writeState(folder, { board, invitations: [], ...readState(folder, ids), hasLeft: false }, ids);
+  }
+}
+
+export async function leave(folder: string): Promise<number> {
+  await membershipOf(folder);
+  printError('Finishing open requests and handing over pods...');
+  const { stayingCount } = await callAdmin<Left>(folder, 'POST', '/v1/cluster/leave', {}, LEAVE_MS);
+  printLine('The node has left its cluster, and stays outside after a restart. You can stop it.');
+  if (stayingCount === 0) return 0;
+  printError(`warning: no other host took ${counted(stayingCount, 'pod')}; keep ${folder}, which still holds the data`);
+  return 1;
+}
+
+/** Waits until a running node has read its new documents. Returns false if no node is running in the folder. */
+export async function waitForBoot(folder: string): Promise<boolean> {
+  for (const endMs = performance.now() + BOOT_MS; performance.now() < endMs; await sleep(POLL_MS)) {
+    try {
+      await membershipOf(folder);
+      break;
+    } catch (error) {
+      if (error instanceof NodeNotRunning) return false;
+      ignoreAdminError(error);
+    }
+  }
+  return true;
+}
+
+function membershipOf(folder: string): Promise<Membership> {
+  return callAdmin(folder, 'GET', '/v1/cluster/membership');
+}
+
+function ignoreAdminError(error: unknown): null {
+  if (error instanceof AdminError) return null;
+  throw error;
+}

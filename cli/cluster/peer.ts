@@ -1,0 +1,139 @@
+/** `watershed cluster peer`: invites another cluster, offers or changes a peering, lists the peerings, or ends one. */
+import type { PeeringTerms } from '../../core/schema/border-documents.ts';
+import { MAX_MODELS, MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
+import { LiveIds } from '../../live/base/identity.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import { parseInvitation } from '../../live/cluster/invitations.ts';
+import { isPeered, relationsOf, type Relation } from '../../live/cluster/relations.ts';
+import { ClusterError, DAY_US, fingerprintOf } from '../../live/cluster/shapes.ts';
+import { parseAmount } from '../../sim/scenario/amounts.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { accessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
+import { describePeering, printItem } from './item-text.ts';
+import { readLine } from './membership.ts';
+import { operatorKey, signItems } from './sign.ts';
+
+export interface PeerOptions extends AccessOptions {
+  readonly invite?: boolean;
+  readonly end?: boolean;
+  readonly export?: readonly string[];
+  readonly import?: readonly string[];
+  readonly price?: string;
+  readonly importPrice?: string;
+  readonly maxInFlight?: number;
+  readonly validFor?: number;
+}
+
+const MAX_PRICE_MICROS = 1e12;
+
+/** `other` is an invitation, or the name of a known cluster. */
+export async function peer(other: string | undefined, options: PeerOptions): Promise<number> {
+  const { price, importPrice, maxInFlight, validFor } = options;
+  const hasTerms = [options.export, options.import, price, importPrice, maxInFlight, validFor].some((one) => one !== undefined);
+  if (other === undefined && (hasTerms || options.end === true))
+    throw new UsageError("give the other cluster's invitation or name first, before the options");
+  if ((options.invite === true && other !== undefined) || (options.end === true && hasTerms))
+    throw new UsageError('--invite takes no cluster, and --end takes no terms');
+  const ids = new LiveIds([]);
+  const call = accessOf(options);
+  let view = new BoardView(await call(''), ids, 'the node');
+  if (options.invite === true) return inviteCluster(view, options);
+  if (other === undefined) return listRelations(view);
+  const terms = options.end === true ? null : readTerms(options);
+  const key = operatorKey(view, options);
+  let relation = relationsOf(view.board).find(({ name }) => name === other);
+  if (relation === undefined) {
+    if (other !== '-' && !other.includes(':'))
+      throw new ClusterError(`no cluster named ${other} is known here; its operator must send you the line from \`watershed cluster peer --invite\``);
+    const line = await readLine(other);
+    const { genesis } = parseInvitation(line, 'peer');
+    view = new BoardView(await callBridge(view, options, '/partners', { line }), ids, 'the bridge');
+    relation = relationsOf(view.board).find((one) => one.genesis === genesis)!;
+  }
+  const { agenda, board } = view;
+  const draft =
+    terms === null
+      ? agenda.draftEnding(relation)
+      : agenda.draftPeering(
+          relation,
+          {
+            left: { cluster: board.authority.cluster, genesis: board.genesis, exports: terms.exports },
+            right: { cluster: relation.name, genesis: relation.genesis, exports: terms.imports },
+            maxInFlight: maxInFlight ?? 0,
+            price: terms.price,
+          },
+          validFor ?? 365 * DAY_US,
+        );
+  const item = agenda.itemOf(draft, []);
+  printItem(view, item);
+  await signItems(view, [item], key, call);
+  if (terms !== null)
+    printLine(`The operators of ${escapeControls(relation.name)} then find the offer with \`watershed cluster sign\`. It is in force once they have signed too.`);
+  return 0;
+}
+
+function readTerms(options: PeerOptions): { exports: string[]; imports: string[]; price: PeeringTerms['price'] } {
+  const [exports = [], imports = []] = [options.export, options.import].map((names = []) =>
+    [...new Set(names.flatMap((one) => one.split(/[\s,]+/)))].filter((one) => one !== '').map((one) => (one === 'all' ? '*' : one)),
+  );
+  if (exports.length + imports.length === 0)
+    throw new UsageError('name the models with --export, --import or both; "all" stands for every model');
+  for (const names of [exports, imports])
+    if (names.length > MAX_MODELS || names.some((one) => Buffer.byteLength(one) > MAX_NAME_BYTES))
+      throw new UsageError(`each side can export ${MAX_MODELS} models, with names of up to ${MAX_NAME_BYTES} bytes`);
+  const [ours, theirs] = [options.price, options.importPrice ?? options.price].map((text) =>
+    text === undefined ? null : parseAmount(text),
+  );
+  const currencies = new Set([ours, theirs].flatMap((one) => (one ? [one.currency] : [])));
+  if (currencies.size > 1 || currencies.has(''))
+    throw new UsageError('both prices need the same currency, e.g. --price 0.002EUR');
+  const [leftMicros, rightMicros] = [ours?.micros ?? 0, theirs?.micros ?? 0];
+  if ([leftMicros, rightMicros].some((micros) => micros < 0 || micros > MAX_PRICE_MICROS))
+    throw new UsageError('a price must be between 0 and 1,000,000 per 1,000 tokens');
+  const [currency] = currencies;
+  return { exports, imports, price: currency === undefined ? null : { currency, leftMicros, rightMicros } };
+}
+
+/** Calls the first of the cluster's bridges that answers. A gateway relays the call. */
+async function callBridge({ board }: BoardView, options: AccessOptions, ...call: Parameters<Call>): ReturnType<Call> {
+  if (options.folder !== undefined) return accessOf(options)(...call);
+  let fault: unknown = new ClusterError(
+    'the cluster has no bridge; add the bridge role to a node, and then run `watershed cluster sign`',
+  );
+  for (const bridge of board.record?.bridges ?? []) {
+    const gateway = `${options.gateway!.replace(/\/+$/, '')}/v1/members/${board.ids.idOf(bridge.peer)}`;
+    try {
+      return await accessOf({ ...options, gateway })(...call);
+    } catch (error) {
+      if (!(error instanceof CallFailed)) throw error;
+      fault = error;
+    }
+  }
+  throw fault;
+}
+
+async function inviteCluster(view: BoardView, options: PeerOptions): Promise<number> {
+  const { line } = await callBridge(view, options, '/invitations', { purpose: 'peer' });
+  console.log(String(line));
+  printError(`This cluster's fingerprint is ${fingerprintOf(view.board.genesis)}. Within an hour, an operator of the other cluster runs:`);
+  printError('  watershed cluster peer LINE --import MODEL --export MODEL');
+  return 0;
+}
+
+function listRelations({ board }: BoardView): number {
+  const relations = relationsOf(board);
+  if (relations.length === 0) printLine('This cluster knows no other. `watershed cluster peer --invite` invites one.');
+  for (const relation of relations) {
+    printLine(escapeControls(`${relation.name}: ${stateOf(relation)}`));
+    const terms = isPeered(relation) ? relation.peering : relation.open?.terms;
+    for (const line of terms ? describePeering(terms, board.genesis) : []) printLine(`  ${escapeControls(line)}`);
+  }
+  return 0;
+}
+
+function stateOf(relation: Relation): string {
+  const { peering, revocation, open, name } = relation;
+  const state = peering === null ? 'no peering' : revocation !== null ? 'ended' : isPeered(relation) ? 'in force' : 'expired';
+  return open === null ? state : `${state}; an offer waits for the operators of ${open.isOurs ? name : 'this cluster'}`;
+}

@@ -1,0 +1,28 @@
+/** Runs a cluster command, and turns the expected errors into messages and exit codes. */
+import { KeyError } from '../../live/base/identity.ts';
+import { JsonError } from '../../live/base/json-shape.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import { ClusterError } from '../../live/cluster/shapes.ts';
+import { AdminError } from '../../live/host/admin-socket.ts';
+import { SettingsError } from '../../live/host/settings.ts';
+import { printError } from '../terminal/lines.ts';
+import { USAGE, UsageError } from '../terminal/usage.ts';
+import { found, invite } from './found.ts';
+import { join, leave } from './membership.ts';
+import { showKey } from './operator-keys.ts';
+import { peer } from './peer.ts';
+import { sign } from './sign.ts';
+
+const VERBS = { key: showKey, found, invite, sign, peer, join, leave };
+export type ClusterVerb = keyof typeof VERBS;
+
+export async function runClusterVerb(verb: ClusterVerb, words: readonly unknown[]): Promise<number> {
+  try {
+    return await (VERBS[verb] as (...all: unknown[]) => number | Promise<number>)(...words);
+  } catch (error) {
+    const isMisuse = [UsageError, SettingsError, KeyError, JsonError, RangeError].some((one) => error instanceof one);
+    if (!isMisuse && ![ClusterError, CallFailed, AdminError].some((one) => error instanceof one)) throw error;
+    printError((error as Error).message);
+    return isMisuse ? USAGE : 1;
+  }
+}
