@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import { VERSION } from '../core/node/version.ts';
 import { addAnalysisCommands } from './analysis/commands.ts';
 import { addBillingCommands } from './billing/commands.ts';
+import { addClusterCommands } from './cluster/commands.ts';
 import { addExperimentCommands } from './experiments/commands.ts';
 import { addFederationCommands } from './federation/commands.ts';
 import { addGovernanceCommands } from './governance/commands.ts';
@@ -34,6 +35,7 @@ export function createProgram(): CliCommand {
   addTestingCommands(root.commandsGroup('Testing:'));
   addFederationCommands(root.commandsGroup('Live federation:'));
   addNodeCommands(root.commandsGroup('Separate hosts:'));
+  addClusterCommands(root);
   addTrustCommands(root);
   addGovernanceCommands(root.commandsGroup('Governance:'));
   addBillingCommands(root.commandsGroup('Billing:'));

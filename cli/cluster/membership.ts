@@ -27,7 +27,7 @@ export function readLine(line: string): Promise<string> | string {
 export async function join(folder: string, line: string, options: { readonly wait?: boolean }): Promise<number> {
   const invitation = parseInvitation(await readLine(line), 'join');
   const { cluster, id, isReturning, isAdmitted } = await applyToCluster(folder, invitation);
-  if (isReturning) await rejoin(folder, { id: invitation.sponsor, address: invitation.address });
+  if (isReturning) await rejoin(folder, { peer: invitation.sponsor, address: invitation.address });
   const isRunning = await waitForBoot(folder);
   printLine(`Applied to the cluster ${escapeControls(cluster)} (${fingerprintOf(invitation.genesis)}).`);
   printLine(`This node's fingerprint is ${fingerprintOf(id)}.`);

@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { openOf } from '../../core/governance/documents/archive.ts';
+import { EMERGENCY_TRACK } from '../../core/governance/rules/tracks.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
 import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -19,7 +21,7 @@ import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
   findOperator,
   readChanges,
-  describeChange,
+  describeChange, describeDuration,
   type Candidate,
   type ChangeOptions,
 } from '../../live/client/change-text.ts';
@@ -140,16 +142,18 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
       throw new UsageError(
         'the proposal changes nothing; watershed propose --help lists the possible changes',
       );
+    const isUrgent = options.removeNode !== undefined && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
+    const wanted = options.track ?? (isUrgent ? EMERGENCY_TRACK : undefined);
     const known = log.proposals.find(
       ([, one]) =>
         isSameText(one.title, title) &&
-        one.track === (options.track ?? one.track) &&
+        one.track === (wanted ?? one.track) &&
         isDeepStrictEqual(one.changes, changes),
     );
     if (known === undefined) checkOperatorChanges(log, changes);
     const { name, proposal } =
       known === undefined
-        ? await operator.propose(title, changes, options.track)
+        ? await operator.propose(title, changes, wanted)
         : { name: known[0], proposal: known[1] };
     const { closesWallUs } = timesOf(chain, name, proposal, trackOf(chain, proposal)!);
     const short = log.shortNameOf(name);
@@ -159,6 +163,9 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
       printLine(`  new rule for ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
       for (const warning of findShareWarnings(track)) printError(`warning: ${warning}`);
     }
+    const { lastsUs } = trackOf(chain, proposal)!;
+    if (options.removeNode !== undefined && lastsUs !== NEVER_US)
+      printLine(`The removal lapses after ${describeDuration(lastsUs)}, unless \`watershed propose --confirm\` makes it permanent.`);
     if (known !== undefined) printLine('This has already been proposed, so no second proposal was made.');
     printLine(`Voting is open until ${formatTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
     for (const warning of await findUnknownNames(changes, at, log.genesis.cluster))

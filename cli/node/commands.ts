@@ -1,5 +1,6 @@
 import { FORCE_HELP, type CliCommand } from '../terminal/command.ts';
 import type { BackupOptions } from './backup.ts';
+import { addMembershipCommands } from '../cluster/commands.ts';
 import type { InitOptions } from './init.ts';
 
 const PASSPHRASE_HELP = 'file with the passphrase (default: WATERSHED_PASSPHRASE, or a prompt)';
@@ -95,4 +96,5 @@ export function addNodeCommands(program: CliCommand): void {
       const { restoreBackup } = await import('./backup.ts');
       process.exitCode = await restoreBackup(file, folder, options);
     });
+  addMembershipCommands(node);
 }

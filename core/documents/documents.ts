@@ -38,6 +38,7 @@ const savedShape = record({ admitted });
 const overridesShape = record({
   attestations: list(attestationShape, MAX_ATTESTATIONS),
   record: optional(clusterRecordShape),
+  peerings: list(record({ peering: peeringShape, revocation: optional(revocationShape) }), MAX_PARTNERS),
   seeds: list(seedShape, MAX_SEEDS),
   models: list(knownModelShape, MAX_KNOWN_MODELS),
 });
@@ -49,10 +50,8 @@ const documentsBody = record({
   overrides: overridesShape,
   /** A renewal of the node's admission. A first admission goes through JOIN. */
   certificate: optional(certificateShape),
-  partners: list(
-    record({ record: clusterRecordShape, peering: peeringShape, revocation: optional(revocationShape) }),
-    MAX_PARTNERS,
-  ),
+  /** The records of the clusters in `peerings`. */
+  partners: list(clusterRecordShape, MAX_PARTNERS),
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 

@@ -35,7 +35,6 @@ import {
 } from './cluster-directory.ts';
 import { otherSideOf, peeringHash } from './peering.ts';
 import type { ClusterRecord } from '../schema/border-documents.ts';
-import type { AgreedPeering } from '../schema/config.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import {
   alignSessions,
@@ -65,14 +64,16 @@ export function replaceAgreements(
   border: Border,
   now: Now,
   out: Outbox,
-  partners: readonly (AgreedPeering & { readonly record: ClusterRecord })[],
+  partners: readonly ClusterRecord[],
 ): void {
   const { agreements, directory } = border;
   startClusterDirectory(node, directory, agreements.own, now);
   agreements.held.clear();
-  for (const { record, peering, revocation } of partners) {
+  for (const record of partners) {
     const key = genesisHash(node.pure, record.genesis);
-    if (otherSideOf(peering, agreements.own)?.genesis !== key) continue;
+    const agreed = node.config.peerings.find((one) => otherSideOf(one.peering, agreements.own)?.genesis === key);
+    if (agreed === undefined) continue;
+    const { peering, revocation } = agreed;
     agreements.held.set(key, { peering, revocation, hash: peeringHash(node.pure, peering), isProven: true });
     directory.entries.set(key, { record, source: node.self, hops: 1, heardUs: now.monoUs, ageUs: 0 });
     for (const { peer, address } of record.bridges) sendRoute(node, out, peer, address);

@@ -105,6 +105,7 @@ export interface ChangeOptions {
   readonly set?: readonly string[];
   readonly admit?: readonly Candidate[];
   readonly remove?: readonly string[];
+  readonly removeNode?: readonly string[];
   readonly threshold?: number;
   readonly rule?: readonly string[];
   readonly export?: readonly string[];
@@ -112,7 +113,6 @@ export interface ChangeOptions {
   readonly model?: readonly string[];
   readonly join?: readonly string[];
   /** Node ids. */
-  readonly removeNode?: readonly string[];
   readonly attestor?: readonly string[];
   readonly publisher?: readonly string[];
   readonly confirm?: readonly string[];
@@ -128,7 +128,7 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
       }),
     ),
     ...(wanted.remove ?? []).map((word) => changeOf('remove-operator', { subject: findOperator(log, word) })),
-    ...(wanted.removeNode ?? []).map((id) => changeOf('node', { subject: ids.peerOf(id), value: 0 })),
+    ...(wanted.removeNode ?? []).map((word) => changeOf('node', { subject: log.findNode(word), value: 0 })),
     ...(wanted.threshold === undefined ? [] : [changeOf('threshold', { value: wanted.threshold })]),
     ...(wanted.set ?? []).map(readParameter),
     ...(wanted.rule ?? []).map((text) => {
@@ -157,7 +157,7 @@ export function findOperator(log: DecisionLog, word: string): number {
   throw new RangeError(`there is no operator ${word}; there are ${names.join(', ')}`);
 }
 
-function readParameter(text: string): Change {
+export function readParameter(text: string): Change {
   const [word, value] = splitAt(text, 'e.g. retries=5');
   const names = Object.keys(PARAMETERS) as ParameterName[];
   const name = names.find((one) => one === word || keyOfParameter(one) === word);

@@ -1,6 +1,7 @@
 /** Mounts the cluster operations on the node's HTTP listeners and on its admin socket. */
 import type { Express, Request, RequestHandler } from 'express';
-import { JsonError, fieldsOf } from '../base/json-shape.ts';
+import { seedShape } from '../../core/schema/admission-documents.ts';
+import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { runtimeOf, type AdminHost } from '../host/admin-host.ts';
 import { AdminError } from '../host/admin-socket.ts';
 import { sendError } from '../http/http-replies.ts';
@@ -71,8 +72,8 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
   );
   app.post(
     '/v1/cluster/rejoin',
-    handle((service) => {
-      service.rejoin();
+    handle((service, body) => {
+      service.rejoin(fromJson(seedShape, body, service.live.ids, 'sponsor'));
       return {};
     }),
   );

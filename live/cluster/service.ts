@@ -8,17 +8,16 @@ import { DOCUMENTS, type SuppliedDocuments } from '../../core/documents/document
 import type { Join, Left } from '../../core/membership/affiliation-bodies.ts';
 import { certificateOf, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
-import type { Certificate } from '../../core/schema/admission-documents.ts';
+import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import { JOIN, JOINED, LEAVE, LEFT, type Refused } from '../../core/schema/kinds.ts';
 import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
 import { readDocuments, writeDocuments } from '../host/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { Board, signCard } from './board.ts';
-import { expiriesOn, type DocumentExpiry } from './expiries.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
-import { ClusterError, wallUs, type CardTerms } from './shapes.ts';
+import { ClusterError, LEAVE_MS, wallUs, type CardTerms } from './shapes.ts';
 import { readState, writeState, type ClusterState } from './state-file.ts';
 import { displayNamesOf, suppliedDocumentsOf } from './supply.ts';
 import { Sync } from './sync.ts';
@@ -26,22 +25,15 @@ import { Sync } from './sync.ts';
 const TICK_MS = 500;
 /** The documents are supplied again this often, which repeats an announcement that an index node may have missed. */
 const RESUPPLY_MS = 600_000;
-/** The core refuses a JOIN after three rounds through its contacts, and ends a departure after its own time limits. */
+/** The core refuses a JOIN sooner than this, after its rounds through the contacts. */
 const JOIN_MS = 300_000;
 const JOIN_RETRY_MS = 5_000;
-export const LEAVE_MS = 3_600_000;
 
 const services = new WeakMap<LiveNode, ClusterService>();
 
 /** Returns null for a node that was not made by `cluster found` or `node join`. */
 export function clusterOf(live: LiveNode): ClusterService | null {
   return services.get(live) ?? null;
-}
-
-/** Returns the expiry dates of the cluster's admissions, attestations and peerings. */
-export function listExpiries(live: LiveNode): DocumentExpiry[] {
-  const service = clusterOf(live);
-  return service === null ? [] : expiriesOn(service.board);
 }
 
 export class ClusterService {
@@ -54,6 +46,8 @@ export class ClusterService {
   hasLeft: boolean;
   /** Why the latest attempt to join failed, or null. */
   joinFault: string | null = null;
+  /** The first contacts for joining. A node that returns may find none of the members that it remembers. */
+  sponsors: Seed[];
   private readonly console: LiveConsole;
   private timer: NodeJS.Timeout | undefined;
   private storedRevision: number;
@@ -78,6 +72,7 @@ export class ClusterService {
     this.storedRevision = this.board.revision;
     this.invitations = state.invitations;
     this.hasLeft = state.hasLeft;
+    this.sponsors = [...live.driver.node.given.seeds];
     this.partners = new PartnerExchange(live, this.board);
     this.sync = new Sync(this);
     services.set(live, this);
@@ -124,7 +119,8 @@ export class ClusterService {
     }
   }
 
-  rejoin(): void {
+  rejoin(sponsor: Seed): void {
+    this.sponsors = [sponsor];
     this.hasLeft = false;
     this.joinFault = null;
     this.joinAtMs = 0;
@@ -135,7 +131,7 @@ export class ClusterService {
   join(certificate: Certificate): void {
     if (performance.now() < this.joinAtMs || certificate.untilWallUs <= wallUs()) return;
     this.joinAtMs = Infinity;
-    const order: Join = { application: null, certificate, seeds: [] };
+    const order: Join = { application: null, certificate, seeds: this.sponsors };
     void this.console.order(JOIN, order, JOIN_MS).then((reply) => {
       this.joinAtMs = performance.now() + JOIN_RETRY_MS;
       const fault = reply?.kind === JOINED ? null : reasonOf(reply);
@@ -189,15 +185,14 @@ export class ClusterService {
     for (const [peer, name] of displayNamesOf(board)) live.names.set(live.ids.idOf(peer), name);
     // Writing comes last, so that a node with a full disk still takes its renewal.
     if (board.revision !== this.storedRevision) this.store();
-    if (certificate !== null) this.storeDocuments(supplied);
+    if (certificate !== null && this.isMember) this.storeDocuments(supplied);
   }
 
-  private storeDocuments({ certificate, overrides, partners }: SuppliedDocuments): void {
+  private storeDocuments({ certificate, overrides }: SuppliedDocuments): void {
     const { folder, ids } = this.live;
     const stored = readDocuments(folder, ids);
     if (stored === null) return;
-    const { attestations, record, seeds } = overrides;
-    const peerings = partners.map(({ peering, revocation }) => ({ peering, revocation }));
+    const { attestations, record, seeds, peerings } = overrides;
     const documents = { ...stored, certificate, attestations, record, seeds, peerings };
     if (!isDeepStrictEqual(documents, stored)) writeDocuments(folder, documents, ids);
   }

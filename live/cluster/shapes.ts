@@ -36,6 +36,8 @@ export const DAY_US = 24 * 3_600_000_000;
 export const PENDING_US = 30 * DAY_US;
 /** A document dated further ahead than this is refused. */
 export const MAX_AHEAD_US = 600_000_000;
+/** The longest wait for a departure. The core's own time limits end it sooner. */
+export const LEAVE_MS = 3_600_000;
 export const MAX_CARDS = 2 * MAX_ADMITTED;
 export const MAX_BATCHES = 1_024;
 /** The number of peerings and of revocations that are kept for one partner. */

@@ -41,13 +41,12 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     overrides: {
       attestations: grant?.attestations ?? [],
       record: board.record,
+      peerings: relations.flatMap(({ peering, revocation }) => (peering === null ? [] : [{ peering, revocation }])),
       seeds: grant === undefined ? [...given.seeds] : seeds,
       models: [...models.values()].slice(0, MAX_KNOWN_MODELS),
     },
     certificate: grant?.certificate ?? null,
-    partners: relations.flatMap(({ record, peering, revocation }) =>
-      peering === null ? [] : [{ record, peering, revocation }],
-    ),
+    partners: relations.filter(({ peering }) => peering !== null).map(({ record }) => record),
   };
 }
 

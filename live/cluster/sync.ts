@@ -42,8 +42,8 @@ class Schedule {
 }
 
 export class Sync {
-  /** The latest result of polling for the node's admission, as a sentence. */
-  admissionNote: string | null = null;
+  /** The latest result of polling for the node's admission, as it was logged. */
+  private admissionNote: string | null = null;
   private readonly service: ClusterService;
   private readonly members = new Schedule();
   private readonly admission = new Schedule();
@@ -123,7 +123,7 @@ export class Sync {
   private async pollAdmission(): Promise<boolean> {
     const { board, live, log } = this.service;
     const { config, self } = live.driver.node;
-    const seeds = config.seeds.flatMap(({ peer, address }) => (peer === null ? [] : [{ peer, address }]));
+    const seeds = [...this.service.sponsors, ...config.seeds].flatMap(({ peer, address }) => (peer === null ? [] : [{ peer, address }]));
     const [seed] = sample(seeds, 1);
     let note = 'the admission waits for the signatures of the operators: watershed cluster sign';
     if (isRemoved(config.genesis, self)) note = 'the operators have removed this node from the cluster';

@@ -4,6 +4,7 @@ import type { Join } from '../../core/membership/affiliation-bodies.ts';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { JOIN, JOINED, REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { fromJson } from '../base/json-shape.ts';
+import { routeClusterAdmin } from '../cluster/routes.ts';
 import { AdminError } from './admin-socket.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { reportRunning } from './node-report.ts';
@@ -15,6 +16,7 @@ export function createAdminApp(host: AdminHost): Express {
   app.get('/status', (_request, response) => void response.json(reportRunning(host)));
   app.post('/certificate', async ({ body }, response) => void response.json(await renew(host, body)));
   app.post('/vouch', async ({ body }, response) => void response.json(await vouch(host, body)));
+  routeClusterAdmin(app, host);
   app.use(({ method, path }) => {
     throw new AdminError(`the running node does not know ${method} ${path}; restart it with this release`);
   });

@@ -53,7 +53,10 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
     node: config.name,
     wallMs: Date.now(),
     genesis: toJson(genesisShape, genesis, idOf),
-    names: Object.fromEntries(own.map(({ id, name }) => [id, name])),
+    names: Object.fromEntries([
+      ...own.map(({ id, name }) => [id, name] as const),
+      ...[...live.names].filter(([, name]) => name.startsWith(`${manifest.cluster}/`)),
+    ]),
     documents: documents.map((document) => {
       const fields = toJson(documentShape, document, idOf) as Record<string, unknown>;
       return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));

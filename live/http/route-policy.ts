@@ -61,6 +61,15 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'post', path: '/v1/messages/:type/:operation', allow: ['operator'] },
   { method: 'get', path: '/metrics', allow: ['operator'] },
 
+  { method: 'get', path: '/v1/cluster', allow: ['operator'] },
+  { method: 'post', path: '/v1/cluster', allow: ['operator'] },
+  { method: 'post', path: '/v1/cluster/invitations', allow: ['operator'] },
+  { method: 'post', path: '/v1/cluster/partners', allow: ['operator'] },
+  { method: 'post', path: '/v1/cluster/sync', allow: ['member'] },
+  { method: 'post', path: '/v1/cluster/apply', allow: 'public', checks: "a node's key and an invitation" },
+  { method: 'post', path: '/v1/cluster/admission', allow: 'public', checks: 'the key of an applicant' },
+  { method: 'post', path: '/v1/cluster/report', allow: 'public', checks: "the key of a partner's bridge" },
+
   { method: 'get', path: '/v1/contents/:hash', allow: ['member', 'bridge'] },
   { method: 'put', path: '/v1/contents/:hash', allow: ['publisher'] },
 ];

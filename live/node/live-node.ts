@@ -69,7 +69,7 @@ export class LiveNode {
   readonly identity: Identity;
   readonly ids: LiveIds;
   /** Display names by id. */
-  readonly names: ReadonlyMap<string, string>;
+  readonly names: Map<string, string>;
   readonly contents = new Contents();
   /** Handles the HTTP requests that socket.io does not take. */
   handler: RequestListener = (_request, response) => response.writeHead(404).end();
