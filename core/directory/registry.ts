@@ -45,8 +45,8 @@ export type MergeResult = 'new' | 'old' | 'refused';
  * Merges an announcement into the directory. The result is independent of order, route and duplication (R3-2).
  *
  * The higher (epoch, version) wins. For the same manifest, the announcement whose valid attestations last longest
- * wins, and then the one with more of them. Two different manifests with one version prove equivocation, and the one with the lower hash is kept. `heardUs` is the
- * time of last contact to record for a new entry.
+ * wins, and then the one with more of them. Two different manifests with one version prove equivocation, and the one
+ * with the lower hash is kept. `heardUs` is the time of last contact to record for a new entry.
  */
 export function mergeAnnouncement(
   node: Node,

@@ -9,7 +9,7 @@ import { sendOwnTestimony } from '../directory/trust-reports.ts';
 import type { Feature, Step } from '../feature/feature.ts';
 import { integer, list, optional, peer, record, type Of } from '../kernel/shape.ts';
 import { announceTo } from '../membership/announcing.ts';
-import { isOwnAdmitted, renewOwn } from '../membership/expiry.ts';
+import { expelBackdated, isOwnAdmitted, renewOwn } from '../membership/expiry.ts';
 import { hasLeft } from '../membership/affiliation.ts';
 import { startDetector } from '../membership/detector.ts';
 import { isStarted, liveMembersOf } from '../membership/members.ts';
@@ -91,6 +91,7 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
     // If every admission has expired, no member is left to sponsor the others.
     if (!isStarted(node) && !hasLeft(node) && isOwnAdmitted(node, now)) startDetector(node, now, out);
   }
+  expelBackdated(node, now, out);
   node.presence.valid = validMask(node, node.config.manifest, node.config.attestations);
   for (const index of liveMembersOf(node, 'index')) {
     announceTo(node, out, index);

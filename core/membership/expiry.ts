@@ -6,7 +6,7 @@ import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { note } from '../base/send.ts';
 import { admit, isAdmitted } from '../trust/admission.ts';
 import type { Certificate } from '../schema/admission-documents.ts';
-import { isRemoved } from '../trust/genesis.ts';
+import { isBackdated, isRemoved } from '../trust/genesis.ts';
 import { certificateOf, adoptCertificate } from './affiliation.ts';
 import { isLiveState, LEFT, memberShape, type Member } from './member.ts';
 import { notifyMemberChange, endSuspicion, forget, accuserOf, spread } from './updates.ts';
@@ -29,6 +29,16 @@ export function expelRemoved(node: Node, now: Now, out: Outbox): void {
   if (membership === null) return;
   const { table } = membership;
   expelWhere(node, membership, now, out, (row) => isRemoved(config.genesis, table.peerAt(row)));
+}
+
+/** Removes the other members whose certificates are of an earlier term and were not recorded during it. */
+export function expelBackdated(node: Node, now: Now, out: Outbox): void {
+  const { membership, config } = node;
+  if (membership === null) return;
+  expelWhere(node, membership, now, out, (row) => {
+    const { certificate } = membership.table.saidAt(row);
+    return row > 0 && certificate !== null && isBackdated(config.genesis, certificate);
+  });
 }
 
 function expelWhere(

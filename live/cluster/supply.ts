@@ -1,5 +1,5 @@
 /** Derives from the board what a node needs: its documents, its seeds, and the names and models of the other nodes. */
-import { MAX_KNOWN_MODELS, type SuppliedDocuments } from '../../core/documents/documents.ts';
+import { MAX_ADMITTED, MAX_KNOWN_MODELS, type SuppliedDocuments } from '../../core/documents/documents.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Seed } from '../../core/schema/admission-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
@@ -34,10 +34,10 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
   for (const model of offered.flatMap((one) => one.models))
     if (!models.has(model.name)) models.set(model.name, model);
   return {
-    admitted: board.members.map(({ grant: { subject, certificate } }) => ({
-      subject,
-      untilWallUs: certificate.untilWallUs,
-    })),
+    admitted: [...board.grants.values()]
+      .map(({ subject, certificate: { untilWallUs } }) => ({ subject, untilWallUs }))
+      .sort((left, right) => right.untilWallUs - left.untilWallUs)
+      .slice(0, MAX_ADMITTED),
     overrides: {
       attestations: grant?.attestations ?? [],
       record: board.record,
