@@ -1,0 +1,268 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { findRecordFault } from '../../../core/peering/cluster-record.ts';
+import { isSignedBySide } from '../../../core/peering/peering.ts';
+import type { Genesis } from '../../../core/schema/admission-documents.ts';
+import { admit } from '../../../core/trust/admission.ts';
+import { withOperatorTerms } from '../../../core/trust/genesis.ts';
+import { ephemeralIdentity, LiveIds, signHash, type Identity } from '../../../live/base/identity.ts';
+import { Agenda } from '../../../live/cluster/agenda.ts';
+import { endorse } from '../../../live/cluster/batches.ts';
+import { Board, signCard } from '../../../live/cluster/board.ts';
+import { findUsable, formatInvitation, issue, parseInvitation } from '../../../live/cluster/invitations.ts';
+import { isPeered, relationsOf } from '../../../live/cluster/relations.ts';
+import { DAY_US, hashOf, reportTermsShape, wallUs, type BatchTerms, type ReportTerms } from '../../../live/cluster/shapes.ts';
+import { nodeNamesOf } from '../../../live/cluster/supply.ts';
+
+const CHOICES = { trust: 3, runBy: '' };
+const ids = new LiveIds([]);
+const peerOf = ({ id }: Identity): number => ids.peerOf(id);
+
+/** A cluster of three operators, two of whom must sign, with one admitted bridge. */
+class Town {
+  readonly keys = [1, 2, 3].map(ephemeralIdentity) as [Identity, Identity, Identity];
+  readonly founding: Genesis;
+  authority: Genesis;
+  readonly board: Board;
+  readonly agenda: Agenda;
+  readonly bridge = ephemeralIdentity();
+
+  constructor(cluster = 'france') {
+    this.authority = this.founding = { cluster, region: 'eu', operators: this.keys.map(peerOf), threshold: 2 };
+    this.board = this.emptyBoard();
+    this.agenda = new Agenda(this.board, this.founding, 365 * DAY_US);
+    this.sign(this.apply('front', this.bridge, ['bridge']));
+  }
+
+  emptyBoard(): Board {
+    return new Board(ids, () => this.authority);
+  }
+
+  apply(name: string, key = ephemeralIdentity(), roles = ['compute']): BatchTerms {
+    const own = { node: peerOf(key), name, roles, region: 'eu', address: `https://${name}:7400` };
+    const terms = { genesis: this.board.genesis, ...own, models: [], hasLeft: false, issuedWallUs: wallUs() };
+    const card = signCard(terms, key, ids);
+    this.board.mergeCard(card);
+    return this.agenda.draftAdmission(card, CHOICES);
+  }
+
+  sign(terms: BatchTerms, keys: Identity[] = this.keys.slice(0, 2)): (string | null)[] {
+    return keys.map((key) => this.board.mergeBatch(endorse(terms, key, ids)));
+  }
+
+  removeFirstOperator(): void {
+    const next = { operators: this.keys.slice(1).map(peerOf), threshold: 2, fromWallUs: wallUs() };
+    this.authority = withOperatorTerms(this.founding, [{ ...this.founding, fromWallUs: 0 }, next], []);
+  }
+
+  get waiting(): string[] {
+    return this.agenda.list(CHOICES).map(({ kind }) => kind);
+  }
+
+  tell(other: Town, changes: Partial<ReportTerms> = {}, key = this.bridge): void {
+    const relation = relationsOf(this.board)[0];
+    const terms = {
+      ...{ to: other.board.genesis, bridge: peerOf(key), record: this.board.record!, decisions: '' },
+      ...{ offers: relation?.ownOffers ?? [], revocations: relation?.ownRevocations ?? [] },
+      ...{ models: [], names: [], issuedWallUs: wallUs() + ++told, ...changes },
+    };
+    other.board.mergeReport({ ...terms, signature: signHash(key, hashOf('report', reportTermsShape, terms, ids)) });
+  }
+
+  offer(other: Town): BatchTerms {
+    const [left, right] = [this, other].map(({ board, founding }) => ({ cluster: founding.cluster, genesis: board.genesis, exports: ['*'] }));
+    return this.agenda.draftPeering(relationsOf(this.board)[0]!, { left: left!, right: right!, maxInFlight: 0, price: null }, 100 * DAY_US);
+  }
+}
+let told = 0;
+
+describe('a cluster’s board', () => {
+  const { now } = Date;
+  const pass = (days: number): void => {
+    const before = Date.now;
+    Date.now = () => before() + days * 86_400_000;
+  };
+  afterEach(() => (Date.now = now));
+
+  function isAdmitted({ board, authority }: Town, { admissions: [first] }: BatchTerms): boolean {
+    const certificate = board.grants.get(first!.subject)?.certificate ?? null;
+    return admit(ids, authority, certificate, first!.subject, { monoUs: 0, wallUs: wallUs() }) === null;
+  }
+
+  it('collects signatures over days, and counts neither a repetition nor a stranger', () => {
+    const town = new Town();
+    const terms = town.apply('lyon');
+    town.sign(terms, [town.keys[0], town.keys[0], ephemeralIdentity()]);
+    expect(isAdmitted(town, terms)).to.equal(false);
+    pass(20);
+    town.sign(town.agenda.list(CHOICES)[0]!.terms, [town.keys[2]]);
+    expect(isAdmitted(town, terms)).to.equal(true);
+    expect(findRecordFault(ids, town.board.record!)).to.equal(null);
+    expect(town.waiting).to.deep.equal([]);
+  });
+
+  it('drops an application and its signatures after 30 days', () => {
+    const town = new Town();
+    const terms = town.apply('lyon');
+    town.sign(terms, [town.keys[0]]);
+    pass(31);
+    town.board.prune();
+    expect(town.sign(terms, [town.keys[1]])).to.deep.equal(['it has expired']);
+    expect(town.waiting).to.deep.equal([]);
+  });
+
+  it('takes no signature from a removed operator, whatever date it gives', () => {
+    const town = new Town();
+    const early = town.apply('lyon');
+    town.sign(early, [town.keys[0]]);
+    pass(1);
+    town.removeFirstOperator();
+    expect(town.sign(early, [town.keys[1]])).to.deep.equal(['the operators have changed since it was drafted']);
+    const late = town.agenda.list(CHOICES)[0]!.terms;
+    expect(town.sign(late)).to.deep.equal(['no operator in office has signed it', null]);
+    expect(isAdmitted(town, late)).to.equal(false);
+    expect(town.board.grants.has(peerOf(town.bridge)), 'what was complete stays').to.equal(true);
+    expect(town.waiting).to.deep.equal(['admission', 'renewal']);
+  });
+
+  it('asks for a renewal from half time, and still after the expiry', () => {
+    const town = new Town();
+    const terms = town.apply('lyon');
+    town.sign(terms);
+    pass(182);
+    expect(town.waiting).to.deep.equal([]);
+    pass(1);
+    expect(town.waiting).to.deep.equal(['renewal']);
+    pass(300);
+    expect(isAdmitted(town, terms)).to.equal(false);
+    town.sign(town.agenda.list(CHOICES)[0]!.terms);
+    expect([isAdmitted(town, terms), town.waiting]).to.deep.equal([true, []]);
+  });
+
+  it('does not call a batch a renewal if it admits a node, raises a level or lasts too long', () => {
+    const town = new Town();
+    const renewal = town.agenda.list(CHOICES, true)[0]!.terms;
+    const { admissions } = renewal;
+    const kinds = [
+      {},
+      { admissions: [...admissions, ...town.apply('lyon').admissions] },
+      { admissions: admissions.map((one) => ({ ...one, trust: 4 })) },
+      { untilWallUs: renewal.untilWallUs + DAY_US },
+    ].map((changes) => town.agenda.itemOf({ ...renewal, ...changes }, []).kind);
+    expect(kinds).to.deep.equal(['renewal', 'other', 'other', 'other']);
+  });
+
+  it('does not believe another node that a batch is complete', () => {
+    const town = new Town();
+    const terms = town.apply('lyon');
+    const claimed = { cards: [], partners: [], batches: [{ ...endorse(terms, town.keys[0], ids), isComplete: true }] };
+    town.board.merge(claimed);
+    expect(isAdmitted(town, terms)).to.equal(false);
+    expect(town.emptyBoard().review(claimed).grants.size).to.equal(0);
+  });
+
+  it('takes a name only from its node, and keeps equal names apart', () => {
+    const town = new Town();
+    const twin = ephemeralIdentity();
+    town.sign(town.apply('front', twin));
+    const card = town.board.cards.get(peerOf(town.bridge))!;
+    expect(town.board.mergeCard({ ...card, name: 'other', issuedWallUs: card.issuedWallUs + 1 })).to.equal(false);
+    expect([...nodeNamesOf(town.board).values()]).to.deep.equal(['front', `front-${twin.id.slice(0, 8)}`]);
+  });
+
+  it('converges whichever node gets which signature, and in whatever order they merge', () => {
+    const town = new Town();
+    const drafts = ['a', 'b', 'c'].map((name) => town.apply(name));
+    const signed = drafts.flatMap((terms) => town.keys.map((key) => endorse(terms, key, ids)));
+    const step = fc.tuple(fc.nat(8), fc.nat(2), fc.nat(2));
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 9 }), (steps) => {
+        const boards = [0, 1, 2].map(() => town.emptyBoard());
+        for (const [which, at, to] of steps) {
+          boards[at]!.mergeBatch(signed[which]!);
+          boards[to]!.merge(boards[at]!.contents);
+        }
+        for (const from of boards) for (const to of boards) to.merge(from.contents);
+        const given = new Set(steps.map(([which]) => which));
+        const complete = [0, 1, 2].filter((i) => [...given].filter((one) => Math.floor(one / 3) === i).length >= 2);
+        for (const board of boards) expect([board.digest, board.grants.size]).to.deep.equal([boards[0]!.digest, complete.length]);
+      }),
+      { seed: 49, numRuns: 30 },
+    );
+  });
+
+  describe('with a partner', () => {
+    let france: Town;
+    let brazil: Town;
+    const exchange = (): boolean[] => {
+      france.tell(brazil);
+      brazil.tell(france);
+      return [france, brazil].map(({ board }) => isPeered(relationsOf(board)[0]!));
+    };
+    const signWaiting = (town: Town): unknown => town.sign(town.agenda.list(CHOICES)[0]!.terms);
+    beforeEach(() => {
+      [france, brazil] = [new Town(), new Town('brazil')];
+      exchange();
+    });
+
+    it('peers once both sides have signed, renews from half time, and ends by either side', () => {
+      france.sign(france.offer(brazil));
+      expect([exchange(), brazil.waiting]).to.deep.equal([[false, false], ['peering']]);
+      signWaiting(brazil);
+      expect(exchange()).to.deep.equal([true, true]);
+      const { peering } = relationsOf(france.board)[0]!;
+      for (const { founding } of [france, brazil]) expect(isSignedBySide(ids, peering!, founding)).to.equal(true);
+      pass(51);
+      expect(france.waiting).to.deep.equal(['renewal']);
+      signWaiting(france);
+      expect([exchange(), brazil.waiting]).to.deep.equal([[true, true], ['peering']]);
+      signWaiting(brazil);
+      pass(60);
+      expect(exchange()).to.deep.equal([true, true]);
+      brazil.sign(brazil.agenda.draftEnding(relationsOf(brazil.board)[0]!));
+      expect([exchange(), france.waiting]).to.deep.equal([[false, false], []]);
+      brazil.tell(france, { revocations: [] });
+      expect(isPeered(relationsOf(france.board)[0]!), 'a later report cannot undo it').to.equal(false);
+    });
+
+    it('ignores an offer with too few signatures', () => {
+      france.sign(france.offer(brazil));
+      const [offer] = relationsOf(france.board)[0]!.ownOffers;
+      france.tell(brazil, { offers: [{ ...offer!, signatures: offer!.signatures.slice(1) }] });
+      expect(brazil.waiting).to.deep.equal([]);
+    });
+
+    it('refuses a report from no bridge, with a changed record, with a bad log, or under a known name', () => {
+      const record = { ...france.board.record!, region: 'elsewhere' };
+      expect(() => france.tell(brazil, {}, ephemeralIdentity())).to.throw('one of its bridges');
+      expect(() => france.tell(brazil, { record })).to.throw('have not signed its record');
+      expect(() => france.tell(brazil, { decisions: '{}' })).to.throw('decision log is invalid');
+      expect(() => new Town('france').tell(brazil)).to.throw('another cluster with that name');
+    });
+  });
+
+  describe('invitations', () => {
+    const invitation = {
+      ...{ purpose: 'join' as const, address: 'https://[2001:db8::1]:7400' },
+      ...{ sponsor: 'a'.repeat(64), genesis: 'b'.repeat(64), secret: 'c'.repeat(32) },
+    };
+    const line = formatInvitation(invitation);
+
+    it('survive quotes and line breaks, and detect every truncation', () => {
+      expect(parseInvitation(` “${line.slice(0, 70)}\r\n ${line.slice(70)}”\n`, 'join')).to.deep.equal(invitation);
+      for (let i = 0; i < line.length; i++) expect(() => parseInvitation(line.slice(0, i), 'join')).to.throw('copy the whole line');
+      expect(() => parseInvitation(line, 'peer')).to.throw('node join');
+    });
+
+    it('serve one purpose and one node, for an hour', () => {
+      const { secret, issued } = issue([], 'join');
+      expect(JSON.stringify(issued)).not.to.contain(secret);
+      expect(() => findUsable(issued, 'peer', secret, 'x')).to.throw('unknown');
+      findUsable(issued, 'join', secret, 'x').usedBy = 'x';
+      expect(findUsable(issued, 'join', secret, 'x')).to.equal(issued[0]);
+      expect(() => findUsable(issued, 'join', secret, 'y')).to.throw('already used');
+      pass(1 / 24);
+      expect(() => findUsable(issued, 'join', secret, 'x')).to.throw('more than an hour old');
+    });
+  });
+});
