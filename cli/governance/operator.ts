@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { openOf } from '../../core/governance/documents/archive.ts';
 import { EMERGENCY_TRACK } from '../../core/governance/rules/tracks.ts';
-import { NEVER_US } from '../../core/kernel/time.ts';
 import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
