@@ -58,7 +58,13 @@ async function callGateway(url: string, key: Identity, path: string, body?: obje
 
 async function callFolder(folder: string, route: string, body?: object): Promise<Fields> {
   try {
-    return await callAdmin<Fields>(folder, body === undefined ? 'GET' : 'POST', `/v1/cluster${route}`, body, CALL_MS);
+    return await callAdmin<Fields>(
+      folder,
+      body === undefined ? 'GET' : 'POST',
+      `/v1/cluster${route}`,
+      body,
+      CALL_MS,
+    );
   } catch (error) {
     const view = error instanceof NodeNotRunning && route === '' ? callFounder(folder, body) : null;
     if (view === null) throw error;
@@ -74,7 +80,9 @@ function callFounder(folder: string, body?: object): Fields | null {
   const { genesis, parameters } = documents;
   const board = new Board(ids, () => genesis).adopt(state.board);
   const { batches = [] } = (body ?? {}) as Fields;
-  const faults = fromJson(batchesShape, batches, ids, 'batches').flatMap((one) => board.mergeBatch(one) ?? []);
+  const faults = fromJson(batchesShape, batches, ids, 'batches').flatMap(
+    (one) => board.mergeBatch(one) ?? [],
+  );
   if (body !== undefined) writeState(folder, { ...state, board: board.contents }, ids);
   const log = { genesis: jsonOf(genesisShape, genesis, ids), names: {}, documents: [] };
   const decisions = { format: 1, node: folder, wallMs: Date.now(), ...log };

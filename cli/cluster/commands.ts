@@ -37,14 +37,22 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     .examples('cluster key ./my-key', 'cluster found ./paris --name france --key ./my-key');
 
   cluster
-    .add('key', "Create an operator's key, or show its public part", 'The private key never leaves the folder.')
+    .add(
+      'key',
+      "Create an operator's key, or show its public part",
+      'The private key never leaves the folder.',
+    )
     .argument('<dir>', 'folder of the key; created if missing')
     .examples('cluster key ./my-key')
     .action(action('key'));
 
   withAdmission(
     cluster
-      .add('found', 'Found a cluster on its first node', 'With --key, it also signs the admission of that node.')
+      .add(
+        'found',
+        'Found a cluster on its first node',
+        'With --key, it also signs the admission of that node.',
+      )
       .argument('<dir>', "the node's folder")
       .requiredOption('--name <name>', "the cluster's name, which is permanent")
       .option('--operators <key...>', "every operator's public key or key folder (default: --key alone)")
@@ -61,7 +69,11 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     .action(action('found'));
 
   cluster
-    .add('invite', 'Print a line with which one node can apply', "It is valid for an hour. Only the operators' signatures admit the node.")
+    .add(
+      'invite',
+      'Print a line with which one node can apply',
+      "It is valid for an hour. Only the operators' signatures admit the node.",
+    )
     .argument('[dir]', "a running member's folder on this machine, instead of --gateway")
     .gatewayOptions()
     .addOption(keyOption())
@@ -97,10 +109,21 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'A peering is in force once the operators of both clusters have signed it. Without arguments, this lists the peerings.',
     ),
   )
-    .argument('[line]', 'the other cluster\'s invitation ("-" reads it from stdin), or its name once it is known')
+    .argument(
+      '[line]',
+      'the other cluster\'s invitation ("-" reads it from stdin), or its name once it is known',
+    )
     .option('--invite', 'print a line with which another cluster can make an offer')
-    .option('--export <model>', 'model that your cluster serves to the other, or "all" (repeatable)', repeatable)
-    .option('--import <model>', 'model that the other cluster serves to yours, or "all" (repeatable)', repeatable)
+    .option(
+      '--export <model>',
+      'model that your cluster serves to the other, or "all" (repeatable)',
+      repeatable,
+    )
+    .option(
+      '--import <model>',
+      'model that the other cluster serves to yours, or "all" (repeatable)',
+      repeatable,
+    )
     .option('--price <amount>', 'price per 1,000 tokens, e.g. 0.002EUR (default: free)')
     .option('--import-price <amount>', "the other cluster's price, if it differs")
     .option('--max-in-flight <n>', 'limit on open requests each way (default: none)', positiveNumber)
@@ -117,14 +140,22 @@ export function addClusterCommands(program: CliCommand): CliCommand {
 
 export function addMembershipCommands(node: CliCommand): void {
   node
-    .add('join', 'Apply to a cluster with an invitation', 'The node need not be running. It joins once the operators have signed.')
+    .add(
+      'join',
+      'Apply to a cluster with an invitation',
+      'The node need not be running. It joins once the operators have signed.',
+    )
     .argument('<dir>', "the node's folder")
     .argument('<line>', 'the line from `cluster invite`; "-" reads it from stdin')
     .option('--wait', 'wait until the node is a member')
     .examples('node join ./lyon "$LINE"')
     .action(action('join'));
   node
-    .add('leave', 'Take a running node out of its cluster', 'It first finishes its open requests and hands over its pods.')
+    .add(
+      'leave',
+      'Take a running node out of its cluster',
+      'It first finishes its open requests and hands over its pods.',
+    )
     .argument('<dir>', "the node's folder")
     .examples('node leave ./lyon')
     .action(action('leave'));

@@ -1,6 +1,11 @@
 /** `watershed cluster found` and `watershed cluster invite`. */
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
-import { DEFAULT_PARAMETERS, PARAMETERS, type ParameterName, type Parameters } from '../../core/schema/parameters.ts';
+import {
+  DEFAULT_PARAMETERS,
+  PARAMETERS,
+  type ParameterName,
+  type Parameters,
+} from '../../core/schema/parameters.ts';
 import { TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import { formatParameter, readParameter } from '../../live/client/change-text.ts';
 import { Agenda } from '../../live/cluster/agenda.ts';
@@ -57,7 +62,9 @@ export async function found(folder: string, options: FoundOptions): Promise<numb
     return 0;
   }
   printLine(`The node's fingerprint is ${fingerprintOf(board.ids.idOf(waiting.node))}.`);
-  printLine(`${counted(threshold - board.pending.length, 'operator')} must still sign its admission, through the running node:`);
+  printLine(
+    `${counted(threshold - board.pending.length, 'operator')} must still sign its admission, through the running node:`,
+  );
   printLine('  watershed cluster sign --gateway URL --key FOLDER');
   printLine('or in a file that you send around:');
   printLine(`  watershed cluster sign --folder ${folder} --export founding.json`);
@@ -70,7 +77,9 @@ function readParameters(pairs: readonly string[]): Parameters {
     const { name, value } = readParameter(pair);
     const { least, most } = PARAMETERS[name as ParameterName];
     if (value !== null && (value < least || value > most))
-      throw new UsageError(`--set ${pair}: expected ${formatParameter(name, least)} to ${formatParameter(name, most)}`);
+      throw new UsageError(
+        `--set ${pair}: expected ${formatParameter(name, least)} to ${formatParameter(name, most)}`,
+      );
     if (value !== null) parameters[name as ParameterName] = value;
   }
   return parameters;

@@ -60,13 +60,17 @@ function describeRecord({ cards, ids }: Board, { record }: BatchTerms): string[]
 export function describePeering(terms: PeeringTerms, own: string): string[] {
   const { left, right, price, maxInFlight, untilWallUs } = terms;
   const other = left.genesis === own ? right : left;
-  const sides = [[left, price?.leftMicros], [right, price?.rightMicros]] as const;
+  const sides = [
+    [left, price?.leftMicros],
+    [right, price?.rightMicros],
+  ] as const;
   return [
     `peering with ${other.cluster}, whose fingerprint is ${fingerprintOf(other.genesis)}`,
     ...sides.map(([{ cluster, exports }, micros = 0]) => {
       if (exports.length === 0) return `  ${cluster} exports nothing`;
       const models = exports.includes('*') ? 'all its models' : exports.join(', ');
-      const cost = micros === 0 ? 'free of charge' : `at ${formatAmount(micros, price!.currency)} per 1,000 tokens`;
+      const cost =
+        micros === 0 ? 'free of charge' : `at ${formatAmount(micros, price!.currency)} per 1,000 tokens`;
       return `  ${cluster} exports ${models}, ${cost}`;
     }),
     `  ${maxInFlight === 0 ? 'no limit on open requests' : `at most ${maxInFlight} open requests each way`}`,

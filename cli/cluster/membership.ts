@@ -24,7 +24,11 @@ export function readLine(line: string): Promise<string> | string {
   return line === '-' ? text(process.stdin) : line;
 }
 
-export async function join(folder: string, line: string, options: { readonly wait?: boolean }): Promise<number> {
+export async function join(
+  folder: string,
+  line: string,
+  options: { readonly wait?: boolean },
+): Promise<number> {
   const invitation = parseInvitation(await readLine(line), 'join');
   const { cluster, id, isReturning, isAdmitted } = await applyToCluster(folder, invitation);
   if (isReturning) await rejoin(folder, { peer: invitation.sponsor, address: invitation.address });
@@ -67,7 +71,9 @@ export async function leave(folder: string): Promise<number> {
   const { stayingCount } = await callAdmin<Left>(folder, 'POST', '/v1/cluster/leave', {}, LEAVE_MS);
   printLine('The node has left its cluster, and stays outside after a restart. You can stop it.');
   if (stayingCount === 0) return 0;
-  printError(`warning: no other host took ${counted(stayingCount, 'pod')}; keep ${folder}, which still holds the data`);
+  printError(
+    `warning: no other host took ${counted(stayingCount, 'pod')}; keep ${folder}, which still holds the data`,
+  );
   return 1;
 }
 

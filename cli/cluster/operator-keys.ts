@@ -1,5 +1,11 @@
 /** `watershed cluster key`, and the text form of an operator's public key. */
-import { hasIdentity, hashBytes, idOfPublicKey, openIdentity, readIdentity } from '../../live/base/identity.ts';
+import {
+  hasIdentity,
+  hashBytes,
+  idOfPublicKey,
+  openIdentity,
+  readIdentity,
+} from '../../live/base/identity.ts';
 import type { Identity } from '../../live/base/identity.ts';
 import { printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -34,5 +40,7 @@ export function readOperator(word: string): string {
 export function readKey(folder: string | undefined): Identity {
   if (folder === undefined) throw new UsageError('give the folder of your operator key with --key');
   if (hasIdentity(folder)) return readIdentity(folder);
-  throw new UsageError(`--key ${folder}: there is no key in this folder; \`watershed cluster key\` creates one`);
+  throw new UsageError(
+    `--key ${folder}: there is no key in this folder; \`watershed cluster key\` creates one`,
+  );
 }

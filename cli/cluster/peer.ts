@@ -30,7 +30,9 @@ const MAX_PRICE_MICROS = 1e12;
 /** `other` is an invitation, or the name of a known cluster. */
 export async function peer(other: string | undefined, options: PeerOptions): Promise<number> {
   const { price, importPrice, maxInFlight, validFor } = options;
-  const hasTerms = [options.export, options.import, price, importPrice, maxInFlight, validFor].some((one) => one !== undefined);
+  const hasTerms = [options.export, options.import, price, importPrice, maxInFlight, validFor].some(
+    (one) => one !== undefined,
+  );
   if (other === undefined && (hasTerms || options.end === true))
     throw new UsageError("give the other cluster's invitation or name first, before the options");
   if ((options.invite === true && other !== undefined) || (options.end === true && hasTerms))
@@ -45,7 +47,9 @@ export async function peer(other: string | undefined, options: PeerOptions): Pro
   let relation = relationsOf(view.board).find(({ name }) => name === other);
   if (relation === undefined) {
     if (other !== '-' && !other.includes(':'))
-      throw new ClusterError(`no cluster named ${other} is known here; its operator must send you the line from \`watershed cluster peer --invite\``);
+      throw new ClusterError(
+        `no cluster named ${other} is known here; its operator must send you the line from \`watershed cluster peer --invite\``,
+      );
     const line = await readLine(other);
     const { genesis } = parseInvitation(line, 'peer');
     view = new BoardView(await callBridge(view, options, '/partners', { line }), ids, 'the bridge');
@@ -69,19 +73,29 @@ export async function peer(other: string | undefined, options: PeerOptions): Pro
   printItem(view, item);
   await signItems(view, [item], key, call);
   if (terms !== null)
-    printLine(`The operators of ${escapeControls(relation.name)} then find the offer with \`watershed cluster sign\`. It is in force once they have signed too.`);
+    printLine(
+      `The operators of ${escapeControls(relation.name)} then find the offer with \`watershed cluster sign\`. It is in force once they have signed too.`,
+    );
   return 0;
 }
 
-function readTerms(options: PeerOptions): { exports: string[]; imports: string[]; price: PeeringTerms['price'] } {
+function readTerms(options: PeerOptions): {
+  exports: string[];
+  imports: string[];
+  price: PeeringTerms['price'];
+} {
   const [exports = [], imports = []] = [options.export, options.import].map((names = []) =>
-    [...new Set(names.flatMap((one) => one.split(/[\s,]+/)))].filter((one) => one !== '').map((one) => (one === 'all' ? '*' : one)),
+    [...new Set(names.flatMap((one) => one.split(/[\s,]+/)))]
+      .filter((one) => one !== '')
+      .map((one) => (one === 'all' ? '*' : one)),
   );
   if (exports.length + imports.length === 0)
     throw new UsageError('name the models with --export, --import or both; "all" stands for every model');
   for (const names of [exports, imports])
     if (names.length > MAX_MODELS || names.some((one) => Buffer.byteLength(one) > MAX_NAME_BYTES))
-      throw new UsageError(`each side can export ${MAX_MODELS} models, with names of up to ${MAX_NAME_BYTES} bytes`);
+      throw new UsageError(
+        `each side can export ${MAX_MODELS} models, with names of up to ${MAX_NAME_BYTES} bytes`,
+      );
   const [ours, theirs] = [options.price, options.importPrice ?? options.price].map((text) =>
     text === undefined ? null : parseAmount(text),
   );
@@ -96,7 +110,11 @@ function readTerms(options: PeerOptions): { exports: string[]; imports: string[]
 }
 
 /** Calls the first of the cluster's bridges that answers. A gateway relays the call. */
-async function callBridge({ board }: BoardView, options: AccessOptions, ...call: Parameters<Call>): ReturnType<Call> {
+async function callBridge(
+  { board }: BoardView,
+  options: AccessOptions,
+  ...call: Parameters<Call>
+): ReturnType<Call> {
   if (options.folder !== undefined) return accessOf(options)(...call);
   let fault: unknown = new ClusterError(
     'the cluster has no bridge; add the bridge role to a node, and then run `watershed cluster sign`',
@@ -116,24 +134,37 @@ async function callBridge({ board }: BoardView, options: AccessOptions, ...call:
 async function inviteCluster(view: BoardView, options: PeerOptions): Promise<number> {
   const { line } = await callBridge(view, options, '/invitations', { purpose: 'peer' });
   console.log(String(line));
-  printError(`This cluster's fingerprint is ${fingerprintOf(view.board.genesis)}. Within an hour, an operator of the other cluster runs:`);
+  printError(
+    `This cluster's fingerprint is ${fingerprintOf(view.board.genesis)}. Within an hour, an operator of the other cluster runs:`,
+  );
   printError('  watershed cluster peer LINE --import MODEL --export MODEL');
   return 0;
 }
 
 function listRelations({ board }: BoardView): number {
   const relations = relationsOf(board);
-  if (relations.length === 0) printLine('This cluster knows no other. `watershed cluster peer --invite` invites one.');
+  if (relations.length === 0)
+    printLine('This cluster knows no other. `watershed cluster peer --invite` invites one.');
   for (const relation of relations) {
     printLine(escapeControls(`${relation.name}: ${stateOf(relation)}`));
     const terms = isPeered(relation) ? relation.peering : relation.open?.terms;
-    for (const line of terms ? describePeering(terms, board.genesis) : []) printLine(`  ${escapeControls(line)}`);
+    for (const line of terms ? describePeering(terms, board.genesis) : [])
+      printLine(`  ${escapeControls(line)}`);
   }
   return 0;
 }
 
 function stateOf(relation: Relation): string {
   const { peering, revocation, open, name } = relation;
-  const state = peering === null ? 'no peering' : revocation !== null ? 'ended' : isPeered(relation) ? 'in force' : 'expired';
-  return open === null ? state : `${state}; an offer waits for the operators of ${open.isOurs ? name : 'this cluster'}`;
+  const state =
+    peering === null
+      ? 'no peering'
+      : revocation !== null
+        ? 'ended'
+        : isPeered(relation)
+          ? 'in force'
+          : 'expired';
+  return open === null
+    ? state
+    : `${state}; an offer waits for the operators of ${open.isOurs ? name : 'this cluster'}`;
 }

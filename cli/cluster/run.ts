@@ -20,7 +20,9 @@ export async function runClusterVerb(verb: ClusterVerb, words: readonly unknown[
   try {
     return await (VERBS[verb] as (...all: unknown[]) => number | Promise<number>)(...words);
   } catch (error) {
-    const isMisuse = [UsageError, SettingsError, KeyError, JsonError, RangeError].some((one) => error instanceof one);
+    const isMisuse = [UsageError, SettingsError, KeyError, JsonError, RangeError].some(
+      (one) => error instanceof one,
+    );
     if (!isMisuse && ![ClusterError, CallFailed, AdminError].some((one) => error instanceof one)) throw error;
     printError((error as Error).message);
     return isMisuse ? USAGE : 1;

@@ -32,14 +32,16 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   const isOffline = file !== undefined && options.gateway === undefined && options.folder === undefined;
   const call = isOffline ? null : accessOf(options);
   let view = file === undefined ? null : new BoardView(readJsonInput(file), ids, file);
-  if (call !== null) view = view === null ? new BoardView(await call(''), ids, 'the node') : await deliver(call, view);
+  if (call !== null)
+    view = view === null ? new BoardView(await call(''), ids, 'the node') : await deliver(call, view);
   const { board, agenda } = view!;
   const { cluster, threshold, operators } = board.authority;
   printLine(
     `Cluster ${escapeControls(cluster)} (${fingerprintOf(board.genesis)}): ${threshold} of ${counted(operators.length, 'operator')} must sign.`,
   );
   const items = agenda.list(choicesOf(options, PEER), options.approve?.includes('renewal'));
-  const chosen = options.approve === undefined ? await ask(view!, items, options) : select(view!, items, options);
+  const chosen =
+    options.approve === undefined ? await ask(view!, items, options) : select(view!, items, options);
   if (chosen.length > 0) {
     if (options.approve !== undefined) for (const item of chosen) printItem(view!, item);
     view = await signItems(view!, chosen, operatorKey(view!, options), call);
@@ -65,7 +67,11 @@ async function deliver(call: Call, { board }: BoardView): Promise<BoardView> {
   if (before.board.genesis !== board.genesis)
     throw new ClusterError(`the file belongs to another cluster, which is named ${board.authority.cluster}`);
   const fresh = [...board.batches].filter(([hash]) => before.board.batches.get(hash)?.isComplete !== true);
-  const { view, faults } = await submitBatches(call, fresh.map(([, batch]) => batch), board.ids);
+  const { view, faults } = await submitBatches(
+    call,
+    fresh.map(([, batch]) => batch),
+    board.ids,
+  );
   for (const fault of faults) printError(`warning: a batch in the file was skipped, because ${fault}`);
   printLine(`Delivered the signatures of ${counted(fresh.length - faults.length, 'batch', 'batches')}.`);
   return view;
@@ -107,8 +113,17 @@ function select({ board, agenda }: BoardView, items: readonly Item[], options: S
     // An operator who names another level than the first signer did starts a batch of their own.
     const wanted = choicesOf({ runBy: first.runBy, ...options }, first.trust);
     if (wanted.trust === first.trust && wanted.runBy === first.runBy) return item;
-    const same = items.find(({ kind, terms: { admissions: [one] } }) =>
-      kind === 'admission' && one!.subject === first.subject && one!.trust === wanted.trust && one!.runBy === wanted.runBy,
+    const same = items.find(
+      ({
+        kind,
+        terms: {
+          admissions: [one],
+        },
+      }) =>
+        kind === 'admission' &&
+        one!.subject === first.subject &&
+        one!.trust === wanted.trust &&
+        one!.runBy === wanted.runBy,
     );
     const card = board.cards.get(first.subject);
     if (card === undefined) throw new ClusterError(`${first.name} has not applied, so it cannot be admitted`);
@@ -125,7 +140,8 @@ async function ask(view: BoardView, items: readonly Item[], options: SignOptions
     printLine(`Nothing waits for signatures.${next}`);
     return [];
   }
-  const isAsking = process.stdin.isTTY && process.stdout.isTTY && options.key !== undefined && options.export === undefined;
+  const isAsking =
+    process.stdin.isTTY && process.stdout.isTTY && options.key !== undefined && options.export === undefined;
   const self = isAsking ? board.ids.peerOf(operatorKey(view, options).id) : null;
   const chosen: Item[] = [];
   for (const item of items) {

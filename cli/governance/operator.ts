@@ -20,7 +20,8 @@ import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
   findOperator,
   readChanges,
-  describeChange, describeDuration,
+  describeChange,
+  describeDuration,
   type Candidate,
   type ChangeOptions,
 } from '../../live/client/change-text.ts';
@@ -141,7 +142,8 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
       throw new UsageError(
         'the proposal changes nothing; watershed propose --help lists the possible changes',
       );
-    const isUrgent = options.removeNode !== undefined && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
+    const isUrgent =
+      options.removeNode !== undefined && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
     const wanted = options.track ?? (isUrgent ? EMERGENCY_TRACK : undefined);
     const known = log.proposals.find(
       ([, one]) =>
@@ -164,7 +166,9 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
     }
     const { lastsUs } = trackOf(chain, proposal)!;
     if (options.removeNode !== undefined && lastsUs !== NEVER_US)
-      printLine(`The removal lapses after ${describeDuration(lastsUs)}, unless \`watershed propose --confirm\` makes it permanent.`);
+      printLine(
+        `The removal lapses after ${describeDuration(lastsUs)}, unless \`watershed propose --confirm\` makes it permanent.`,
+      );
     if (known !== undefined) printLine('This has already been proposed, so no second proposal was made.');
     printLine(`Voting is open until ${formatTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
     for (const warning of await findUnknownNames(changes, at, log.genesis.cluster))

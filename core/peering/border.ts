@@ -71,7 +71,9 @@ export function replaceAgreements(
   agreements.held.clear();
   for (const record of partners) {
     const key = genesisHash(node.pure, record.genesis);
-    const agreed = node.config.peerings.find((one) => otherSideOf(one.peering, agreements.own)?.genesis === key);
+    const agreed = node.config.peerings.find(
+      (one) => otherSideOf(one.peering, agreements.own)?.genesis === key,
+    );
     if (agreed === undefined) continue;
     const { peering, revocation } = agreed;
     agreements.held.set(key, { peering, revocation, hash: peeringHash(node.pure, peering), isProven: true });

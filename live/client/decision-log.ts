@@ -161,7 +161,9 @@ export class DecisionLog {
     const nodes = Object.entries(this.names).filter(([, name]) => !String(name).includes(' '));
     const found = nodes.filter(
       ([id, name]) =>
-        name === word || name === `${this.genesis.cluster}/${word}` || (digits.length >= 20 && id.startsWith(digits)),
+        name === word ||
+        name === `${this.genesis.cluster}/${word}` ||
+        (digits.length >= 20 && id.startsWith(digits)),
     );
     if (found.length === 1) return this.ids.peerOf(found[0]![0]);
     throw new RangeError(`there is no node ${word}; there are ${nodes.map(([, name]) => name).join(', ')}`);

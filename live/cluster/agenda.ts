@@ -54,17 +54,28 @@ export class Agenda {
     const { board } = this;
     const begun = board.pending
       .filter(({ terms }) => this.hasEffect(terms))
-      .map(({ terms, endorsements }) => this.itemOf(terms, endorsements.map(({ operator }) => operator)));
+      .map(({ terms, endorsements }) =>
+        this.itemOf(
+          terms,
+          endorsements.map(({ operator }) => operator),
+        ),
+      );
     const isRenewed = forcesRenewal || this.renewalReason !== null;
     const offers = relationsOf(board).flatMap(({ open }) => (open?.isOurs === false ? [open.terms] : []));
     const drafts = [
       ...board.applications.map((card) => this.draftAdmission(card, choices)),
-      ...(isRenewed ? [this.draftRenewal()] : this.isRecordStale ? [this.draft({ record: this.recordWith([]) })] : []),
+      ...(isRenewed
+        ? [this.draftRenewal()]
+        : this.isRecordStale
+          ? [this.draft({ record: this.recordWith([]) })]
+          : []),
       ...offers.map((terms) => this.draft({ peerings: [terms] })),
     ].map((terms) => this.itemOf(terms, []));
     // Two operators may have drafted the same thing differently. The hash of each batch then tells them apart.
     const distinct = begun.map((item) =>
-      begun.find(({ code }) => code === item.code) === item ? item : { ...item, code: this.codeOf(item.terms) },
+      begun.find(({ code }) => code === item.code) === item
+        ? item
+        : { ...item, code: this.codeOf(item.terms) },
     );
     return [...distinct, ...drafts.filter((draft) => !begun.some(({ code }) => code === draft.code))];
   }
@@ -87,7 +98,11 @@ export class Agenda {
   }
 
   /** Drafts a peering, which replaces any earlier one with that cluster once both sides have signed it. */
-  draftPeering(relation: Relation, terms: Omit<PeeringTerms, 'version' | 'fromWallUs' | 'untilWallUs'>, forUs: number): BatchTerms {
+  draftPeering(
+    relation: Relation,
+    terms: Omit<PeeringTerms, 'version' | 'fromWallUs' | 'untilWallUs'>,
+    forUs: number,
+  ): BatchTerms {
     return this.draft({ peerings: [dated(terms, relation, forUs)] });
   }
 
@@ -122,20 +137,25 @@ export class Agenda {
     if (revocations.length === count) return 'ending';
     if (peerings.length === 1 && count === 1) return 'peering';
     const applicants = admissions.filter(({ subject }) => !grants.has(subject));
-    const known = [...memberCardsOf(this.board), ...applicants.flatMap(({ subject }) => cards.get(subject) ?? [])];
+    const known = [
+      ...memberCardsOf(this.board),
+      ...applicants.flatMap(({ subject }) => cards.get(subject) ?? []),
+    ];
     const isRecordPlain = (record?.bridges ?? []).every(({ peer, address }) =>
       known.some((card) => card.node === peer && card.address === address && isBridge(card)),
     );
     const isTooLong = terms.untilWallUs - terms.fromWallUs > this.admissionUs + WALL_SKEW_BOUND_US;
     if (revocations.length > 0 || !isRecordPlain || isTooLong) return 'other';
-    if (applicants.length > 0) return admissions.length === 1 && peerings.length === 0 ? 'admission' : 'other';
+    if (applicants.length > 0)
+      return admissions.length === 1 && peerings.length === 0 ? 'admission' : 'other';
     if (admissions.length === 0) return peerings.length === 0 ? 'record' : 'other';
     const isUnchanged = ({ subject, trust, runBy }: Admission): boolean =>
       grants.get(subject)!.trust === trust && grants.get(subject)!.runBy === runBy;
     const current = relationsOf(this.board).flatMap(({ peering, revocation }) =>
       peering === null || revocation !== null ? [] : [this.essenceOf(peering)],
     );
-    const isRenewal = admissions.every(isUnchanged) && peerings.every((one) => current.includes(this.essenceOf(one)));
+    const isRenewal =
+      admissions.every(isUnchanged) && peerings.every((one) => current.includes(this.essenceOf(one)));
     return isRenewal ? 'renewal' : 'other';
   }
 
@@ -156,7 +176,11 @@ export class Agenda {
       offers.some((one) => one.version >= terms.version && partiesOf(one) === partiesOf(terms));
     const isNew = ({ subject }: Admission): boolean => {
       const held = grants.get(subject)?.certificate.fromWallUs ?? -1;
-      return !isRemoved(authority, subject) && held < fromWallUs && (admissions.length > 1 || held < 0 || grants.size === 1);
+      return (
+        !isRemoved(authority, subject) &&
+        held < fromWallUs &&
+        (admissions.length > 1 || held < 0 || grants.size === 1)
+      );
     };
     if (admissions.length > 0) return admissions.some(isNew);
     return (
@@ -168,7 +192,8 @@ export class Agenda {
 
   private get duePeerings(): Relation[] {
     return relationsOf(this.board).filter(
-      ({ peering, revocation, open }) => peering !== null && revocation === null && open === null && isDue(peering),
+      ({ peering, revocation, open }) =>
+        peering !== null && revocation === null && open === null && isDue(peering),
     );
   }
 
@@ -218,7 +243,16 @@ export class Agenda {
       (complete.at(-1)?.terms.fromWallUs ?? 0) + 1,
     );
     const untilWallUs = Math.min(wallUs(), fromWallUs + WALL_SKEW_BOUND_US) + this.admissionUs;
-    return { genesis, fromWallUs, untilWallUs, admissions: [], record: null, peerings: [], revocations: [], ...parts };
+    return {
+      genesis,
+      fromWallUs,
+      untilWallUs,
+      admissions: [],
+      record: null,
+      peerings: [],
+      revocations: [],
+      ...parts,
+    };
   }
 }
 
@@ -238,5 +272,13 @@ function dated(
   const nowUs = wallUs();
   const versions = [...ownOffers, ...partner.offers].map(({ terms }) => terms.version + 1);
   const version = Math.max(nowUs / 1_000, ...versions);
-  return { left, right, maxInFlight, price, version, fromWallUs: nowUs - WALL_SKEW_BOUND_US, untilWallUs: nowUs + forUs };
+  return {
+    left,
+    right,
+    maxInFlight,
+    price,
+    version,
+    fromWallUs: nowUs - WALL_SKEW_BOUND_US,
+    untilWallUs: nowUs + forUs,
+  };
 }

@@ -156,8 +156,7 @@ export class Board {
 
   private isObsolete({ terms, isComplete }: Batch): boolean {
     const { fromWallUs, untilWallUs, peerings } = terms;
-    if (!isComplete)
-      return fromWallUs < Math.max(wallUs() - PENDING_US, presentSinceWallUs(this.authority));
+    if (!isComplete) return fromWallUs < Math.max(wallUs() - PENDING_US, presentSinceWallUs(this.authority));
     return Math.max(untilWallUs, ...peerings.map((one) => one.untilWallUs)) < wallUs() - RENEWABLE_US;
   }
 

@@ -45,7 +45,14 @@ export function foundCluster(folder: string, founding: Founding, sign: (board: B
   sign(board);
   // A running node boots as soon as documents.json exists, so that file is written last.
   writeState(folder, { board: board.contents, invitations: [], hasLeft: false }, ids);
-  const none = { certificate: null, attestations: [], seeds: [], record: null, peerings: [], seedBridges: [] };
+  const none = {
+    certificate: null,
+    attestations: [],
+    seeds: [],
+    record: null,
+    peerings: [],
+    seedBridges: [],
+  };
   const trusted = { attestors: operators, publishers: operators };
   writeDocuments(folder, { genesis, ...none, ...trusted, models: [], parameters }, ids);
   return board;

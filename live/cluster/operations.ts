@@ -52,7 +52,9 @@ export function invite(service: ClusterService, body: Fields): object {
   const { secret, issued } = issue(service.invitations, purpose);
   service.invitations = issued;
   service.store();
-  return { line: formatInvitation({ purpose, address, sponsor: live.identity.id, genesis: board.genesis, secret }) };
+  return {
+    line: formatInvitation({ purpose, address, sponsor: live.identity.id, genesis: board.genesis, secret }),
+  };
 }
 
 /** For an operator or the node's owner: makes this bridge exchange reports with the bridge in an invitation. */
@@ -81,7 +83,9 @@ export function apply(service: ClusterService, body: Fields, id: string): object
   if (fieldsOf(body['card'], 'card')['node'] !== id) throw new ClusterError('the card is of another node');
   const card = fromJson(cardShape, body['card'], ids.forStrangers, 'card');
   if (isRemoved(board.authority, card.node))
-    throw new ClusterError('the operators have removed this node; create a new one with `watershed node init`');
+    throw new ClusterError(
+      'the operators have removed this node; create a new one with `watershed node init`',
+    );
   if (memberCardsOf(board).some(({ node, name }) => name === card.name && node !== card.node))
     throw new ClusterError(`the cluster already has a node named ${card.name}; change the name in node.yaml`);
   if (!board.mergeCard(card))
@@ -127,7 +131,10 @@ export function report(service: ClusterService, body: Fields, id: string): objec
     throw new ClusterError('the report is of another node');
   // A stranger's report must not fill the node's table of ids, so the cluster is identified with a table of its own.
   const scratch = new LiveIds([]);
-  const genesis = genesisHash(scratch, fromJson(reportShape, body['report'], scratch, 'report').record.genesis);
+  const genesis = genesisHash(
+    scratch,
+    fromJson(reportShape, body['report'], scratch, 'report').record.genesis,
+  );
   const isKnown = board.partners.has(genesis);
   if (!isKnown && (invitation === null || invitation.usedBy !== ''))
     throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');

@@ -1,11 +1,6 @@
 /** Combines a cluster's own signatures with those of its partners into peerings. */
 import { peeringHash } from '../../core/peering/peering.ts';
-import type {
-  ClusterRecord,
-  Peering,
-  PeeringTerms,
-  Revocation,
-} from '../../core/schema/border-documents.ts';
+import type { ClusterRecord, Peering, PeeringTerms, Revocation } from '../../core/schema/border-documents.ts';
 import { offersOf, revocationsOf } from './batches.ts';
 import type { Board } from './board.ts';
 import { MAX_PEERINGS, wallUs, type Offer, type Partner } from './shapes.ts';
@@ -48,7 +43,8 @@ export function relationsOf(board: Board): Relation[] {
       .filter(({ terms }) => terms.version > (agreed?.terms.version ?? -1))
       .sort((left, right) => left.terms.version - right.terms.version)
       .at(-1);
-    const isOpen = newest !== undefined && revocationOf(newest) === null && newest.terms.untilWallUs > wallUs();
+    const isOpen =
+      newest !== undefined && revocationOf(newest) === null && newest.terms.untilWallUs > wallUs();
     return {
       genesis,
       name: partner.report.record.genesis.cluster,

@@ -158,7 +158,8 @@ export class ClusterService {
       this.lastFault = '';
     } catch (error) {
       const reason = (error as Error).message;
-      if (reason !== this.lastFault) this.log.error({ reason }, 'cannot apply the signed documents; retrying');
+      if (reason !== this.lastFault)
+        this.log.error({ reason }, 'cannot apply the signed documents; retrying');
       this.lastFault = reason;
     }
   }

@@ -41,7 +41,9 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     overrides: {
       attestations: grant?.attestations ?? [],
       record: board.record,
-      peerings: relations.flatMap(({ peering, revocation }) => (peering === null ? [] : [{ peering, revocation }])),
+      peerings: relations.flatMap(({ peering, revocation }) =>
+        peering === null ? [] : [{ peering, revocation }],
+      ),
       seeds: grant === undefined ? [...given.seeds] : seeds,
       models: [...models.values()].slice(0, MAX_KNOWN_MODELS),
     },

@@ -123,7 +123,9 @@ export class Sync {
   private async pollAdmission(): Promise<boolean> {
     const { board, live, log } = this.service;
     const { config, self } = live.driver.node;
-    const seeds = [...this.service.sponsors, ...config.seeds].flatMap(({ peer, address }) => (peer === null ? [] : [{ peer, address }]));
+    const seeds = [...this.service.sponsors, ...config.seeds].flatMap(({ peer, address }) =>
+      peer === null ? [] : [{ peer, address }],
+    );
     const [seed] = sample(seeds, 1);
     let note = 'the admission waits for the signatures of the operators: watershed cluster sign';
     if (isRemoved(config.genesis, self)) note = 'the operators have removed this node from the cluster';
@@ -166,5 +168,8 @@ export class Sync {
 
 function sample<T>(items: readonly T[], count: number): T[] {
   const rest = [...items];
-  return Array.from({ length: Math.min(count, rest.length) }, () => rest.splice(randomInt(rest.length), 1)[0]!);
+  return Array.from(
+    { length: Math.min(count, rest.length) },
+    () => rest.splice(randomInt(rest.length), 1)[0]!,
+  );
 }

@@ -17,7 +17,13 @@ type Overrides = Partial<SuppliedDocuments['overrides']>;
 describe('documents that an owner supplies at run time', () => {
   let n = 0;
 
-  function supply(rig: Rig, name: string, changes: Overrides = {}, more: Partial<SuppliedDocuments> = {}, from?: string): void {
+  function supply(
+    rig: Rig,
+    name: string,
+    changes: Overrides = {},
+    more: Partial<SuppliedDocuments> = {},
+    from?: string,
+  ): void {
     const { attestations, record, seeds, models, manifest } = rig.node(name).given;
     const overrides = { attestations, record, seeds, models, peerings: [], ...changes };
     const body = { admitted: [], certificate: null, partners: [], overrides, ...more };
@@ -28,7 +34,12 @@ describe('documents that an owner supplies at run time', () => {
 
   function certify(rig: Rig, name: string, fromWallUs: number, untilWallUs: number) {
     const { genesis } = rig.node(name).given;
-    const terms = { genesis: genesisHash(rig.cast, genesis), subject: rig.peer(name), fromWallUs, untilWallUs };
+    const terms = {
+      genesis: genesisHash(rig.cast, genesis),
+      subject: rig.peer(name),
+      fromWallUs,
+      untilWallUs,
+    };
     return { ...terms, signatures: signByOperators(rig.cast, genesis, admissionHash(rig.cast, terms)) };
   }
 
@@ -44,7 +55,12 @@ describe('documents that an owner supplies at run time', () => {
     const rig = new Rig(UNPEERED).start();
     const peering = peeringFor(rig.cast, UNPEERED, 'france', 'brazil');
     const to = (name: string, other: string, revocation: never | null): void =>
-      supply(rig, name, { peerings: [{ peering, revocation }] }, { partners: [recordFor(rig.cast, UNPEERED, other)] });
+      supply(
+        rig,
+        name,
+        { peerings: [{ peering, revocation }] },
+        { partners: [recordFor(rig.cast, UNPEERED, other)] },
+      );
     expect(isServedAbroad(rig)).to.equal(false);
     to('front', 'brazil', null);
     to('brazil-front', 'france', null);
@@ -61,7 +77,9 @@ describe('documents that an owner supplies at run time', () => {
     expect(isServedAbroad(rig)).to.equal(true);
     supply(rig, 'front');
     const peering = peeringFor(rig.cast, FEDERATION, 'france', 'brazil', { version: 2 });
-    rig.deliver(envelopeOf(kinds.PEERING, rig.peer('brazil-front'), rig.peer('front'), { peering, revocation: null }));
+    rig.deliver(
+      envelopeOf(kinds.PEERING, rig.peer('brazil-front'), rig.peer('front'), { peering, revocation: null }),
+    );
     expect(isServedAbroad(rig)).to.equal(false);
     rig.crash('front');
     rig.boot('front');
@@ -76,7 +94,11 @@ describe('documents that an owner supplies at run time', () => {
   });
 
   it('R5.1-2: a cluster whose admissions have all expired resumes with their renewals', () => {
-    const specs = FEDERATION.slice(0, 2).map((spec) => ({ ...spec, peered: [], admittedForUs: 20 * SECOND_US }));
+    const specs = FEDERATION.slice(0, 2).map((spec) => ({
+      ...spec,
+      peered: [],
+      admittedForUs: 20 * SECOND_US,
+    }));
     const rig = new Rig(specs).start();
     rig.advance(30 * SECOND_US);
     expect(specs.map(({ name }) => isStarted(rig.node(name)))).to.deep.equal([false, false]);
@@ -92,17 +114,24 @@ describe('documents that an owner supplies at run time', () => {
 
   it('R4-4: the index keeps the attestation that lasts longest, in whatever order renewals arrive', () => {
     fc.assert(
-      fc.property(fc.uniqueArray(fc.integer({ min: 1, max: 1_000 }), { minLength: 2, maxLength: 5 }), (days) => {
-        const rig = new Rig(FEDERATION.slice(0, 2).map((spec) => ({ ...spec, peered: [], attestedTrust: 0 }))).start();
-        const untilOf = (count: number): number => WALL_START_US + count * 86_400 * SECOND_US;
-        const [subject, issuer] = [rig.peer('compute-1'), rig.peer('operator 1 of france')];
-        for (const count of days)
-          supply(rig, 'compute-1', { attestations: [attest(rig.cast, subject, issuer, { untilWallUs: untilOf(count) })] });
-        const { directory } = rig.node('front').index!;
-        const { attestations } = directory.at(directory.slotOf(subject));
-        const now = { monoUs: 0, wallUs: untilOf(Math.max(...days)) - 1 };
-        expect(effectiveTrust(now, { claimedTrust: 4 }, attestations)).to.equal(4);
-      }),
+      fc.property(
+        fc.uniqueArray(fc.integer({ min: 1, max: 1_000 }), { minLength: 2, maxLength: 5 }),
+        (days) => {
+          const rig = new Rig(
+            FEDERATION.slice(0, 2).map((spec) => ({ ...spec, peered: [], attestedTrust: 0 })),
+          ).start();
+          const untilOf = (count: number): number => WALL_START_US + count * 86_400 * SECOND_US;
+          const [subject, issuer] = [rig.peer('compute-1'), rig.peer('operator 1 of france')];
+          for (const count of days)
+            supply(rig, 'compute-1', {
+              attestations: [attest(rig.cast, subject, issuer, { untilWallUs: untilOf(count) })],
+            });
+          const { directory } = rig.node('front').index!;
+          const { attestations } = directory.at(directory.slotOf(subject));
+          const now = { monoUs: 0, wallUs: untilOf(Math.max(...days)) - 1 };
+          expect(effectiveTrust(now, { claimedTrust: 4 }, attestations)).to.equal(4);
+        },
+      ),
       { seed: 49, numRuns: 20 },
     );
   });
@@ -121,7 +150,10 @@ describe('documents that an owner supplies at run time', () => {
         const subject = rig.peer(isListed ? 'front' : 'compute-1');
         const authority = withRecordedAdmissions(changed, [{ subject, untilWallUs: recorded }]);
         const certificate = certify(rig, 'front', from, claimed);
-        const fault = admit(rig.cast, authority, certificate, rig.peer('front'), { monoUs: 0, wallUs: 2_000 });
+        const fault = admit(rig.cast, authority, certificate, rig.peer('front'), {
+          monoUs: 0,
+          wallUs: 2_000,
+        });
         expect(fault === null).to.equal(from < 1_000 && isListed && claimed <= recorded);
       }),
       { seed: 49, numRuns: 300 },

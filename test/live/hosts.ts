@@ -45,12 +45,17 @@ export async function cli(...words: string[]): Promise<Ran> {
 /** Like `cli`, but throws unless the command succeeds. */
 export async function must(...words: string[]): Promise<Ran> {
   const ran = await cli(...words);
-  if (ran.code !== 0) throw new Error(`watershed ${words.slice(0, 2).join(' ')} exited ${ran.code}: ${ran.said}`);
+  if (ran.code !== 0)
+    throw new Error(`watershed ${words.slice(0, 2).join(' ')} exited ${ran.code}: ${ran.said}`);
   return ran;
 }
 
 /** Repeats `check` until it neither throws nor returns false. */
-export async function eventually<T>(what: string, check: () => T | Promise<T>, withinMs = 40_000): Promise<T> {
+export async function eventually<T>(
+  what: string,
+  check: () => T | Promise<T>,
+  withinMs = 40_000,
+): Promise<T> {
   for (const endMs = Date.now() + withinMs; ; await sleep(300)) {
     try {
       const result = await check();
@@ -103,12 +108,15 @@ export class Host {
 
   /** Makes `clientFetch` in this process trust the user port. */
   trust(): void {
-    trustCertificates(readFileSync(this.ca, 'utf8'));
+    trustCertificates(readFileSync(this.ca, 'utf8'), this.url);
   }
 
   start(): this {
-    const child = spawn(process.execPath, [CLI, 'node', 'start', this.folder], { stdio: ['ignore', 'pipe', 'pipe'] });
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (data: Buffer) => (this.log += data.toString()));
+    const child = spawn(process.execPath, [CLI, 'node', 'start', this.folder], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (data: Buffer) => (this.log += data.toString()));
     this.process = child;
     return this;
   }
@@ -156,7 +164,14 @@ export class Hosts {
     const users = roles.includes('gateway') ? `127.0.0.1:${ports.users}` : 'none';
     await must(
       ...['node', 'init', host.folder, '--name', name, '--roles', roles, '--region', 'eu/fr'],
-      ...['--address', `127.0.0.1:${ports.peers}`, '--users', users, '--metrics', `127.0.0.1:${ports.metrics}`],
+      ...[
+        '--address',
+        `127.0.0.1:${ports.peers}`,
+        '--users',
+        users,
+        '--metrics',
+        `127.0.0.1:${ports.metrics}`,
+      ],
       ...more,
     );
     this.all.push(host);
@@ -164,12 +179,26 @@ export class Hosts {
   }
 
   /** Founds a cluster on the first host, starts all hosts, and admits them as `verified`. `set` are protocol parameters. */
-  async form(name: string, hosts: Host[], { operators = 1, threshold = 1, set = [] as string[] } = {}): Promise<Cluster> {
+  async form(
+    name: string,
+    hosts: Host[],
+    { operators = 1, threshold = 1, set = [] as string[] } = {},
+  ): Promise<Cluster> {
     const keys = Array.from({ length: operators }, (_, i) => this.key(`${name}-${i + 1}`));
     const [first, ...others] = hosts as [Host, ...Host[]];
     const cluster = { name, hosts: [first], keys, threshold };
     await must(
-      ...['cluster', 'found', first.folder, '--name', name, '--threshold', `${threshold}`, '--operators', ...keys],
+      ...[
+        'cluster',
+        'found',
+        first.folder,
+        '--name',
+        name,
+        '--threshold',
+        `${threshold}`,
+        '--operators',
+        ...keys,
+      ],
       ...[...QUICK, ...set].flatMap((pair) => ['--set', pair]),
     );
     await approve(cluster, first.fingerprint, '--trust', 'verified');
@@ -186,7 +215,11 @@ export class Hosts {
 }
 
 /** Has enough operators sign an item, through the first host's folder. It waits for the item to appear. */
-export async function approve({ hosts, keys, threshold }: Cluster, code: string, ...more: string[]): Promise<void> {
+export async function approve(
+  { hosts, keys, threshold }: Cluster,
+  code: string,
+  ...more: string[]
+): Promise<void> {
   for (const key of keys.slice(0, threshold))
     await eventually(`signing ${code}`, () =>
       must('cluster', 'sign', '--folder', hosts[0]!.folder, '--key', key, '--approve', code, ...more),
@@ -206,7 +239,16 @@ export async function admit(cluster: Cluster, host: Host, trust = 'verified'): P
 /** Peers two clusters whose first hosts are bridges. `terms` are options of `cluster peer`, as `from` sees them. */
 export async function peer(from: Cluster, to: Cluster, ...terms: string[]): Promise<void> {
   const { out: line } = await must('cluster', 'peer', '--invite', '--folder', to.hosts[0]!.folder);
-  const { out } = await must('cluster', 'peer', line, '--folder', from.hosts[0]!.folder, '--key', from.keys[0]!, ...terms);
+  const { out } = await must(
+    'cluster',
+    'peer',
+    line,
+    '--folder',
+    from.hosts[0]!.folder,
+    '--key',
+    from.keys[0]!,
+    ...terms,
+  );
   const code = /^Signed (\S+)\./m.exec(out)![1]!;
   await approve({ ...from, keys: from.keys.slice(1), threshold: from.threshold - 1 }, code);
   await approve(to, code);

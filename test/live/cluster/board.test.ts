@@ -11,7 +11,14 @@ import { endorse } from '../../../live/cluster/batches.ts';
 import { Board, signCard } from '../../../live/cluster/board.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from '../../../live/cluster/invitations.ts';
 import { isPeered, relationsOf } from '../../../live/cluster/relations.ts';
-import { DAY_US, hashOf, reportTermsShape, wallUs, type BatchTerms, type ReportTerms } from '../../../live/cluster/shapes.ts';
+import {
+  DAY_US,
+  hashOf,
+  reportTermsShape,
+  wallUs,
+  type BatchTerms,
+  type ReportTerms,
+} from '../../../live/cluster/shapes.ts';
 import { nodeNamesOf } from '../../../live/cluster/supply.ts';
 
 const CHOICES = { trust: 3, runBy: '' };
@@ -28,7 +35,12 @@ class Town {
   readonly bridge = ephemeralIdentity();
 
   constructor(cluster = 'france') {
-    this.authority = this.founding = { cluster, region: 'eu', operators: this.keys.map(peerOf), threshold: 2 };
+    this.authority = this.founding = {
+      cluster,
+      region: 'eu',
+      operators: this.keys.map(peerOf),
+      threshold: 2,
+    };
     this.board = this.emptyBoard();
     this.agenda = new Agenda(this.board, this.founding, 365 * DAY_US);
     this.sign(this.apply('front', this.bridge, ['bridge']));
@@ -66,12 +78,23 @@ class Town {
       ...{ offers: relation?.ownOffers ?? [], revocations: relation?.ownRevocations ?? [] },
       ...{ models: [], names: [], issuedWallUs: wallUs() + ++told, ...changes },
     };
-    other.board.mergeReport({ ...terms, signature: signHash(key, hashOf('report', reportTermsShape, terms, ids)) });
+    other.board.mergeReport({
+      ...terms,
+      signature: signHash(key, hashOf('report', reportTermsShape, terms, ids)),
+    });
   }
 
   offer(other: Town): BatchTerms {
-    const [left, right] = [this, other].map(({ board, founding }) => ({ cluster: founding.cluster, genesis: board.genesis, exports: ['*'] }));
-    return this.agenda.draftPeering(relationsOf(this.board)[0]!, { left: left!, right: right!, maxInFlight: 0, price: null }, 100 * DAY_US);
+    const [left, right] = [this, other].map(({ board, founding }) => ({
+      cluster: founding.cluster,
+      genesis: board.genesis,
+      exports: ['*'],
+    }));
+    return this.agenda.draftPeering(
+      relationsOf(this.board)[0]!,
+      { left: left!, right: right!, maxInFlight: 0, price: null },
+      100 * DAY_US,
+    );
   }
 }
 let told = 0;
@@ -117,7 +140,9 @@ describe('a cluster’s board', () => {
     town.sign(early, [town.keys[0]]);
     pass(1);
     town.removeFirstOperator();
-    expect(town.sign(early, [town.keys[1]])).to.deep.equal(['the operators have changed since it was drafted']);
+    expect(town.sign(early, [town.keys[1]])).to.deep.equal([
+      'the operators have changed since it was drafted',
+    ]);
     const late = town.agenda.list(CHOICES)[0]!.terms;
     expect(town.sign(late)).to.deep.equal(['no operator in office has signed it', null]);
     expect(isAdmitted(town, late)).to.equal(false);
@@ -155,7 +180,11 @@ describe('a cluster’s board', () => {
   it('does not believe another node that a batch is complete', () => {
     const town = new Town();
     const terms = town.apply('lyon');
-    const claimed = { cards: [], partners: [], batches: [{ ...endorse(terms, town.keys[0], ids), isComplete: true }] };
+    const claimed = {
+      cards: [],
+      partners: [],
+      batches: [{ ...endorse(terms, town.keys[0], ids), isComplete: true }],
+    };
     town.board.merge(claimed);
     expect(isAdmitted(town, terms)).to.equal(false);
     expect(town.emptyBoard().review(claimed).grants.size).to.equal(0);
@@ -166,7 +195,9 @@ describe('a cluster’s board', () => {
     const twin = ephemeralIdentity();
     town.sign(town.apply('front', twin));
     const card = town.board.cards.get(peerOf(town.bridge))!;
-    expect(town.board.mergeCard({ ...card, name: 'other', issuedWallUs: card.issuedWallUs + 1 })).to.equal(false);
+    expect(town.board.mergeCard({ ...card, name: 'other', issuedWallUs: card.issuedWallUs + 1 })).to.equal(
+      false,
+    );
     expect([...nodeNamesOf(town.board).values()]).to.deep.equal(['front', `front-${twin.id.slice(0, 8)}`]);
   });
 
@@ -184,8 +215,11 @@ describe('a cluster’s board', () => {
         }
         for (const from of boards) for (const to of boards) to.merge(from.contents);
         const given = new Set(steps.map(([which]) => which));
-        const complete = [0, 1, 2].filter((i) => [...given].filter((one) => Math.floor(one / 3) === i).length >= 2);
-        for (const board of boards) expect([board.digest, board.grants.size]).to.deep.equal([boards[0]!.digest, complete.length]);
+        const complete = [0, 1, 2].filter(
+          (i) => [...given].filter((one) => Math.floor(one / 3) === i).length >= 2,
+        );
+        for (const board of boards)
+          expect([board.digest, board.grants.size]).to.deep.equal([boards[0]!.digest, complete.length]);
       }),
       { seed: 49, numRuns: 30 },
     );
@@ -211,7 +245,8 @@ describe('a cluster’s board', () => {
       signWaiting(brazil);
       expect(exchange()).to.deep.equal([true, true]);
       const { peering } = relationsOf(france.board)[0]!;
-      for (const { founding } of [france, brazil]) expect(isSignedBySide(ids, peering!, founding)).to.equal(true);
+      for (const { founding } of [france, brazil])
+        expect(isSignedBySide(ids, peering!, founding)).to.equal(true);
       pass(51);
       expect(france.waiting).to.deep.equal(['renewal']);
       signWaiting(france);
@@ -249,8 +284,11 @@ describe('a cluster’s board', () => {
     const line = formatInvitation(invitation);
 
     it('survive quotes and line breaks, and detect every truncation', () => {
-      expect(parseInvitation(` “${line.slice(0, 70)}\r\n ${line.slice(70)}”\n`, 'join')).to.deep.equal(invitation);
-      for (let i = 0; i < line.length; i++) expect(() => parseInvitation(line.slice(0, i), 'join')).to.throw('copy the whole line');
+      expect(parseInvitation(` “${line.slice(0, 70)}\r\n ${line.slice(70)}”\n`, 'join')).to.deep.equal(
+        invitation,
+      );
+      for (let i = 0; i < line.length; i++)
+        expect(() => parseInvitation(line.slice(0, i), 'join')).to.throw('copy the whole line');
       expect(() => parseInvitation(line, 'peer')).to.throw('node join');
     });
 

@@ -34,7 +34,8 @@ describe('a cluster of separately configured nodes', function () {
 
   async function decide(height: number, voters: string[], ...change: string[]): Promise<string> {
     const { said } = await must('propose', `Change ${height}`, ...change, ...as(voters[0]!));
-    for (const key of voters) await eventually('voting', () => must('vote', `Change ${height}`, 'yes', ...as(key)));
+    for (const key of voters)
+      await eventually('voting', () => must('vote', `Change ${height}`, 'yes', ...as(key)));
     await eventually('the decision', () => must('decisions', `${height}`, ...as(voters[0]!)), 90_000);
     return said;
   }
@@ -43,14 +44,34 @@ describe('a cluster of separately configured nodes', function () {
     paris = await hosts.init('paris', 'gateway,index,bridge');
     const lines: string[] = [];
     for (const key of keys) lines.push((await must('cluster', 'key', key)).out.trim());
-    const found = ['cluster', 'found', paris.folder, '--name', 'france', '--set', 'heartbeat=300ms', '--set', 'offers=500ms'];
+    const found = [
+      'cluster',
+      'found',
+      paris.folder,
+      '--name',
+      'france',
+      '--set',
+      'heartbeat=300ms',
+      '--set',
+      'offers=500ms',
+    ];
     expect((await cli(...found, '--operators', lines[0]!.slice(0, -1))).said).to.contain('the whole line');
-    expect((await cli(...found, '--operators', ...lines, '--threshold', '4')).said).to.contain('threshold must be');
+    expect((await cli(...found, '--operators', ...lines, '--threshold', '4')).said).to.contain(
+      'threshold must be',
+    );
     expect((await must(...found, '--operators', ...lines, '--key', ann)).said).to.contain('2 of 3 operators');
     expect((await cli(...found, '--key', ann)).said).to.contain('already belongs');
     const file = join(hosts.root, 'founding.json');
     await must('cluster', 'sign', '--folder', paris.folder, '--export', file);
-    const stranger = await cli('cluster', 'sign', file, '--key', hosts.key('x'), '--approve', paris.fingerprint);
+    const stranger = await cli(
+      'cluster',
+      'sign',
+      file,
+      '--key',
+      hosts.key('x'),
+      '--approve',
+      paris.fingerprint,
+    );
     expect(stranger.said).to.contain('not that of an operator');
     await must('cluster', 'sign', file, '--key', bo, '--approve', paris.fingerprint);
     await paris.start().until(false);
@@ -68,7 +89,15 @@ describe('a cluster of separately configured nodes', function () {
     expect((await must('node', 'join', lyon.folder, line)).said).to.contain(lyon.fingerprint);
     expect((await cli('node', 'join', nice.folder, line)).said).to.contain('already used');
     await waits(ann, paris, `${lyon.fingerprint}  Admit a node`);
-    const first = await must('cluster', 'sign', ...as(ann), '--approve', lyon.fingerprint, '--trust', 'community');
+    const first = await must(
+      'cluster',
+      'sign',
+      ...as(ann),
+      '--approve',
+      lyon.fingerprint,
+      '--trust',
+      'community',
+    );
     expect(first.said).to.contain('1 more operator');
     await paris.stop('SIGKILL');
     await paris.start().until(true);
@@ -76,7 +105,9 @@ describe('a cluster of separately configured nodes', function () {
     expect(await waits(cy, paris, '1 of 2 signatures (operator 1)')).to.contain('trust level community');
     await must('cluster', 'sign', ...as(cy), '--approve', lyon.fingerprint);
     await lyon.until(true);
-    expect(documentsOf(lyon).parameters).to.deep.equal(documentsOf(paris).parameters).and.include({ heartbeatUs: 300_000 });
+    expect(documentsOf(lyon).parameters)
+      .to.deep.equal(documentsOf(paris).parameters)
+      .and.include({ heartbeatUs: 300_000 });
     expect(paris.log + lyon.log).not.to.contain(line.slice(20, 60));
   });
 
@@ -100,7 +131,14 @@ describe('a cluster of separately configured nodes', function () {
 
   it('peers with another cluster once both have signed, for the exported models only', async () => {
     const models = [FOREIGN, PRIVATE].map((name) => `${name}=built-in`);
-    rio = await hosts.init('rio', 'gateway,index,bridge,compute', '--region', 'americas/br', '--model', ...models);
+    rio = await hosts.init(
+      'rio',
+      'gateway,index,bridge,compute',
+      '--region',
+      'americas/br',
+      '--model',
+      ...models,
+    );
     brazil = await hosts.form('brazil', [rio]);
     const { out: line } = await must('cluster', 'peer', '--invite', ...as(brazil.keys[0]!, rio));
     const terms = ['--import', FOREIGN, '--export', LOCAL, '--max-in-flight', '8'];
@@ -121,15 +159,27 @@ describe('a cluster of separately configured nodes', function () {
     await must('charter', file, ...validators, ...as(ann));
     for (const key of keys) await must('charter', file, '--sign', ...as(key));
     await decide(1, [bo, cy, ann], '--remove', '1', '--track', 'emergency');
-    await eventually('refusal', async () => (await cli('cluster', 'sign', ...as(ann))).said.includes('operator in office'));
-    const local = await cli('cluster', 'sign', '--folder', paris.folder, '--key', ann, '--approve', 'renewal');
+    await eventually('refusal', async () =>
+      (await cli('cluster', 'sign', ...as(ann))).said.includes('operator in office'),
+    );
+    const local = await cli(
+      'cluster',
+      'sign',
+      '--folder',
+      paris.folder,
+      '--key',
+      ann,
+      '--approve',
+      'renewal',
+    );
     expect(local.said).to.contain('not that of an operator in office');
     await waits(bo, paris, 'because the operators have changed');
     france.keys = [bo, cy];
     await approve(france, 'renewal');
     const versionOf = (record: { version: object }): string => JSON.stringify(record.version);
     await eventually('the partner takes the record of the new operators', () => {
-      const [{ report, sinceWallUs }] = JSON.parse(readFileSync(join(rio.folder, 'cluster.json'), 'utf8')).board.partners;
+      const [{ report, sinceWallUs }] = JSON.parse(readFileSync(join(rio.folder, 'cluster.json'), 'utf8'))
+        .board.partners;
       return sinceWallUs > 0 && versionOf(report.record) === versionOf(documentsOf(paris).record);
     });
     await paris.stop();
@@ -153,7 +203,9 @@ describe('a cluster of separately configured nodes', function () {
 
   it('expels a node by an emergency decision, and does not let it apply again', async () => {
     await answered(LOCAL);
-    expect(await decide(2, [bo, cy], '--remove-node', 'lyon')).to.contain('france/lyon is no longer a member').and.contain('lapses after 30d');
+    expect(await decide(2, [bo, cy], '--remove-node', 'lyon'))
+      .to.contain('france/lyon is no longer a member')
+      .and.contain('lapses after 30d');
     await eventually('no answer', async () => (await ask(LOCAL)).code !== 0);
     const again = await cli('node', 'join', lyon.folder, (await must('cluster', 'invite', paris.folder)).out);
     expect(again.said).to.contain('have removed this node');
@@ -162,7 +214,9 @@ describe('a cluster of separately configured nodes', function () {
   it('ends the peering from one side', async () => {
     await answered(FOREIGN);
     await must('cluster', 'peer', 'france', '--end', ...as(brazil.keys[0]!, rio));
-    await eventually('ended', async () => (await must('cluster', 'peer', ...as(bo))).said.includes('brazil: ended'));
+    await eventually('ended', async () =>
+      (await must('cluster', 'peer', ...as(bo))).said.includes('brazil: ended'),
+    );
     expect((await ask(FOREIGN)).code).not.to.equal(0);
   });
 });
