@@ -92,7 +92,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .option('--remove <operator>', 'remove an operator, by name or number', repeatable)
     .option(
       '--remove-node <node>',
-      'expel a node, by name, fingerprint or id (default track: emergency)',
+      'expel a node, by name or id (default track: emergency)',
       repeatable,
     )
     .option('--threshold <n>', 'set the number of operator signatures needed to admit a node', count)

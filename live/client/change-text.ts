@@ -128,7 +128,7 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
       }),
     ),
     ...(wanted.remove ?? []).map((word) => changeOf('remove-operator', { subject: findOperator(log, word) })),
-    ...(wanted.removeNode ?? []).map((word) => changeOf('node', { subject: log.findNode(word), value: 0 })),
+    ...(wanted.removeNode ?? []).map((id) => changeOf('node', { subject: ids.peerOf(id), value: 0 })),
     ...(wanted.threshold === undefined ? [] : [changeOf('threshold', { value: wanted.threshold })]),
     ...(wanted.set ?? []).map(readParameter),
     ...(wanted.rule ?? []).map((text) => {

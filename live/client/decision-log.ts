@@ -153,22 +153,6 @@ export class DecisionLog {
     );
   }
 
-  /** Finds a node by its name, its fingerprint or its id. Throws RangeError. */
-  findNode(word: string): Peer {
-    const digits = word.toLowerCase().replaceAll('-', '');
-    if (/^[0-9a-f]{64}$/.test(digits)) return this.ids.peerOf(digits);
-    // The other entries are keys such as `user of paris`.
-    const nodes = Object.entries(this.names).filter(([, name]) => !String(name).includes(' '));
-    const found = nodes.filter(
-      ([id, name]) =>
-        name === word ||
-        name === `${this.genesis.cluster}/${word}` ||
-        (digits.length >= 20 && id.startsWith(digits)),
-    );
-    if (found.length === 1) return this.ids.peerOf(found[0]![0]);
-    throw new RangeError(`there is no node ${word}; there are ${nodes.map(([, name]) => name).join(', ')}`);
-  }
-
   /** Returns the node's name according to the supplier of the log. */
   callNode(node: Peer): string {
     const id = this.ids.idOf(node);

@@ -1,10 +1,11 @@
 /** Lists the dates at which a node's signed documents expire. */
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
+import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 
 export const DAY_MS = 24 * 3_600_000;
-/** The log and `node status` warn about a document that expires within this many days. */
+/** The log and `node status` warn about a document from half its lifetime, or else from this many days before it expires. */
 export const WARN_DAYS = 60;
 const RENEW = 'the operators renew it with `watershed cluster sign`';
 
@@ -17,22 +18,26 @@ export interface Expiry {
   readonly warnDays?: number;
 }
 
+type Validity = Pick<Certificate, 'fromWallUs' | 'untilWallUs'>;
 type Signed = Pick<NodeConfig, 'genesis' | 'certificate' | 'attestations' | 'peerings'>;
 
 export function expiriesOf({ genesis, certificate, attestations, peerings }: Signed): Expiry[] {
   const latest = new Map<string, Expiry>();
-  const add = (what: string, untilWallUs: number, remedy = RENEW): void => {
+  const add = (what: string, { fromWallUs, untilWallUs }: Validity, remedy = RENEW): void => {
     const untilMs = Math.floor(untilWallUs / 1_000);
-    if (untilMs > (latest.get(what)?.untilMs ?? 0)) latest.set(what, { what, untilMs, remedy });
+    const halfDays = Math.floor((untilWallUs - fromWallUs) / 2_000 / DAY_MS);
+    // A document without a start date has no half time.
+    const warnDays = fromWallUs === 0 ? WARN_DAYS : Math.max(1, halfDays);
+    if (untilMs > (latest.get(what)?.untilMs ?? 0)) latest.set(what, { what, untilMs, remedy, warnDays });
   };
-  if (certificate !== null) add('the admission', certificate.untilWallUs);
-  for (const { untilWallUs } of attestations) add('the trust attestation', untilWallUs);
+  if (certificate !== null) add('the admission', certificate);
+  for (const attestation of attestations) add('the trust attestation', attestation);
   for (const { peering, revocation } of peerings) {
     const { left, right, untilWallUs } = peering;
     // A peering that ended long ago was meant to end.
     if (revocation !== null || untilWallUs / 1_000 < Date.now() - WARN_DAYS * DAY_MS) continue;
     const partner = left.cluster === genesis.cluster ? right : left;
-    add(`the peering with ${partner.cluster}`, untilWallUs, `${RENEW} in both clusters`);
+    add(`the peering with ${partner.cluster}`, peering, `${RENEW} in both clusters`);
   }
   return [...latest.values()];
 }

@@ -38,8 +38,8 @@ export class HealthLog {
     this.warnedMs = performance.now();
     for (const expiry of expiriesOfNode(this.live.driver.node)) {
       const days = daysLeft(expiry);
-      if (days >= 0 && days < WARN_DAYS)
-        this.log.warn({ days }, `${expiry.what} expires soon; ${expiry.remedy}`);
+      if (days >= 0 && days < (expiry.warnDays ?? WARN_DAYS))
+        this.log.warn({ days }, `${expiry.what} expires in ${days} days; ${expiry.remedy}`);
     }
   }
 
