@@ -32,8 +32,11 @@ export class Client {
 
   gatewayOf(person: Peer, cluster: number, gateway: number): Machine {
     const gateways = this.gateways[cluster];
+    const name = this.world.users.gatewayNameOf(person);
+    const chosen = name === undefined ? -1 : gateways.findIndex(({ spec }) => spec.name === name);
     // Use the person's key, because peer numbers shift when nodes are added to the scenario.
-    return gateways[((this.world.keyOf(person) >>> 0) + gateway) % gateways.length];
+    const first = chosen < 0 ? this.world.keyOf(person) >>> 0 : chosen;
+    return gateways[(first + gateway) % gateways.length];
   }
 
   /** Sends one attempt of a message. `boot` separates a person's independent request sequences. */

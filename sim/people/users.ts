@@ -125,6 +125,12 @@ export class Users implements Population {
     return this.workloads[this.groups[user - this.firstPeer]].region;
   }
 
+  /** Returns the gateway that the scenario names for a person, if they are one of these users. */
+  gatewayNameOf(person: Peer): string | undefined {
+    const i = person - this.firstPeer;
+    return i < 0 || i >= this.groups.length ? undefined : this.workloads[this.groups[i]].workload.gateway;
+  }
+
   clusterOf(user: Peer): number {
     return this.workloads[this.groups[user - this.firstPeer]].cluster;
   }

@@ -54,6 +54,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     checkAmount(place, (names.length * (untilUs - fromUs)) / value.rate, problems);
   return names.map((cluster) => ({
     cluster,
+    ...resolveGateway(value.gateway, place.at('gateway'), cluster, town),
     users: value.people,
     fromUs,
     untilUs,
@@ -66,6 +67,24 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     asks: value.asks.map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town)),
     ...resolveStreaming(value),
   }));
+}
+
+/** The gateway is a node of the users' cluster, or a group of one node. */
+function resolveGateway(
+  word: string | undefined,
+  place: SourcePath,
+  cluster: string,
+  { nodes, problems }: WorkloadContext,
+): Pick<ResolvedWorkload, 'gateway'> {
+  const own = nodes.get(cluster) ?? null;
+  if (word === undefined || own === null) return {};
+  const names = own.flatMap(({ name, types }) => (types.includes('gateway') ? [name] : []));
+  const gateway = names.find(
+    (name) => name === word || (name === `${word}-1` && !names.includes(`${word}-2`)),
+  );
+  if (gateway !== undefined) return { gateway };
+  problems.add(place, `"${word}" is not a gateway of ${cluster}`, `one of ${names.join(', ')}`);
+  return {};
 }
 
 function resolveStreaming(users: Users): Pick<ResolvedWorkload, 'streaming'> {

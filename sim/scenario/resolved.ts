@@ -280,6 +280,8 @@ export interface ResolvedComputer {
 /** A group of users who send inference requests to one cluster. */
 export interface ResolvedWorkload {
   readonly cluster: string;
+  /** The name of the gateway that these users try first. If absent, they are spread over all gateways. */
+  readonly gateway?: string;
   readonly users: number;
   readonly fromUs: number;
   readonly untilUs: number;

@@ -262,6 +262,9 @@ const LEAST_GAP_US = 10;
 
 export const usersSchema = mapField('A group of users who send inference requests.', {
   in: placesField('The clusters that each get one such group.'),
+  gateway: textField(
+    'The gateway that these users try first, e.g. france/gateway-1. Default: they are spread over all gateways.',
+  ).optional(),
   people: countField('Number of people in each cluster.', 1, 1_000_000),
   rate: gapField(
     'Request rate of the whole group in each cluster. At most 100000/s.',
