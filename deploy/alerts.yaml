@@ -1,0 +1,114 @@
+# Prometheus alert rules for Watershed nodes. The scrape job must be named `watershed`.
+groups:
+  - name: watershed
+    rules:
+      - alert: WatershedNodeDown
+        expr: up{job="watershed"} == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} does not respond.'
+          remedy: Check the machine and the node's log, and start the node.
+
+      - alert: WatershedNodeNotReady
+        expr: watershed_ready == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} runs, but serves no requests.'
+          remedy: /readyz gives the reason. Run `watershed node status DIR` for remedies.
+
+      - alert: WatershedNodeRestarting
+        expr: changes(process_start_time_seconds{job="watershed"}[30m]) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes.'
+          remedy: Look for fatal errors in the node's log, and for out-of-memory kills in the system's log.
+
+      - alert: WatershedMembersUnreachable
+        expr: watershed_members_known - watershed_members_reachable > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot reach {{ $value }} of the known members.'
+          remedy: Run `watershed node status DIR` to list them, and check their machines and firewalls.
+
+      - alert: WatershedPeeringDown
+        expr: watershed_peering_up == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reaches no bridge of {{ $labels.partner }}.'
+          remedy: Check the firewalls, and contact the operators of that cluster.
+
+      - alert: WatershedClockWrong
+        expr: abs(watershed_clock_offset_seconds) > 5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} is {{ $value | printf "%.0f" }} s off.'
+          remedy: Turn on NTP. The protocol assumes that clocks differ by less than 30 s.
+
+      - alert: WatershedExpiresSoon
+        expr: (watershed_expiry_timestamp_seconds - time()) / 86400 < 28 >= 7
+        labels: { severity: warning }
+        annotations: &expiry
+          summary: 'The {{ $labels.kind }} of {{ $labels.subject }} has {{ $value | printf "%.0f" }} days left.'
+          remedy: Operators renew documents with `watershed cluster sign`. The node's owner replaces a certificate.
+
+      - alert: WatershedExpiresThisWeek
+        expr: (watershed_expiry_timestamp_seconds - time()) / 86400 < 7
+        labels: { severity: critical }
+        annotations: *expiry
+
+      - alert: WatershedDiskLow
+        expr: watershed_disk_free_bytes / watershed_disk_size_bytes < 0.1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left.'
+          remedy: Free some space, or lower `journals` in node.yaml.
+
+      - alert: WatershedDiskFull
+        expr: watershed_disk_full == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes, because its disk is full.'
+          remedy: Free some space. The node resumes without a restart.
+
+      - alert: WatershedRequestsFailing
+        # Invalid and cancelled requests are the client's doing. A few failures at a quiet gateway raise no alert.
+        expr: |
+          sum without (outcome) (increase(watershed_questions_total{outcome!~"OK|INVALID_REQUEST|CANCELLED"}[15m])) > 5
+            and sum without (outcome) (increase(watershed_questions_total{outcome!~"OK|INVALID_REQUEST|CANCELLED"}[15m]))
+              > 0.1 * sum without (outcome) (increase(watershed_questions_total[15m]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'More than 10 % of the inference requests at {{ $labels.instance }} fail.'
+          remedy: Run `watershed cluster dashboard`, and open the traces of the failed requests.
+
+      - alert: WatershedPodsUnderReplicated
+        expr: watershed_pods_short > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} pods on {{ $labels.instance }} have too few replicas.'
+          remedy: Restore the missing pod hosts, or add hosts in the regions that the pods allow.
+
+      - alert: WatershedDeletionStuck
+        expr: watershed_pods_missing > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} has not confirmed the deletion of a pod.'
+          remedy: Start that pod host. If it is lost, see `watershed pod hosts`.
+
+      - alert: WatershedReleasesMixed
+        expr: count(count by (version) (watershed_build_info)) > 1
+        for: 7d
+        labels: { severity: info }
+        annotations:
+          summary: 'Nodes have run {{ $value }} different releases for a week.'
+          remedy: Upgrade the remaining nodes, one at a time.
