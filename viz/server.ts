@@ -1,7 +1,7 @@
 /** The dashboard server. It serves the bundle from page/, and a JSON API over the sources in data/ and why/. */
-import express, { type NextFunction, type Request, type Response } from 'express';
+import express, { type NextFunction, type Request, type RequestHandler, type Response } from 'express';
 import { existsSync } from 'node:fs';
-import { createServer, type Server } from 'node:http';
+import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { Readable } from 'node:stream';
@@ -51,15 +51,13 @@ const MAX_BUNDLE = 500;
  * @throws ViewError if the run is unreadable, the dashboard is not built, or the port is unavailable
  */
 export async function serveView(options: ViewOptions): Promise<ServedView> {
-  const pageFolder = options.pageFolder ?? findPageFolder();
-  if (!existsSync(`${pageFolder}/main.js`))
-    throw new ViewError(`${pageFolder}: the dashboard is not built; run npm run build`);
+  const pageFolder = checkBuilt(options.pageFolder ?? findPageFolder());
   const { source } = options;
   const run = typeof source === 'string' ? await RunView.open(source) : null;
   const view: View = run ?? new LiveView(source as FrameSource);
   const host = options.host ?? '127.0.0.1';
   const names = [hostname(), host];
-  const server = createServer(createApp(view, pageFolder, names));
+  const server = createServer(createApp(view, pageFolder, hostGuard(names)));
   const sockets = new SocketServer(server, {
     serveClient: false,
     allowRequest: (request, decide) => {
@@ -89,6 +87,50 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
   };
 }
 
+/** A live dashboard for mounting in another Express app, which authenticates its requests. */
+export interface MountedView {
+  readonly app: express.Express;
+  close(): void;
+}
+
+/**
+ * Updates are sent by HTTP long polling, so that they pass the same checks as every other request.
+ * @param isAllowed is asked before each update about the request that opened a socket
+ * @throws ViewError if the dashboard is not built
+ */
+export function mountLiveView(
+  source: FrameSource,
+  isAllowed: (opener: IncomingMessage) => boolean,
+): MountedView {
+  const pageFolder = checkBuilt(findPageFolder());
+  // socket.io needs a server to attach to. This one never listens.
+  const sockets = new SocketServer(createServer(), {
+    serveClient: false,
+    transports: ['polling'],
+    maxHttpBufferSize: 1_024,
+  });
+  const stop = broadcastUpdates(source, sockets, () => {
+    for (const socket of sockets.sockets.sockets.values())
+      if (!isAllowed(socket.request)) socket.conn.close(true);
+  });
+  const app = createApp(new LiveView(source), pageFolder, (request, response, next) => {
+    if (request.path === '/socket.io/') sockets.engine.handleRequest(request as never, response);
+    else next();
+  });
+  return {
+    app,
+    close: () => {
+      stop();
+      sockets.engine.close();
+    },
+  };
+}
+
+function checkBuilt(pageFolder: string): string {
+  if (existsSync(`${pageFolder}/main.js`)) return pageFolder;
+  throw new ViewError(`${pageFolder}: the dashboard is not built; run npm run build`);
+}
+
 function hostOf(origin: string): string | null {
   return URL.canParse(origin) ? new URL(origin).host : null;
 }
@@ -112,14 +154,18 @@ function listen(server: Server, port: number, host: string): Promise<void> {
 }
 
 /** Broadcasts a live source's updates to all connected dashboards. Returns a function that stops it. */
-function broadcastUpdates(source: FrameSource, sockets: SocketServer): () => void {
+function broadcastUpdates(source: FrameSource, sockets: SocketServer, beforeEach?: () => void): () => void {
+  const emit = (event: string, value: unknown): void => {
+    beforeEach?.();
+    sockets.emit(event, value);
+  };
   let bundle: RequestRow[] = [];
   const timer = setInterval(() => {
-    if (bundle.length > 0) sockets.emit('requests', bundle);
+    if (bundle.length > 0) emit('requests', bundle);
     bundle = [];
   }, BUNDLE_MS);
   const unsubscribe = source.subscribe(
-    (frame) => sockets.emit('frame', frame),
+    (frame) => emit('frame', frame),
     (story) => {
       if (bundle.length < MAX_BUNDLE) bundle.push(rowOf(story));
     },
@@ -134,16 +180,21 @@ function broadcastUpdates(source: FrameSource, sockets: SocketServer): () => voi
 const CONTENT_POLICY =
   "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
 
-function createApp(view: View, pageFolder: string, names: readonly string[]): express.Express {
-  const app = express();
-  app.disable('x-powered-by');
-  app.use((request, response, next) => {
+function hostGuard(names: readonly string[]): RequestHandler {
+  return (request, response, next) => {
     if (isHostAllowed(request, names)) next();
     else
       response
         .status(403)
         .json({ error: `the host name ${request.headers.host} is not allowed; use the server's IP address` });
-  });
+  };
+}
+
+/** @param first sees every request before the routes do */
+function createApp(view: View, pageFolder: string, first: RequestHandler): express.Express {
+  const app = express();
+  app.disable('x-powered-by');
+  app.use(first);
   app.use((_request, response, next) => {
     response.set({
       'Content-Security-Policy': CONTENT_POLICY,

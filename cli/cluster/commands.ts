@@ -1,6 +1,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../sim/scenario/units.ts';
 import { FORCE_HELP, positiveNumber, repeatable, type CliCommand } from '../terminal/command.ts';
+import { addObserveCommands } from './observe-commands.ts';
 import type { ClusterVerb } from './run.ts';
 
 const TEN_YEARS_US = 3_650 * 24 * 3_600_000_000;
@@ -135,6 +136,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'cluster peer brazil --end',
     )
     .action(action('peer'));
+  addObserveCommands(cluster);
   return cluster;
 }
 

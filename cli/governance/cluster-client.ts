@@ -73,6 +73,20 @@ export class ClusterClient {
     throw last;
   }
 
+  /** Returns the first node that answers. */
+  async first(): Promise<{ url: string; card: NodeCard }> {
+    let last: unknown;
+    for (const { url } of this.asked) {
+      try {
+        return { url, card: await readCard(url) };
+      } catch (error) {
+        if (!(error instanceof CallFailed)) throw error;
+        last = error;
+      }
+    }
+    throw last;
+  }
+
   /** Returns the URLs of the cluster's nodes of a type, starting with --node. A node given by URL is assumed to have the type. */
   findNodes(type: 'gateway' | 'bridge'): readonly string[] {
     const others = this.nodes.filter((one) => clusterOf(one) === clusterOf(this.asked[0]!));

@@ -27,7 +27,7 @@ export interface NodeParts {
 }
 
 export function liveConfigOf({ folder, identity, settings, documents, ids, models }: NodeParts): LiveConfig {
-  const { name, roles, compute, upstreams, users, metrics } = settings;
+  const { name, roles, compute, upstreams, users } = settings;
   const { cluster } = documents.genesis;
   const keys: [Identity, string][] = [[identity, name]];
   if (roles.includes('gateway')) keys.push([openUser(folder), `user of ${name}`]);
@@ -59,7 +59,6 @@ export function liveConfigOf({ folder, identity, settings, documents, ids, model
     ...(listenerOf(settings) ?? { host: '127.0.0.1', port: 0 }),
     tls: true,
     ...(users !== undefined && { users }),
-    ...(metrics !== undefined && { metrics }),
     provider: compute?.provider ?? 'cpu',
     cpuThreads: compute?.threads ?? 1,
     models,

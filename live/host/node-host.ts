@@ -11,6 +11,7 @@ import { lockFolder } from '../base/folder-lock.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { withReserve } from '../devices/reserve.ts';
 import { checkStoredFormat } from '../devices/stored-format.ts';
+import { MetricsListener } from '../ops/metrics-listener.ts';
 import type { AdminHost } from './admin-host.ts';
 import { createAdminApp } from './admin-routes.ts';
 import { AdminError, listenAdmin } from './admin-socket.ts';
@@ -33,6 +34,7 @@ export class NodeHost implements AdminHost {
   private readonly stopping = new AbortController();
   private readonly release: () => void;
   private closeAdmin = (): void => undefined;
+  private metrics: MetricsListener | null = null;
   private poll: NodeJS.Timeout | undefined;
   /** The latest attempt to open the runtime. Attempts run one after another. */
   private opening: Promise<unknown> = Promise.resolve();
@@ -52,6 +54,14 @@ export class NodeHost implements AdminHost {
     const { folder, log } = this;
     log.info({ release: VERSION, id: this.identity.id, pid: process.pid }, 'starting');
     this.closeAdmin = await listenAdmin(folder, createAdminApp(this));
+    if (this.settings.metrics !== undefined) {
+      this.metrics = await MetricsListener.open(
+        this.settings.metrics,
+        folder,
+        () => this.runtime?.operations,
+      );
+      log.info({ port: this.metrics.port }, 'listening for metrics and health checks');
+    }
     if (existsSync(join(folder, DOCUMENTS_FILE))) return this.enqueue();
     log.warn(
       `this node belongs to no cluster yet; run \`watershed cluster found ${folder}\` or \`watershed node join ${folder} INVITATION\``,
@@ -115,6 +125,7 @@ export class NodeHost implements AdminHost {
     await this.opening;
     this.closeAdmin();
     await this.runtime?.stop();
+    this.metrics?.close();
     this.release();
     this.log.info('stopped');
   }

@@ -26,6 +26,9 @@ import { UserListener } from '../http/user-listener.ts';
 import type { LiveConfig } from '../node/config.ts';
 import { LiveConsole } from '../node/console.ts';
 import { LiveNode } from '../node/live-node.ts';
+import type { Expiring } from '../ops/host-metrics.ts';
+import { Operations } from '../ops/operations.ts';
+import { expiriesOf } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
 
 const DRAIN_POLL_MS = 50;
@@ -49,6 +52,7 @@ export class NodeRuntime {
   readonly live: LiveNode;
   readonly log: Logger;
   readonly console: LiveConsole;
+  readonly operations: Operations;
   /** Null except on a gateway. */
   readonly user: GatewayUser | null = null;
   readonly visitors: PodRequests | null = null;
@@ -92,6 +96,12 @@ export class NodeRuntime {
     this.events = events;
     this.console = new LiveConsole(live);
     this.health = new HealthLog(live, log);
+    this.operations = new Operations(live, {
+      countOpen: () => this.user?.openCount ?? 0,
+      listExpiring: () => this.expiring,
+      onFault: (error) => log.error({ error: String((error as Error).stack) }, 'the dashboard failed'),
+    });
+    this.addListener(this.operations);
     this.booted = new Promise((resolve) => (this.onBooted = resolve));
     if (!hasType(live.driver.node.config.manifest, 'gateway')) return;
     const user = new GatewayUser(live, openUser(live.folder), (outcome) => this.onEnded(outcome));
@@ -113,7 +123,7 @@ export class NodeRuntime {
     const cluster = ClusterService.open(live, this.console, log);
     if (cluster !== null) this.addListener(cluster);
     void this.booted.then(() => cluster?.start());
-    live.handler = createHttp(live, this.user, this.visitors, onFault);
+    live.handler = createHttp(live, this.user, this.visitors, onFault, [this.operations]);
     log.info({ port: live.port, bootCount: live.bootCount, provider: live.config.provider }, 'listening');
     if (live.config.users === undefined) return;
     this.users = await UserListener.open(live, live.config.users, log);
@@ -165,6 +175,18 @@ export class NodeRuntime {
     for (const listener of this.listeners.splice(0)) await listener.close();
   }
 
+  private get expiring(): Expiring[] {
+    const { live, users } = this;
+    const subject = live.config.name;
+    const documents = expiriesOf(live.driver.node).map(({ untilMs }) => ({
+      kind: 'admission',
+      subject,
+      untilMs,
+    }));
+    const untilMs = users?.certificate?.expiresMs;
+    return untilMs === undefined ? documents : [...documents, { kind: 'certificate', subject, untilMs }];
+  }
+
   private onNoted(envelope: Envelope, wallUs: number): void {
     const { live, log } = this;
     const noted = envelope.body as Noted;
@@ -178,6 +200,7 @@ export class NodeRuntime {
       log.error('the admission has expired; the node is outside its cluster until the operators renew it');
     if (noted.note === NOTE_POD_ABSENCE) log.warn({ status: 'watershed pod hosts' }, noted.why);
     if (noted.note === NOTE_POD_OVERRIDE) log.warn({ operator: live.ids.idOf(noted.chosen) }, noted.why);
+    this.operations.onNoted(envelope, wallUs);
     this.events.onNoted?.(envelope, wallUs);
   }
 
@@ -189,6 +212,7 @@ export class NodeRuntime {
     const request = requestIdOf(live, ending);
     const outcome = ERROR_CODES[code]!;
     this.log.info({ request, model: question.model, outcome, servedBy, server }, 'request ended');
+    this.operations.onEnded(ending);
     this.events.onEnded?.(ending);
   }
 }

@@ -52,12 +52,18 @@ const BUSY: Refused = {
 const GATEWAY_PATHS = /^\/v1\/(ask|agents|keys|messages|pods|ledger|account|bill|receipts)(\/|$)/;
 const PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
 
+/** Routes from a higher layer. They are mounted behind the guard, so the route policy must declare them. */
+interface HttpExtension {
+  mount(app: Express, authenticator: Authenticator, metrics: Metrics): void;
+}
+
 /** Creates the Express app. `user` and `visitors` are null except on a gateway. `onFault` receives internal errors. */
 export function createHttp(
   live: LiveNode,
   user: GatewayUser | null,
   visitors: PodRequests | null,
   onFault: (error: unknown) => void,
+  extensions: readonly HttpExtension[] = [],
 ): Express {
   const app = express();
   app.disable('x-powered-by');
@@ -103,6 +109,7 @@ export function createHttp(
   routeOwnPods(app, live, authenticator);
   routeInventory(app, live, authenticator);
   if (visitors !== null) routePods(app, live, authenticator, visitors);
+  for (const extension of extensions) extension.mount(app, authenticator, metrics);
   app.use((request, response) => {
     const isOfGateways = GATEWAY_PATHS.test(request.path);
     const detail =

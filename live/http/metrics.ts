@@ -13,7 +13,7 @@ import type { PodRequests } from './pod-requests.ts';
 
 /** A node's Prometheus metrics, collected at each scrape. They never identify a user or reveal a prompt. */
 export class Metrics {
-  private readonly registry = new Registry();
+  readonly registry = new Registry();
   private readonly seconds: Histogram | null;
   private readonly live: LiveNode;
   /** A summary of the node's state, computed once per scrape. */

@@ -70,6 +70,19 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'post', path: '/v1/cluster/admission', allow: 'public', checks: 'the key of an applicant' },
   { method: 'post', path: '/v1/cluster/report', allow: 'public', checks: "the key of a partner's bridge" },
 
+  { method: 'post', path: '/v1/dashboard/logins', allow: ['operator'] },
+  { method: 'delete', path: '/v1/dashboard/logins', allow: ['operator'] },
+  {
+    method: 'all',
+    path: '/dashboard{/*rest}',
+    allow: 'public',
+    checks: 'the session cookie of an operator in office, except on the login page',
+  },
+  { method: 'post', path: '/v1/survey', allow: ['operator'] },
+  // These two also need an operator's grant.
+  { method: 'get', path: '/v1/reports/activity', allow: ['member'] },
+  { method: 'get', path: '/v1/reports/measurements', allow: ['member'] },
+
   { method: 'get', path: '/v1/contents/:hash', allow: ['member', 'bridge'] },
   { method: 'put', path: '/v1/contents/:hash', allow: ['publisher'] },
 ];

@@ -1,12 +1,11 @@
 /** Reports a node's view of its cluster's decisions to the dashboard. */
 import type { Archive } from '../../core/governance/documents/archive.ts';
-import { CLUSTER } from '../../core/governance/documents/documents.ts';
-import type { Scopes } from '../../core/governance/state.ts';
 import { ProposalHistories } from '../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import { operatorLabel } from '../client/decision-log.ts';
 import { nameOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { archiveOf, decisionHeightOf } from './decision-height.ts';
 
 export class DecisionReports {
   private readonly live: LiveNode;
@@ -28,13 +27,12 @@ export class DecisionReports {
   }
 
   private get archive(): Archive | null {
-    const scopes = this.live.driver.node.features['governance'] as Scopes | null | undefined;
-    return scopes?.scopes.get(CLUSTER)?.archive ?? null;
+    return archiveOf(this.live);
   }
 
   /** The height of the node's decision log, or null if it has no charter. */
   get height(): number | null {
-    return this.archive?.chain.height ?? null;
+    return decisionHeightOf(this.live);
   }
 
   /** Returns all decisions if anything has changed since the last call, and otherwise null. */

@@ -137,7 +137,7 @@ function readIncluded(main: Source, problems: Problems): Source[] {
 }
 
 /** The folder of bundled scenarios. Its relative path differs between the sources and the build. */
-const SHIPPED = ['../../scenarios', '../../../scenarios']
+export const SHIPPED = ['../../scenarios', '../../../scenarios']
   .map((folder) => fileURLToPath(new URL(folder, import.meta.url)))
   .find((folder) => existsSync(folder))!;
 

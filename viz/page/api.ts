@@ -139,7 +139,12 @@ export interface LiveHandlers {
 }
 
 export function listen(news: LiveHandlers): void {
-  const socket = io({ transports: ['websocket'] });
+  // The socket starts with long polling, and upgrades to a WebSocket if the server offers one.
+  const socket = io({ path: new URL('socket.io', location.href).pathname });
+  socket.on('connect_error', (error) => {
+    // The session on a node has ended. Reloading clears the data and shows how to log in.
+    if ((error as { description?: unknown }).description === 401) location.reload();
+  });
   socket.on('frame', (frame: Frame) => news.frame(frame));
   socket.on('requests', () => news.requests());
   socket.on('connect', () => news.line(true));

@@ -1,0 +1,35 @@
+import { withOperatorKey } from '../governance/commands.ts';
+import { FORCE_HELP, type CliCommand } from '../terminal/command.ts';
+import type { ObserveOptions } from './observe.ts';
+
+/** Adds `dashboard` and `export` to the `cluster` command. */
+export function addObserveCommands(cluster: CliCommand): void {
+  withOperatorKey(
+    cluster.add(
+      'dashboard',
+      "Print a login link for a node's dashboard",
+      'The link works once, within 5 minutes. The session lasts 8 hours, or until you leave office.',
+    ),
+  )
+    .option('--logout', 'end your sessions and unused links at this node')
+    .examples('cluster dashboard --gateway https://a.example.org:7443 --key ./ann')
+    .action(async (options: ObserveOptions) => {
+      const { dashboard } = await import('./observe.ts');
+      process.exitCode = await dashboard(options);
+    });
+
+  withOperatorKey(
+    cluster.add(
+      'export',
+      'Write a scenario of the running cluster',
+      'It has the measured round trips, service times and demand, and identifies no user or pod.',
+    ),
+  )
+    .argument('<file>', 'scenario file to write')
+    .option('--force', FORCE_HELP)
+    .examples('cluster export pilot.yaml --gateway https://a.example.org:7443', 'run pilot.yaml')
+    .action(async (file: string, options: ObserveOptions) => {
+      const { exportCluster } = await import('./observe.ts');
+      process.exitCode = await exportCluster(file, options);
+    });
+}

@@ -1,0 +1,73 @@
+/** `watershed cluster dashboard` and `watershed cluster export`. */
+import { isLoopback } from '../../live/base/host-check.ts';
+import { KeyError, readIdentity, type Identity } from '../../live/base/identity.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import { urlOf } from '../../live/net/link.ts';
+import { createLogin, endLogins, fetchSurvey } from '../../live/ops/operator-calls.ts';
+import { exportScenario } from '../../live/ops/scenario-export.ts';
+import { LINK_MS } from '../../live/ops/sessions.ts';
+import { MIN_ANSWERS } from '../../live/ops/traffic-log.ts';
+import { ClusterClient, keyFolder, type ClusterOptions } from '../governance/cluster-client.ts';
+import { checkOutput, writeOutput } from '../terminal/files.ts';
+import { counted, printError, printLine } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+
+export interface ObserveOptions extends ClusterOptions {
+  readonly logout?: boolean;
+  readonly force?: boolean;
+}
+
+export function dashboard(options: ObserveOptions): Promise<number> {
+  return asOperator(options, async (url, operator) => {
+    if (options.logout === true)
+      return printLine(
+        `Ended ${counted(await endLogins(url, operator), 'session or link', 'sessions or links')}.`,
+      );
+    const { protocol, hostname } = urlOf(url);
+    if (protocol !== 'https:' && hostname !== 'localhost' && hostname !== '[::1]' && !isLoopback(hostname))
+      throw new UsageError(
+        `a login needs HTTPS, and ${url} is plain HTTP; use an HTTPS address, or an SSH tunnel to localhost`,
+      );
+    const link = await createLogin(url, operator);
+    console.error(`Open this link within ${LINK_MS / 60_000} minutes. It works once, for anyone who has it.`);
+    console.log(link);
+  });
+}
+
+export function exportCluster(file: string, options: ObserveOptions): Promise<number> {
+  checkOutput(file, options.force);
+  return asOperator(options, async (url, operator) => {
+    const survey = await fetchSurvey(url, operator);
+    writeOutput(file, Buffer.from(exportScenario(survey, file, new Date())), options.force);
+    const { members, partners, demands } = survey;
+    const requests = demands.reduce((sum, { count }) => sum + count, 0);
+    printLine(
+      `Wrote ${file}: ${counted(members.length, 'node')}, ${counted(partners.length, 'peered cluster')}, ${counted(requests, 'request')}.`,
+    );
+    const silent = members.filter(({ source }) => source !== 'self').map(({ name }) => name);
+    if (silent.length > 0)
+      printLine(`No measurements came from ${silent.join(', ')}; see the comments in the file.`);
+    if (requests === 0)
+      printLine(
+        `The scenario has no users. Export it again after a gateway has answered ${MIN_ANSWERS} requests for one model.`,
+      );
+    printLine(`Simulate it with: watershed run ${file}`);
+  });
+}
+
+/** Runs `act` at the first node that responds, and returns the exit code. */
+async function asOperator(
+  options: ClusterOptions,
+  act: (url: string, operator: Identity) => Promise<void>,
+): Promise<number> {
+  try {
+    const { url, card } = await new ClusterClient(options).first();
+    await act(url, readIdentity(keyFolder(options, card.cluster)));
+    return 0;
+  } catch (error) {
+    if (error instanceof KeyError) throw new UsageError(error.message);
+    if (!(error instanceof CallFailed)) throw error;
+    printError(error.message);
+    return 1;
+  }
+}

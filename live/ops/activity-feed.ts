@@ -1,0 +1,170 @@
+/** A node's recent activity, which the node that serves a dashboard polls. It records nothing while nobody polls. */
+import { z } from 'zod';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Noted } from '../../core/schema/kinds.ts';
+import { INVALID_REQUEST, STAGES } from '../../core/schema/outcomes.ts';
+import { hashBytes } from '../base/identity.ts';
+import type { RequestOutcome } from '../http/gateway-user.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { decisionHeightOf } from './decision-height.ts';
+import {
+  amountSchema as amount,
+  descriptionSchema,
+  describe,
+  idSchema,
+  textSchema as text,
+} from './neighbours.ts';
+import { NodeReports } from './node-reports.ts';
+
+const STATUS_MS = 1_000;
+/** Recording stops this long after the last poll. */
+const IDLE_MS = 10_000;
+const MAX_MESSAGES = 4_096;
+
+const stage = z.enum(STAGES);
+const messageSchema = z.discriminatedUnion('type', [
+  z.object({
+    type: z.literal('report'),
+    state: z.enum(['up', 'starting', 'down', 'paused']),
+    load: amount,
+    open: amount,
+    isDiskFull: z.boolean(),
+    view: z.object({
+      members: z.array(amount).readonly().nullable(),
+      directory: amount.nullable(),
+      agents: z.array(amount).readonly(),
+      opinions: z.array(z.tuple([idSchema, z.enum(['suspect', 'dead', 'left'])]).readonly()).readonly(),
+      pods: z
+        .object({
+          held: amount,
+          bytes: amount,
+          short: amount,
+          deleting: amount,
+          missing: z.array(text).readonly(),
+        })
+        .nullable(),
+    }),
+    decisions: z.number().nullable(),
+    isPriced: z.boolean(),
+    traffic: z.array(z.tuple([idSchema, amount, amount]).readonly()).readonly(),
+  }),
+  z.object({
+    type: z.literal('note'),
+    request: text,
+    step: z.object({
+      wallUs: amount,
+      node: text,
+      what: z.enum(['opened', 'asked', 'struck', 'outcome']),
+      stage,
+      about: text.nullable(),
+      refusal: text.nullable(),
+      struck: z
+        .array(z.object({ node: text, cluster: text, reason: text }))
+        .max(256)
+        .readonly(),
+    }),
+  }),
+  z.object({
+    type: z.literal('ended'),
+    story: z.object({
+      request: text,
+      askedWallUs: amount,
+      endedWallUs: amount,
+      model: text,
+      outcome: z.string().regex(/^[A-Z_]{1,40}$/),
+      servedBy: stage.nullable(),
+      server: text.nullable(),
+      detail: text,
+    }),
+    priority: z.null(),
+    computedUs: amount.nullable(),
+  }),
+]);
+export type FeedMessage = z.output<typeof messageSchema>;
+
+export const pageSchema = z.object({
+  /** The cursor for the next poll. */
+  next: text,
+  wallUs: amount,
+  description: descriptionSchema,
+  messages: z.array(messageSchema).max(2 * MAX_MESSAGES),
+});
+export type FeedPage = z.output<typeof pageSchema>;
+
+export class ActivityFeed {
+  private readonly live: LiveNode;
+  private readonly countOpen: () => number;
+  private readonly reports: NodeReports;
+  private messages: FeedMessage[] = [];
+  /** The number of messages before the first one that is still held. */
+  private dropped = 0;
+  private polledMs = 0;
+  private timer: NodeJS.Timeout | null = null;
+
+  constructor(live: LiveNode, countOpen: () => number) {
+    this.live = live;
+    this.countOpen = countOpen;
+    this.reports = new NodeReports(live);
+  }
+
+  /** Returns the messages after a cursor. Without a cursor of this boot, it returns none. */
+  read(cursor: string): FeedPage {
+    this.polledMs = performance.now();
+    if (this.timer === null) {
+      // Skip the traffic from before the recording.
+      this.reports.status(0, null);
+      this.timer = setInterval(() => this.addStatus(), STATUS_MS).unref();
+    }
+    const { live, messages, dropped } = this;
+    const [boot, count] = cursor.split('-').map(Number);
+    const from = boot === live.bootNumber && Number.isInteger(count) ? count! - dropped : messages.length;
+    return {
+      next: `${live.bootNumber}-${dropped + messages.length}`,
+      wallUs: Date.now() * 1_000,
+      description: describe(live),
+      messages: messages.slice(Math.max(0, from)),
+    };
+  }
+
+  onNoted(envelope: Envelope, wallUs: number): void {
+    const message = this.timer === null ? null : this.reports.noted(envelope, wallUs);
+    if (message === null) return;
+    const about = (envelope.body as Noted).chosen === envelope.origin ? 'a user' : message.step.about;
+    this.add({ type: 'note', request: hideUser(message.request), step: { ...message.step, about } });
+  }
+
+  onEnded(ending: RequestOutcome): void {
+    if (this.timer === null) return;
+    const { story, computedUs } = this.reports.ended(ending);
+    // A model's complaint about a request can quote the prompt.
+    const detail = ending.code === INVALID_REQUEST ? '' : story.detail.slice(0, 512);
+    const shown = { ...story, request: hideUser(story.request), detail };
+    this.add({ type: 'ended', story: shown, priority: null, computedUs });
+  }
+
+  close(): void {
+    clearInterval(this.timer ?? undefined);
+    this.timer = null;
+    this.dropped += this.messages.length;
+    this.messages = [];
+  }
+
+  private addStatus(): void {
+    if (performance.now() - this.polledMs > IDLE_MS) return this.close();
+    const status = this.reports.status(this.countOpen(), decisionHeightOf(this.live));
+    const traffic = status.traffic.filter(([id]) => this.live.transport.standingOf(id) !== 'stranger');
+    // The Money view needs an operator's key, which a node does not have.
+    this.add({ ...status, traffic, isPriced: false });
+  }
+
+  private add(message: FeedMessage): void {
+    if (this.messages.push(message) < 2 * MAX_MESSAGES) return;
+    this.messages.splice(0, MAX_MESSAGES);
+    this.dropped += MAX_MESSAGES;
+  }
+}
+
+/** Replaces `USER/BOOT/N` with a digest, which is the same on every node that handles the request. */
+function hideUser(request: string): string {
+  return `user/${hashBytes(request).slice(0, 12)}`;
+}

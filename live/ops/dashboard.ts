@@ -1,0 +1,73 @@
+/** Serves the cluster's dashboard to logged-in operators. This module is loaded at the first login. */
+import type { IncomingMessage } from 'node:http';
+import type { NextFunction, Request, Response } from 'express';
+import { mountLiveView, type MountedView } from '../../viz/server.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import type { ActivityFeed } from './activity-feed.ts';
+import { ClusterRecorder } from './cluster-recorder.ts';
+import type { Grant } from './grant.ts';
+import { FRAME_PERIOD_MS } from './live-recorder.ts';
+
+/** The recording ends this long after the last request from a browser. */
+const IDLE_MS = 15 * 60_000;
+
+export interface DashboardHost {
+  readonly live: LiveNode;
+  readonly feed: ActivityFeed;
+  /** Returns the grant of any valid session. */
+  findGrant(): Grant | null;
+  isLoggedIn(request: IncomingMessage): boolean;
+  /** Called when the dashboard has closed, with the error that closed it, if any. */
+  onClosed(error?: unknown): void;
+}
+
+export class Dashboard {
+  private readonly host: DashboardHost;
+  private readonly recorder: ClusterRecorder;
+  private view: MountedView | null = null;
+  private timer: NodeJS.Timeout | undefined;
+  private usedMs = performance.now();
+
+  static async open(host: DashboardHost, grant: Grant): Promise<Dashboard> {
+    const dashboard = new Dashboard(host);
+    try {
+      await dashboard.recorder.start(grant);
+    } catch (error) {
+      dashboard.close();
+      throw error;
+    }
+    dashboard.timer = setInterval(() => dashboard.tick(), FRAME_PERIOD_MS).unref();
+    return dashboard;
+  }
+
+  private constructor(host: DashboardHost) {
+    this.host = host;
+    this.recorder = new ClusterRecorder(host.live, host.feed, (source) => {
+      this.view?.close();
+      this.view = mountLiveView(source, (request) => host.isLoggedIn(request));
+    });
+  }
+
+  handle(request: Request, response: Response, next: NextFunction): void {
+    this.usedMs = performance.now();
+    this.view!.app(request, response, next);
+  }
+
+  close(error?: unknown): void {
+    clearInterval(this.timer);
+    this.recorder.close();
+    this.view?.close();
+    this.host.onClosed(error);
+  }
+
+  private tick(): void {
+    const grant = this.host.findGrant();
+    if (grant === null || performance.now() - this.usedMs > IDLE_MS) return this.close();
+    try {
+      this.recorder.tick(grant);
+    } catch (error) {
+      // A fault in the dashboard must not stop the node.
+      this.close(error);
+    }
+  }
+}

@@ -1,0 +1,14 @@
+import type { Archive } from '../../core/governance/documents/archive.ts';
+import { CLUSTER } from '../../core/governance/documents/documents.ts';
+import type { Scopes } from '../../core/governance/state.ts';
+import type { LiveNode } from '../node/live-node.ts';
+
+/** Returns the cluster's decision log, or null if it has no charter. */
+export function archiveOf({ driver }: LiveNode): Archive | null {
+  const scopes = driver.node.features['governance'] as Scopes | null | undefined;
+  return scopes?.scopes.get(CLUSTER)?.archive ?? null;
+}
+
+export function decisionHeightOf(live: LiveNode): number | null {
+  return archiveOf(live)?.chain.height ?? null;
+}

@@ -1,0 +1,193 @@
+/**
+ * Turns a survey into simulated nodes, sites and round trips. Each site becomes a region of its own, because the
+ * simulator gives latencies by region and two sites in one country can be far apart.
+ */
+import type { NodeType } from '../../core/schema/manifest.ts';
+import type { Partner } from './neighbours.ts';
+import type { Survey } from './survey.ts';
+import { commonRegion } from './topology.ts';
+import type { Server } from './traffic-log.ts';
+
+/** Nodes in one region that are closer than this share a site. */
+const SITE_US = 3_000;
+/** The assumed round trip between nodes that nothing connects, and between a user and their gateway. */
+const UNKNOWN_US = 50_000;
+export const NEAR_US = 200;
+
+export interface PlacedNode {
+  readonly id: string;
+  readonly cluster: string;
+  readonly name: string;
+  readonly region: string;
+  readonly types: readonly NodeType[];
+  readonly models: readonly string[];
+  /** The path of its site's region. */
+  site: string;
+}
+
+interface RoundTrip {
+  readonly us: number;
+  readonly basis: 'measured' | 'estimated' | 'assumed';
+}
+
+/** Returns a scenario name. Names come from other nodes, so they may contain anything. */
+export function toName(text: string): string {
+  const name = text.toLowerCase().replace(/[^a-z0-9-]+/g, '-');
+  return /^[a-z]/.test(name) ? name : `n${name}`;
+}
+
+export class ExportLayout {
+  readonly nodes: PlacedNode[] = [];
+  /** The scenario's name and region of each cluster, by its real name. */
+  readonly clusters = new Map<string, { readonly name: string; readonly region: string }>();
+  private readonly survey: Survey;
+  private readonly trips = new Map<string, RoundTrip>();
+
+  constructor(survey: Survey) {
+    this.survey = survey;
+    for (const [from, to, us] of survey.roundTrips) this.addTrip(from, to, { us, basis: 'measured' });
+    for (const { id, name, region, types, models } of survey.members)
+      this.add(survey.cluster, name, { id, region, types, models });
+    for (const partner of survey.partners) this.addPartner(partner);
+    for (const cluster of [survey.cluster, ...survey.partners.map((partner) => partner.cluster)]) {
+      const regions = this.nodesOf(cluster).map(({ region }) => region);
+      if (regions.length === 0) continue;
+      const name = unique(
+        toName(cluster),
+        [...this.clusters.values()].map((one) => one.name),
+      );
+      this.clusters.set(cluster, { name, region: commonRegion(regions) });
+    }
+    for (const node of this.nodes) this.place(node);
+  }
+
+  /** Every region path gets this prefix if a cluster spans top-level regions, because a cluster must lie in one. */
+  get root(): string {
+    return [...this.clusters.values()].some(({ region }) => region === '') ? 'world' : '';
+  }
+
+  get sites(): string[] {
+    return [...new Set(this.nodes.map(({ site }) => site))];
+  }
+
+  /** Returns the scenario's path for a real region. */
+  pathOf(region: string): string {
+    return [this.root, ...cleanRegion(region).split('/')].filter((step) => step !== '').join('/');
+  }
+
+  nodesOf(cluster: string): PlacedNode[] {
+    return this.nodes.filter((node) => node.cluster === cluster);
+  }
+
+  /** Returns the round trip between two sites, or inside one. Null for a site with one node. */
+  between(left: string, right: string): RoundTrip | null {
+    const at = (site: string): PlacedNode[] => this.nodes.filter((node) => node.site === site);
+    const pairs = at(left).flatMap((from) =>
+      at(right).flatMap((to) => (from === to ? [] : [[from.id, to.id] as const])),
+    );
+    if (pairs.length === 0) return null;
+    const known = pairs.flatMap(([from, to]) => this.trips.get(keyOf(from, to)) ?? []);
+    if (known.length > 0) return known.sort((one, other) => one.us - other.us)[known.length >> 1]!;
+    return { us: this.shortestUs(...pairs[0]!), basis: 'assumed' };
+  }
+
+  private add(cluster: string, fullName: string, node: Omit<PlacedNode, 'cluster' | 'name' | 'site'>): void {
+    const taken = this.nodesOf(cluster).map((one) => one.name);
+    const name = unique(toName(fullName.slice(fullName.lastIndexOf('/') + 1)), taken);
+    this.nodes.push({ ...node, region: cleanRegion(node.region), cluster, name, site: '' });
+  }
+
+  /** A partner discloses its bridges and its exports. Each of its answers also tells which node computed it, and where. */
+  private addPartner({ cluster, region, imports, bridges }: Partner): void {
+    const [first] = bridges;
+    if (first === undefined) return;
+    const answers = this.survey.demands.flatMap(({ gateway, model, servers }) =>
+      servers.filter((server) => server.cluster === cluster).map((server) => ({ gateway, model, server })),
+    );
+    const unseen = imports.filter((model) => !answers.some((answer) => answer.model === model));
+    const modelsOf = (id: string): string[] => [
+      ...new Set(answers.flatMap(({ model, server }) => (server.id === id ? [model] : []))),
+    ];
+    for (const { id, region: place } of bridges) {
+      const models = modelsOf(id);
+      const types: NodeType[] = models.length > 0 ? ['bridge', 'index', 'compute'] : ['bridge', 'index'];
+      this.add(cluster, this.survey.names[id]!, { id, region: place, types, models });
+    }
+    for (const { gateway, server } of answers.sort((left, right) => right.server.count - left.server.count)) {
+      const { id } = server;
+      if (this.nodes.some((node) => node.id === id)) continue;
+      this.add(cluster, 'compute', { id, region: server.region, types: ['compute'], models: modelsOf(id) });
+      const us = this.remainderUs(gateway, bridges, server);
+      for (const bridge of bridges) this.addTrip(bridge.id, id, { us, basis: 'estimated' });
+    }
+    if (unseen.length === 0) return;
+    const id = `unseen in ${cluster}`;
+    this.add(cluster, 'unseen', { id, region, types: ['compute'], models: unseen });
+    for (const bridge of bridges) this.addTrip(bridge.id, id, { us: NEAR_US, basis: 'assumed' });
+  }
+
+  /** Returns the part of a request's transit time that the path to the partner's bridge does not explain. */
+  private remainderUs(gateway: string, bridges: Partner['bridges'], { transitUs }: Server): number {
+    const own = (type: NodeType): string[] =>
+      this.survey.members.flatMap(({ id, types }) => (types.includes(type) ? [id] : []));
+    const lookupUs = Math.min(...own('index').map((id) => this.shortestUs(gateway, id)));
+    const crossUs = Math.min(
+      ...own('bridge').flatMap((id) =>
+        bridges.map((far) => this.shortestUs(gateway, id) + this.shortestUs(id, far.id)),
+      ),
+    );
+    return Math.max(NEAR_US, transitUs - lookupUs - crossUs);
+  }
+
+  private place(node: PlacedNode): void {
+    const isNear = (other: PlacedNode): boolean =>
+      other.site !== '' &&
+      other.cluster === node.cluster &&
+      other.region === node.region &&
+      (this.trips.get(keyOf(node.id, other.id))?.us ?? Infinity) < SITE_US;
+    const taken = [...this.sites, ...[...this.clusters.values()].map(({ region }) => this.pathOf(region))];
+    node.site = this.nodes.find(isNear)?.site ?? unique(this.pathOf(`${node.region}/${node.name}`), taken);
+  }
+
+  /** Keeps the shorter of the two directions, because a busy node can only lengthen a measurement. */
+  private addTrip(from: string, to: string, trip: RoundTrip): void {
+    const key = keyOf(from, to);
+    if (trip.us < (this.trips.get(key)?.us ?? Infinity)) this.trips.set(key, trip);
+  }
+
+  /** Returns the known round trip between two nodes, or else that of the shortest path through other nodes. */
+  private shortestUs(from: string, to: string): number {
+    const direct = this.trips.get(keyOf(from, to));
+    if (direct !== undefined) return direct.us;
+    const distances = new Map([[from, 0]]);
+    for (const queue = [from]; queue.length > 0;) {
+      const here = queue.shift()!;
+      for (const { id } of this.nodes) {
+        const us = distances.get(here)! + (this.trips.get(keyOf(here, id))?.us ?? Infinity);
+        if (us >= (distances.get(id) ?? Infinity)) continue;
+        distances.set(id, us);
+        queue.push(id);
+      }
+    }
+    return distances.get(to) ?? UNKNOWN_US;
+  }
+}
+
+function cleanRegion(region: string): string {
+  const steps = region
+    .toLowerCase()
+    .replace(/[^a-z0-9/-]+/g, '-')
+    .split('/');
+  return steps.filter((step) => step !== '').join('/');
+}
+
+function unique(name: string, taken: readonly string[]): string {
+  let found = name;
+  // A group's nodes are named `NAME-1` and so on, so the suffix is a letter and a number.
+  for (let i = 2; taken.includes(found); i++) found = `${name}-n${i}`;
+  return found;
+}
+
+function keyOf(left: string, right: string): string {
+  return left < right ? `${left} ${right}` : `${right} ${left}`;
+}

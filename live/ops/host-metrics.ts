@@ -1,0 +1,164 @@
+/** The metrics that deploy/alerts.yaml needs. ../http/metrics.ts has those of requests, pods and billing. */
+import { statfsSync } from 'node:fs';
+import { Counter, Gauge, type Registry } from 'prom-client';
+import { VERSION } from '../../core/node/version.ts';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { readinessOf } from '../node/readiness.ts';
+import { membersOf, partnersOf } from './neighbours.ts';
+import { probe } from './peer-calls.ts';
+import { median } from './statistics.ts';
+
+const CLOCK_PERIOD_MS = 60_000;
+const CLOCK_PEERS = 5;
+
+type Sample = readonly [value: number, labels?: Record<string, string>];
+
+/** A document or certificate that expires. */
+export interface Expiring {
+  readonly kind: string;
+  readonly subject: string;
+  readonly untilMs: number;
+}
+
+/** Adds the metrics that exist even while the node has no cluster. */
+export function addProcessMetrics(registry: Registry, folder: string, isReady: () => boolean): void {
+  const gauge = gaugeIn(registry);
+  gauge(
+    'watershed_build_info',
+    'Always 1; the labels give the releases of Watershed and Node.js',
+    ['version', 'nodejs'],
+    () => [[1, { version: VERSION, nodejs: process.versions.node }]],
+  );
+  gauge('watershed_ready', '1 if /readyz reports that the node is ready, otherwise 0', [], () => [
+    [Number(isReady())],
+  ]);
+  const disk = (field: 'bavail' | 'blocks'): Sample[] => {
+    const stats = statfsSync(folder);
+    return [[stats[field] * stats.bsize]];
+  };
+  gauge('watershed_disk_free_bytes', "Space available on the file system of the node's folder", [], () =>
+    disk('bavail'),
+  );
+  gauge('watershed_disk_size_bytes', "Size of the file system of the node's folder", [], () =>
+    disk('blocks'),
+  );
+  gauge('process_start_time_seconds', 'Start of the process, in seconds since 1970', [], () => [
+    [Math.round(performance.timeOrigin / 1_000)],
+  ]);
+  gauge('process_resident_memory_bytes', 'Resident memory of the process', [], () => [
+    [process.memoryUsage.rss()],
+  ]);
+  new Counter({
+    name: 'process_cpu_seconds_total',
+    help: 'User and system CPU time of the process',
+    registers: [registry],
+    collect() {
+      const { user, system } = process.cpuUsage();
+      this.reset();
+      this.inc((user + system) / 1e6);
+    },
+  });
+}
+
+/** Adds all metrics of this file for a running node. */
+export function addHostMetrics(
+  registry: Registry,
+  live: LiveNode,
+  expiring: () => readonly Expiring[],
+): void {
+  const gauge = gaugeIn(registry);
+  const { node } = live.driver;
+  addProcessMetrics(registry, live.folder, () => readinessOf(live).isReady);
+  gauge(
+    'watershed_node_info',
+    'Always 1; the labels identify the node',
+    ['name', 'cluster', 'region'],
+    () => [
+      [
+        1,
+        {
+          name: live.config.name,
+          cluster: node.config.manifest.cluster,
+          region: node.config.manifest.region,
+        },
+      ],
+    ],
+  );
+  gauge('watershed_members_known', 'Members that this node knows, including itself', [], () => [
+    [readinessOf(live).members.known],
+  ]);
+  gauge('watershed_members_reachable', 'Members that this node considers alive, including itself', [], () => [
+    [readinessOf(live).members.alive],
+  ]);
+  gauge(
+    'watershed_peering_up',
+    '1 if this bridge has a session with the peered cluster, otherwise 0',
+    ['partner'],
+    () =>
+      partnersOf(live).map(({ cluster, bridges }) => [
+        Number(bridges.some(({ isUp }) => isUp)),
+        { partner: cluster },
+      ]),
+  );
+  gauge(
+    'watershed_expiry_timestamp_seconds',
+    'When a document or certificate expires, in seconds since 1970',
+    ['kind', 'subject'],
+    () => expiring().map(({ kind, subject, untilMs }) => [Math.floor(untilMs / 1_000), { kind, subject }]),
+  );
+  const clock = new ClockOffset(live);
+  gauge(
+    'watershed_clock_offset_seconds',
+    "How far this node's clock is ahead of the median member's, within 0.5 s; NaN until measured",
+    [],
+    () => [[clock.read()]],
+  );
+}
+
+function gaugeIn(registry: Registry) {
+  return (name: string, help: string, labelNames: string[], read: () => Sample[]): void => {
+    new Gauge({
+      name,
+      help,
+      labelNames,
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const [value, labels = {}] of read()) this.set(labels, value);
+      },
+    });
+  };
+}
+
+/** Compares clocks in the background, and only while the node is scraped. */
+class ClockOffset {
+  private readonly live: LiveNode;
+  private seconds = NaN;
+  private nextMs = 0;
+
+  constructor(live: LiveNode) {
+    this.live = live;
+  }
+
+  read(): number {
+    if (performance.now() >= this.nextMs) void this.measure();
+    return this.seconds;
+  }
+
+  private async measure(): Promise<void> {
+    const { live } = this;
+    this.nextMs = Infinity;
+    const members = membersOf(live).filter(({ isAlive, address }) => isAlive && address !== NO_ADDRESS);
+    // A wrong clock can make every certificate look expired, and then only the seeds are left to ask.
+    const seeds = live.driver.node.config.seeds.flatMap(({ peer, address }) =>
+      peer === null || peer === live.driver.node.self ? [] : [{ id: live.ids.idOf(peer), address }],
+    );
+    const targets = (members.length > 0 ? members : seeds).slice(0, CLOCK_PEERS);
+    const probes = await Promise.all(targets.map((target) => probe(live, target, 1)));
+    const offsets = probes.flatMap((found) => (found === null ? [] : [found.offsetMs / 1_000]));
+    // With three or more clocks, this one votes too, so that one wrong clock does not raise an alert on every node.
+    this.seconds = offsets.length === 0 ? NaN : median(offsets.length % 2 === 0 ? [0, ...offsets] : offsets);
+    this.nextMs = performance.now() + (offsets.length === 0 ? 0 : CLOCK_PERIOD_MS);
+  }
+}

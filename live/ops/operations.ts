@@ -1,0 +1,135 @@
+/**
+ * A running node's services for operators.
+ *
+ * - Monitoring: metrics-listener.ts serves health checks and the metrics of host-metrics.ts.
+ * - Dashboard: dashboard-routes.ts logs operators in, and cluster-recorder.ts polls each member's activity-feed.ts.
+ * - Export: survey.ts collects each member's traffic-log.ts, and scenario-export.ts writes the scenario.
+ *
+ * A member gives its reports only to a node that shows an operator's grant (grant.ts).
+ */
+import type { Express, Request, Response } from 'express';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import { isOperatorInOffice } from '../../core/trust/authority.ts';
+import type { Authenticator } from '../http/authenticator.ts';
+import type { RequestOutcome } from '../http/gateway-user.ts';
+import { isGuarded } from '../http/guard.ts';
+import { sendError } from '../http/http-replies.ts';
+import { jsonReader } from '../http/json-body.ts';
+import type { Metrics } from '../http/metrics.ts';
+import { peerIdOf } from '../net/peer-tls.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { ActivityFeed } from './activity-feed.ts';
+import { DashboardRoutes } from './dashboard-routes.ts';
+import { GRANT_HEADER, readGrant, type Grant } from './grant.ts';
+import { addHostMetrics, type Expiring } from './host-metrics.ts';
+import { membersOf } from './neighbours.ts';
+import { MAX_SURVEYED, measure, surveyCluster } from './survey.ts';
+import { TrafficLog } from './traffic-log.ts';
+
+export interface OperationsHost {
+  countOpen(): number;
+  listExpiring(): readonly Expiring[];
+  onFault(error: unknown): void;
+}
+
+export class Operations {
+  readonly live: LiveNode;
+  private readonly host: OperationsHost;
+  private readonly feed: ActivityFeed;
+  private readonly traffic = new TrafficLog();
+  private readonly dashboard: DashboardRoutes;
+  private metrics: Metrics | null = null;
+
+  constructor(live: LiveNode, host: OperationsHost) {
+    this.live = live;
+    this.host = host;
+    this.feed = new ActivityFeed(live, () => host.countOpen());
+    this.dashboard = new DashboardRoutes(live, this.feed, (error) => host.onFault(error));
+  }
+
+  mount(app: Express, authenticator: Authenticator, metrics: Metrics): void {
+    const { live, feed, traffic, dashboard } = this;
+    this.metrics = metrics;
+    addHostMetrics(metrics.registry, live, () => this.host.listExpiring());
+    dashboard.mount(app);
+    const readBody = jsonReader('1kb');
+    app.post('/v1/dashboard/logins', readBody, (request, response) => {
+      const grant = this.admitGrant(authenticator, request, response);
+      if (grant !== null) response.json({ token: dashboard.sessions.invite(grant) });
+    });
+    app.delete('/v1/dashboard/logins', (request, response) => {
+      const operator = this.admitOperator(authenticator, request, response);
+      if (operator !== null) response.json({ ended: dashboard.sessions.end(operator) });
+    });
+    app.post('/v1/survey', readBody, async (request, response) => {
+      const grant = this.admitGrant(authenticator, request, response);
+      if (grant === null) return;
+      if (membersOf(live).length < MAX_SURVEYED) response.json(await surveyCluster(live, traffic, grant));
+      else
+        sendError(
+          response,
+          413,
+          'TOO_LARGE',
+          `only clusters of at most ${MAX_SURVEYED} nodes can be exported`,
+        );
+    });
+    app.get('/v1/reports/activity', (request, response) => {
+      const { after } = request.query;
+      if (this.admitHolder(request, response))
+        response.json(feed.read(typeof after === 'string' ? after : ''));
+    });
+    app.get('/v1/reports/measurements', async (request, response) => {
+      if (this.admitHolder(request, response)) response.json(await measure(live, traffic));
+    });
+  }
+
+  readMetrics(): Promise<string> | undefined {
+    return this.metrics?.read();
+  }
+
+  onNoted(envelope: Envelope, wallUs: number): void {
+    this.feed.onNoted(envelope, wallUs);
+  }
+
+  onEnded(ending: RequestOutcome): void {
+    this.traffic.add(ending);
+    this.feed.onEnded(ending);
+  }
+
+  async close(): Promise<void> {
+    await this.dashboard.close();
+    this.feed.close();
+  }
+
+  /** Returns the id of the operator who signed the request, or null after sending an error. `watershed live` has no route policy. */
+  private admitOperator(authenticator: Authenticator, request: Request, response: Response): string | null {
+    const call = authenticator.admitPerson(request, response);
+    if (call === null) return null;
+    if (isOperatorInOffice(this.live.driver.node.config, call.person)) return this.live.ids.idOf(call.person);
+    sendError(response, 403, 'NOT_ADMITTED', 'this route is only for operators in office');
+    return null;
+  }
+
+  private admitGrant(authenticator: Authenticator, request: Request, response: Response): Grant | null {
+    const operator = this.admitOperator(authenticator, request, response);
+    if (operator === null) return null;
+    const grant = readGrant(this.live, (request.body as { grant?: unknown } | undefined)?.grant);
+    if (grant?.operator === operator && grant.holder === this.live.identity.id) return grant;
+    sendError(
+      response,
+      400,
+      'BAD_REQUEST',
+      'grant: expected your own unexpired grant for this node; check your clock',
+    );
+    return null;
+  }
+
+  private admitHolder(request: Request, response: Response): boolean {
+    const grant = readGrant(this.live, request.get(GRANT_HEADER));
+    // The plain listener of `watershed live` cannot tell who is calling, so it accepts a grant for any node.
+    if (grant !== null && (!isGuarded(this.live, request) || grant.holder === peerIdOf(request.socket)))
+      return true;
+    sendError(response, 403, 'NOT_ADMITTED', 'reports need a grant from an operator in office');
+    return false;
+  }
+}

@@ -1,0 +1,102 @@
+/** HTTP requests to other nodes, for monitoring. Under TLS they are pinned to the other node's key. */
+import { Agent, get, type IncomingMessage } from 'node:http';
+import { get as getSecurely } from 'node:https';
+import type { ZodType } from 'zod';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
+import { hrefOf } from '../net/link.ts';
+import { PeerAgent, secured } from '../net/peer-tls.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { median } from './statistics.ts';
+
+const TIMEOUT_MS = 5_000;
+const MAX_BYTES = 8 << 20;
+
+/** Another node and its announced address. */
+export interface Target {
+  readonly id: string;
+  readonly address: string;
+}
+
+export interface PeerReply {
+  readonly status: number;
+  /** The other node's clock, rounded down to a second. NaN if it sent none. */
+  readonly dateMs: number;
+  readonly text: string;
+}
+
+/** One kept-alive connection to a node. */
+export class PeerCalls {
+  private readonly agent: Agent;
+  private readonly isSecure: boolean;
+  private readonly address: string;
+
+  constructor(live: LiveNode, { id, address }: Target) {
+    this.isSecure = live.config.tls === true;
+    this.address = address;
+    const agent = this.isSecure ? new PeerAgent(live.identity, id) : new Agent();
+    this.agent = Object.assign(agent, { keepAlive: true });
+  }
+
+  /** Resolves to null if the node has no address, does not respond in time, or sends too much. */
+  async get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<PeerReply | null> {
+    const base = this.address === NO_ADDRESS ? null : hrefOf(this.address);
+    if (base === null) return null;
+    const url = new URL(path, this.isSecure ? secured(new URL(base)) : base);
+    const options = { agent: this.agent, headers, signal: AbortSignal.timeout(TIMEOUT_MS) };
+    try {
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        (this.isSecure ? getSecurely : get)(url, options, resolve).on('error', reject);
+      });
+      let text = '';
+      for await (const chunk of response.setEncoding('utf8')) {
+        text += chunk as string;
+        if (text.length > MAX_BYTES) return null;
+      }
+      return { status: response.statusCode!, dateMs: Date.parse(response.headers.date ?? ''), text };
+    } catch {
+      return null;
+    }
+  }
+
+  close(): void {
+    this.agent.destroy();
+  }
+}
+
+/** Returns null unless the reply is a success whose body matches the schema. A member may be faulty or malicious. */
+export function parseReply<T>(reply: PeerReply | null, schema: ZodType<T>): T | null {
+  try {
+    return reply?.status === 200 ? schema.parse(JSON.parse(reply.text)) : null;
+  } catch {
+    return null;
+  }
+}
+
+export interface Probe {
+  readonly roundTripUs: number;
+  /** How far this node's clock is ahead of the other's, within about half a second. */
+  readonly offsetMs: number;
+}
+
+/** Times `count` health checks on an open connection, and returns the medians. Null if the node does not respond. */
+export async function probe(live: LiveNode, target: Target, count: number): Promise<Probe | null> {
+  const calls = new PeerCalls(live, target);
+  const probes: Probe[] = [];
+  try {
+    // The first request also opens the connection, so it is not counted.
+    for (let i = 0; i <= count; i++) {
+      const startMs = performance.now();
+      const reply = await calls.get('/v1/health');
+      if (reply === null || Number.isNaN(reply.dateMs)) return null;
+      const tookMs = performance.now() - startMs;
+      const offsetMs = Date.now() - tookMs / 2 - (reply.dateMs + 500);
+      if (i > 0) probes.push({ roundTripUs: tookMs * 1_000, offsetMs });
+    }
+  } finally {
+    calls.close();
+  }
+  return {
+    roundTripUs: median(probes.map(({ roundTripUs }) => roundTripUs)),
+    offsetMs: median(probes.map(({ offsetMs }) => offsetMs)),
+  };
+}

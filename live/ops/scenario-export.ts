@@ -1,0 +1,348 @@
+/** Writes a survey as a commented scenario. The text contains no ids, and every assumption is marked. */
+import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
+import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
+import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { keyOfParameter } from '../../sim/scenario/parameters-schema.ts';
+import { writeDuration, writeShare, writeSize } from '../../sim/scenario/write-quantities.ts';
+import { coordinatesOf } from './coordinates.ts';
+import { ExportLayout, NEAR_US, toName, type PlacedNode } from './export-layout.ts';
+import { predictUs, sumOf, type ServiceTime } from './statistics.ts';
+import type { Survey } from './survey.ts';
+import { MIN_ANSWERS, type Server } from './traffic-log.ts';
+
+/** The median of a simulated round trip, as a share of the 95th percentile that a scenario gives. */
+const MEDIAN_SHARE = 0.93;
+/** The run is long enough for about this many requests, within the two bounds. */
+const REQUESTS = 2_000;
+const [MIN_MINUTES, MAX_MINUTES] = [3, 60];
+const ASSUMED_SLOTS = 4;
+const ASSUMED_MODEL_BYTES = 1e6;
+const ASSUMED_TIME: ServiceTime = { fixedUs: 0, contextTokenUs: 1_000, generatedTokenUs: 50_000 };
+const COLUMNS = 100;
+
+export function exportScenario(survey: Survey, file: string, now: Date): string {
+  return new ScenarioExport(survey).write(file, now);
+}
+
+class ScenarioExport {
+  private readonly survey: Survey;
+  private readonly layout: ExportLayout;
+  private readonly models: readonly string[];
+  private readonly demands: Survey['demands'];
+  private readonly minutes: number;
+
+  constructor(survey: Survey) {
+    this.survey = survey;
+    this.layout = new ExportLayout(survey);
+    const isGateway = (id: string): boolean =>
+      survey.members.some((one) => one.id === id && one.types.includes('gateway'));
+    this.demands = survey.demands.filter(({ gateway, asks }) => isGateway(gateway) && asks.length > 0);
+    const models = [
+      ...this.layout.nodes.flatMap((node) => node.models),
+      ...this.demands.map(({ model }) => model),
+    ];
+    this.models = [...new Set(models)].sort();
+    const perMinute = sumOf(this.demands.map(({ meanGapUs }) => 60e6 / Math.max(1, meanGapUs)));
+    const wanted = perMinute === 0 ? 0 : 3 * Math.ceil(REQUESTS / perMinute / 3);
+    this.minutes = clamp(wanted, MIN_MINUTES, MAX_MINUTES);
+  }
+
+  write(file: string, now: Date): string {
+    const { name } = this.layout.clusters.get(this.survey.cluster)!;
+    const sections = [
+      comment(
+        `The cluster ${name} and its peers, exported on ${now.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Values are measured or read from the nodes, unless a comment says "assumed" or "estimated". The file contains aggregates only.`,
+        'Not exported: pods, agents, billing, governance, and the requests that peered clusters send to this one.',
+      ),
+      [`scenario: ${name}-export`, `duration: ${this.minutes}min`, 'start: settled'],
+      this.whatIf(file),
+      this.clusters(),
+      this.peerings(),
+      section(
+        'models',
+        this.models.flatMap((model) => this.model(model)),
+      ),
+      this.users(),
+      section(
+        'demands',
+        this.demands.flatMap((_, i) => this.demand(i)),
+      ),
+      this.regions(),
+      this.roundTrips(),
+      section(
+        'parameters',
+        Object.entries(this.survey.parameters).map(([key, value]) =>
+          writeParameter(key as ParameterName, value),
+        ),
+      ),
+    ];
+    return `${sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n')}\n`;
+  }
+
+  private whatIf(file: string): string[] {
+    const { layout, survey, minutes } = this;
+    const own = layout.nodesOf(survey.cluster);
+    const work = ({ id }: PlacedNode): number =>
+      sumOf(this.serversWhere((server) => server.id === id).map(({ count }) => count));
+    const { site } = own.toSorted((left, right) => work(right) - work(left))[0]!;
+    const names = own.filter((node) => node.site === site).map((node) => this.selectorOf(node));
+    return [
+      ...comment(`What if the site ${site} goes down? Remove the "# " from the next two lines, and run:`),
+      `#     watershed run ${file.replace(/\p{Cc}|\p{Zl}|\p{Zp}/gu, '?')}`,
+      '# faults:',
+      `#   - { at: ${minutes / 3}min, for: ${minutes / 3}min, crash: ${list(names)} }`,
+    ];
+  }
+
+  private clusters(): string[] {
+    const lines = [...this.layout.clusters].flatMap(([cluster, { name, region }]) => [
+      `${name}:`,
+      ...(cluster === this.survey.cluster
+        ? []
+        : indent(
+            comment(
+              'A peered cluster. It discloses only its bridges, its exports and the nodes that answered.',
+            ),
+          )),
+      `  region: ${this.layout.pathOf(region)}`,
+      ...indent(
+        section(
+          'nodes',
+          this.layout.nodesOf(cluster).flatMap((node) => this.node(node)),
+        ),
+      ),
+    ]);
+    return section('clusters', lines);
+  }
+
+  private node(node: PlacedNode): string[] {
+    const member = this.survey.members.find(({ id }) => id === node.id);
+    const isKnown = member !== undefined && member.source !== 'none';
+    const assumed = isKnown ? '' : ' # assumed';
+    const neededBytes = sumOf(node.models.map((model) => this.bytesOf(model) ?? ASSUMED_MODEL_BYTES));
+    const lines = [
+      `types: ${list(node.types)}${member === undefined && node.types.includes('index') ? ' # index is assumed' : ''}`,
+      `region: ${node.site}${member?.source === 'none' ? assumed : ''}`,
+      `trust: ${TRUST_LEVELS[member?.trust ?? 4]}${assumed}`,
+    ];
+    if (node.types.includes('compute')) {
+      lines.push(
+        `models: ${list(node.models.map(writeModel))}${member?.source === 'none' ? assumed : ''}`,
+        `gpuMemory: ${writeSize(Math.max(1, neededBytes, member?.memoryBytes ?? 0))}${assumed}`,
+        `slots: ${clamp(member?.slots ?? ASSUMED_SLOTS, 1, 4_096)}${assumed}`,
+        member?.queue == null ? 'queue: 16 # assumed' : `queue: ${Math.min(4_096, member.queue)}`,
+        ...this.speed(node),
+      );
+    }
+    if (node.types.includes('pod-host'))
+      lines.push(`podStorage: ${writeSize(Math.max(1_000, member?.podBytes ?? 0))}${assumed}`);
+    if (node.types.includes('gateway'))
+      lines.push('costs: { request: 2ms } # assumed: HTTP and authentication');
+    const note = member?.source === 'none' ? ' # did not respond, so only its roles are known' : '';
+    return [`${node.name}:${note}`, ...indent(lines)];
+  }
+
+  /** A node's speed is relative to the node that computed the most answers of its main model. */
+  private speed({ id }: PlacedNode): string[] {
+    const [own] = this.serversWhere((server) => server.id === id);
+    if (own === undefined) return ['speed: 100% # assumed: no answers were seen'];
+    const [reference] = this.serversWhere((server) => server.model === own.model);
+    const percent =
+      (100 * predictUs(reference!.time, own.typical)) / Math.max(1, predictUs(own.time, own.typical));
+    return reference!.id === id ? [] : [`speed: ${clamp(percent, 1, 10_000)}%`];
+  }
+
+  private peerings(): string[] {
+    const { clusters } = this.layout;
+    const own = clusters.get(this.survey.cluster)!.name;
+    const lines = this.survey.partners.flatMap(({ cluster, exports, maxInFlight }) => {
+      const other = clusters.get(cluster)?.name;
+      if (other === undefined) return [];
+      const given = exports.includes('*')
+        ? 'all'
+        : list(exports.filter((model) => this.models.includes(model)).map(writeModel));
+      return [
+        `- between: [${own}, ${other}]`,
+        `  exports: { ${own}: ${given}, ${other}: all }`,
+        ...(maxInFlight === 0 ? [] : [`  inFlight: ${clamp(maxInFlight, 1, 1_000_000)}`]),
+      ];
+    });
+    return section('peerings', lines);
+  }
+
+  private model(model: string): string[] {
+    const [reference] = this.serversWhere((server) => server.model === model);
+    const { fixedUs, contextTokenUs, generatedTokenUs } = reference?.time ?? ASSUMED_TIME;
+    const bytes = this.bytesOf(model);
+    const basis =
+      reference === undefined
+        ? 'speed assumed: too few answers were seen'
+        : `speed fitted to ${reference.count} answers`;
+    return [
+      `${writeModel(model)}: # ${basis}`,
+      ...indent([
+        `memory: ${writeSize(bytes ?? ASSUMED_MODEL_BYTES)}${bytes === undefined ? ' # assumed' : ''}`,
+        `perRequest: ${writeTime(fixedUs)}`,
+        `reads: ${clamp(1e6 / contextTokenUs, 1, 1e9)}`,
+        `writes: ${clamp(1e6 / generatedTokenUs, 1, 1e9)}`,
+      ]),
+    ];
+  }
+
+  private users(): string[] {
+    if (this.demands.length === 0)
+      return comment(
+        `There are no users, because no gateway has answered ${MIN_ANSWERS} requests for one model since it started, or in the last 24 hours.`,
+      );
+    const lines = this.demands.flatMap((demand, i) => {
+      const gateway = this.layout.nodes.find(({ id }) => id === demand.gateway)!;
+      const perHour = clamp(3_600e6 / demand.meanGapUs, 1, 3_600 * 100_000);
+      const streamedPpm = Math.round(100 * demand.streamedShare) * 10_000;
+      const asks = demand.asks.map(({ minTrust, regions, count }) => {
+        const paths = list(regions.map((region) => this.layout.pathOf(region)));
+        return `- { model: ${writeModel(demand.model)}, weight: ${clamp(count, 1, 1e6)}, minTrust: ${TRUST_LEVELS[minTrust]}, regions: ${paths} }`;
+      });
+      return [
+        `# Live: ${demand.answered} of ${demand.count} answered. Latency at the gateway: median ${writeTime(demand.medianUs)}, 95th percentile ${writeTime(demand.p95Us)}.`,
+        `- in: ${this.layout.clusters.get(gateway.cluster)!.name}`,
+        ...indent([
+          `gateway: ${this.selectorOf(gateway)}`,
+          `people: ${clamp(demand.people, 1, 1e6)}`,
+          `rate: ${perHour >= 6_000 ? `${Math.round(perHour / 60)}/min` : `${perHour}/h`}`,
+          `demand: ${this.demandName(i)}`,
+          `deadline: ${writeDuration(clamp(demand.deadlineUs, 1, MAX_DEADLINE_US))}`,
+          ...(streamedPpm === 0 ? [] : [`streamed: ${writeShare(streamedPpm)}`]),
+          ...section('asks', asks),
+        ]),
+      ];
+    });
+    return section('users', lines);
+  }
+
+  private demand(i: number): string[] {
+    const { gapsUs, meanGapUs, contextTokens, generatedTokens } = this.demands[i]!;
+    const gaps = gapsUs.map((us) => `${meanGapUs === 0 ? 100 : Math.round((100 * us) / meanGapUs)}%`);
+    const tokens = (table: readonly number[]): string[] => table.map((count) => String(clamp(count, 0, 1e7)));
+    return section(this.demandName(i), [
+      ...longList('gaps', gaps),
+      ...longList('contextTokens', tokens(contextTokens)),
+      ...longList('generatedTokens', tokens(generatedTokens)),
+    ]);
+  }
+
+  private regions(): string[] {
+    const lines = [...this.homes, ...this.layout.sites].map((path) => {
+      const { latitude, longitude } = coordinatesOf(path.slice(this.layout.root.length).replace(/^\//, ''));
+      return `${quote(path)}: { label: ${quote(path)}, latitude: ${latitude}, longitude: ${longitude} }`;
+    });
+    return [
+      ...comment('Each site is a region of its own. The coordinates are assumed, and only affect the map.'),
+      ...section('regions', lines),
+    ];
+  }
+
+  private roundTrips(): string[] {
+    const { sites } = this.layout;
+    const measured = sites.flatMap((from, i) =>
+      section(
+        quote(from),
+        sites.slice(i).flatMap((to) => {
+          const trip = this.layout.between(from, to);
+          if (trip === null) return [];
+          const basis = {
+            measured: '',
+            estimated: ' # estimated from the latency of answers',
+            assumed: ' # assumed',
+          }[trip.basis];
+          return `${quote(to)}: ${writeTime(clamp(trip.us / MEDIAN_SHARE, 10, 120e6))}${basis}`;
+        }),
+      ),
+    );
+    const near = this.homes.flatMap((from, i) => [
+      `${quote(from)}: # assumed: users are next to their gateway`,
+      ...indent([...this.homes.slice(i + 1), ...sites].map((to) => `${quote(to)}: ${writeTime(NEAR_US)}`)),
+    ]);
+    return [
+      ...comment('95th percentiles. The medians are measured, and the spread is assumed.'),
+      ...section('roundTrips', [...measured, ...near]),
+    ];
+  }
+
+  /** The regions of the clusters, which is where the simulator puts their users. */
+  private get homes(): string[] {
+    return [...new Set([...this.layout.clusters.values()].map(({ region }) => this.layout.pathOf(region)))];
+  }
+
+  /** Returns the matching servers of all demands, those with the most answers first. */
+  private serversWhere(
+    isWanted: (server: Server & { model: string }) => boolean,
+  ): (Server & { model: string })[] {
+    const all = this.survey.demands.flatMap(({ model, servers }) =>
+      servers.map((server) => ({ ...server, model })),
+    );
+    return all.filter(isWanted).sort((left, right) => right.count - left.count);
+  }
+
+  private bytesOf(model: string): number | undefined {
+    return this.survey.modelBytes.find(([name, bytes]) => name === model && bytes > 0)?.[1];
+  }
+
+  private selectorOf({ cluster, name }: PlacedNode): string {
+    return `${this.layout.clusters.get(cluster)!.name}/${name}`;
+  }
+
+  private demandName(i: number): string {
+    return `${toName(this.demands[i]!.model.split('/').at(-1)!)}-${i + 1}`;
+  }
+}
+
+function writeParameter(name: ParameterName, value: number): string {
+  const { unit } = PARAMETERS[name];
+  return `${keyOfParameter(name)}: ${unit === 'us' ? writeDuration(value) : unit === 'ppm' ? writeShare(value) : value}`;
+}
+
+function writeModel(name: string): string {
+  const steps = name.toLowerCase().split('/');
+  return quote(
+    steps.map((step) => step.replace(/[^a-z0-9._-]+/g, '-').replace(/^(?![a-z0-9])/, 'x')).join('/'),
+  );
+}
+
+/** Quotes a cleaned name if YAML would read it as a number, a boolean or null. */
+function quote(name: string): string {
+  return /^(true|false|null|[^a-z].*)$/.test(name) ? `"${name}"` : name;
+}
+
+/** Rounds to three digits, and to at least 10 µs. */
+function writeTime(us: number): string {
+  return writeDuration(Math.round(Number(us.toPrecision(3)) / 10) * 10);
+}
+
+function clamp(value: number, least: number, most: number): number {
+  return Math.min(most, Math.max(least, Math.round(value)));
+}
+
+function list(items: readonly string[]): string {
+  return `[${items.join(', ')}]`;
+}
+
+function longList(key: string, items: readonly string[]): string[] {
+  const line = `${key}: ${list(items)}`;
+  return line.length + 4 <= COLUMNS ? [line] : section(key, wrap(list(items), COLUMNS - 6));
+}
+
+function section(key: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [`${key}:`, ...indent(lines)];
+}
+
+function indent(lines: readonly string[]): string[] {
+  return lines.map((line) => `  ${line}`);
+}
+
+function comment(...paragraphs: readonly string[]): string[] {
+  return paragraphs.flatMap((text) => wrap(text, COLUMNS - 2)).map((line) => `# ${line}`);
+}
+
+function wrap(text: string, width: number): string[] {
+  return text.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'g')) ?? [];
+}
