@@ -53,7 +53,7 @@ groups:
         expr: (watershed_expiry_timestamp_seconds - time()) / 86400 < 28 >= 7
         labels: { severity: warning }
         annotations: &expiry
-          summary: 'The {{ $labels.kind }} of {{ $labels.subject }} has {{ $value | printf "%.0f" }} days left.'
+          summary: 'On {{ $labels.instance }}, the {{ $labels.document }} has {{ $value | printf "%.0f" }} days left.'
           remedy: Operators renew documents with `watershed cluster sign`. The node's owner replaces a certificate.
 
       - alert: WatershedExpiresThisWeek

@@ -28,7 +28,7 @@ import { LiveConsole } from '../node/console.ts';
 import { LiveNode } from '../node/live-node.ts';
 import type { Expiring } from '../ops/host-metrics.ts';
 import { Operations } from '../ops/operations.ts';
-import { expiriesOf } from './expiry.ts';
+import { expiriesOfNode } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
 
 const DRAIN_POLL_MS = 50;
@@ -176,15 +176,9 @@ export class NodeRuntime {
   }
 
   private get expiring(): Expiring[] {
-    const { live, users } = this;
-    const subject = live.config.name;
-    const documents = expiriesOf(live.driver.node).map(({ untilMs }) => ({
-      kind: 'admission',
-      subject,
-      untilMs,
-    }));
-    const untilMs = users?.certificate?.expiresMs;
-    return untilMs === undefined ? documents : [...documents, { kind: 'certificate', subject, untilMs }];
+    const documents = expiriesOfNode(this.live.driver.node);
+    const untilMs = this.users?.certificate?.expiresMs;
+    return untilMs === undefined ? documents : [...documents, { what: 'the user port certificate', untilMs }];
   }
 
   private onNoted(envelope: Envelope, wallUs: number): void {

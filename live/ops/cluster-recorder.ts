@@ -88,7 +88,7 @@ export class ClusterRecorder {
     );
     const outlines = header.nodes.map((node) => JSON.stringify(node));
     const { recording } = this;
-    // The history of a failure is worth more than an exact header, so a member that is gone starts no new recording.
+    // A new recording loses the history, so a change to a member that has stopped responding does not start one.
     const isSettled = (i: number): boolean =>
       recording?.outline.includes(outlines[i]!) === true ||
       (recording?.ids.includes(ids[i]!) === true &&

@@ -5,14 +5,17 @@
 import type { NodeType } from '../../core/schema/manifest.ts';
 import type { Partner } from './neighbours.ts';
 import type { Survey } from './survey.ts';
+import { median, quantile } from './statistics.ts';
 import { commonRegion } from './topology.ts';
 import type { Server } from './traffic-log.ts';
 
 /** Nodes in one region that are closer than this share a site. */
 const SITE_US = 3_000;
-/** The assumed round trip between nodes that nothing connects, and between a user and their gateway. */
+/** The assumed round trip between nodes that nothing connects. */
 const UNKNOWN_US = 50_000;
-export const NEAR_US = 200;
+/** The shortest round trip in the scenario. */
+const NEAR_US = 200;
+const MAX_WEIGHT = 4_096;
 
 export interface PlacedNode {
   readonly id: string;
@@ -40,6 +43,8 @@ export class ExportLayout {
   readonly nodes: PlacedNode[] = [];
   /** The scenario's name and region of each cluster, by its real name. */
   readonly clusters = new Map<string, { readonly name: string; readonly region: string }>();
+  /** The time per request that is spent neither on the network nor in the model. */
+  readonly overheadUs: number;
   private readonly survey: Survey;
   private readonly trips = new Map<string, RoundTrip>();
 
@@ -48,6 +53,7 @@ export class ExportLayout {
     for (const [from, to, us] of survey.roundTrips) this.addTrip(from, to, { us, basis: 'measured' });
     for (const { id, name, region, types, models } of survey.members)
       this.add(survey.cluster, name, { id, region, types, models });
+    this.overheadUs = this.findOverheadUs();
     for (const partner of survey.partners) this.addPartner(partner);
     for (const cluster of [survey.cluster, ...survey.partners.map((partner) => partner.cluster)]) {
       const regions = this.nodesOf(cluster).map(({ region }) => region);
@@ -127,16 +133,43 @@ export class ExportLayout {
   }
 
   /** Returns the part of a request's transit time that the path to the partner's bridge does not explain. */
-  private remainderUs(gateway: string, bridges: Partner['bridges'], { transitUs }: Server): number {
-    const own = (type: NodeType): string[] =>
-      this.survey.members.flatMap(({ id, types }) => (types.includes(type) ? [id] : []));
-    const lookupUs = Math.min(...own('index').map((id) => this.shortestUs(gateway, id)));
+  private remainderUs(gateway: string, bridges: Partner['bridges'], server: Server): number {
     const crossUs = Math.min(
-      ...own('bridge').flatMap((id) =>
+      ...this.idsOf('bridge').flatMap((id) =>
         bridges.map((far) => this.shortestUs(gateway, id) + this.shortestUs(id, far.id)),
       ),
     );
-    return Math.max(NEAR_US, transitUs - lookupUs - crossUs);
+    return Math.max(NEAR_US, this.afterLookupUs(gateway, server) - crossUs - this.overheadUs);
+  }
+
+  /** Returns the median time per request that neither the round trips inside the cluster nor the model explain. */
+  private findOverheadUs(): number {
+    const excess = this.survey.demands.flatMap(({ gateway, servers }) =>
+      servers.flatMap((server) => {
+        if (!this.idsOf('compute').includes(server.id)) return [];
+        const pathUs = this.shortestUs(gateway, server.id);
+        const transitUs =
+          server.id === gateway ? median(server.transitsUs) : this.afterLookupUs(gateway, server);
+        return new Array<number>(Math.min(MAX_WEIGHT, Math.ceil(server.count))).fill(transitUs - pathUs);
+      }),
+    );
+    return Math.max(NEAR_US, excess.length === 0 ? 0 : median(excess));
+  }
+
+  /**
+   * Returns the typical transit time without the lookup at an index node. A gateway picks one at random, so the median
+   * is taken over the fastest requests, in the share that the nearest index nodes served.
+   */
+  private afterLookupUs(gateway: string, { transitsUs }: Server): number {
+    const lookupsUs = this.idsOf('index').map((id) => this.shortestUs(gateway, id));
+    if (lookupsUs.length === 0) return median(transitsUs);
+    const leastUs = Math.min(...lookupsUs);
+    const nearest = lookupsUs.filter((us) => us < 1.5 * leastUs + SITE_US);
+    return quantile(transitsUs, nearest.length / lookupsUs.length / 2) - median(nearest);
+  }
+
+  private idsOf(type: NodeType): string[] {
+    return this.survey.members.flatMap(({ id, types }) => (types.includes(type) ? [id] : []));
   }
 
   private place(node: PlacedNode): void {

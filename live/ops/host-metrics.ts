@@ -16,8 +16,8 @@ type Sample = readonly [value: number, labels?: Record<string, string>];
 
 /** A document or certificate that expires. */
 export interface Expiring {
-  readonly kind: string;
-  readonly subject: string;
+  /** E.g. `the peering with brazil`. */
+  readonly what: string;
   readonly untilMs: number;
 }
 
@@ -104,8 +104,12 @@ export function addHostMetrics(
   gauge(
     'watershed_expiry_timestamp_seconds',
     'When a document or certificate expires, in seconds since 1970',
-    ['kind', 'subject'],
-    () => expiring().map(({ kind, subject, untilMs }) => [Math.floor(untilMs / 1_000), { kind, subject }]),
+    ['document'],
+    () =>
+      expiring().map(({ what, untilMs }) => [
+        Math.floor(untilMs / 1_000),
+        { document: what.replace(/^the /, '') },
+      ]),
   );
   const clock = new ClockOffset(live);
   gauge(

@@ -124,7 +124,11 @@ export function describe(live: LiveNode): Description {
   });
   const own = profileOf(config.manifest, loadOf(node, now), node.phase === READY ? ownTrust(node, now) : 1);
   const listed = (index?.directory.slots() ?? []).map((slot) =>
-    profileOf(index!.directory.at(slot).manifest, index!.directory.loadAt(slot), trustAt(node, index!, now, slot)),
+    profileOf(
+      index!.directory.at(slot).manifest,
+      index!.directory.loadAt(slot),
+      trustAt(node, index!, now, slot),
+    ),
   );
   return {
     own: { ...own, slots: config.slots, queue: config.queueLimit },

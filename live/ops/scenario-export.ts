@@ -5,7 +5,7 @@ import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { keyOfParameter } from '../../sim/scenario/parameters-schema.ts';
 import { writeDuration, writeShare, writeSize } from '../../sim/scenario/write-quantities.ts';
 import { coordinatesOf } from './coordinates.ts';
-import { ExportLayout, NEAR_US, toName, type PlacedNode } from './export-layout.ts';
+import { ExportLayout, toName, type PlacedNode } from './export-layout.ts';
 import { predictUs, sumOf, type ServiceTime } from './statistics.ts';
 import type { Survey } from './survey.ts';
 import { MIN_ANSWERS, type Server } from './traffic-log.ts';
@@ -18,7 +18,9 @@ const [MIN_MINUTES, MAX_MINUTES] = [3, 60];
 const ASSUMED_SLOTS = 4;
 const ASSUMED_MODEL_BYTES = 1e6;
 const ASSUMED_TIME: ServiceTime = { fixedUs: 0, contextTokenUs: 1_000, generatedTokenUs: 50_000 };
-const COLUMNS = 100;
+const COLUMNS = 98;
+const USERS_NOTE =
+  'From users to gateways. Their own network is assumed to add nothing. The value is estimated: it is the time per request that neither the round trips above nor the models explain.';
 
 export function exportScenario(survey: Survey, file: string, now: Date): string {
   return new ScenarioExport(survey).write(file, now);
@@ -259,12 +261,16 @@ class ScenarioExport {
       ),
     );
     const near = this.homes.flatMap((from, i) => [
-      `${quote(from)}: # assumed: users are next to their gateway`,
-      ...indent([...this.homes.slice(i + 1), ...sites].map((to) => `${quote(to)}: ${writeTime(NEAR_US)}`)),
+      `${quote(from)}:`,
+      ...indent(
+        [...this.homes.slice(i + 1), ...sites].map(
+          (to) => `${quote(to)}: ${writeTime(this.layout.overheadUs / MEDIAN_SHARE)}`,
+        ),
+      ),
     ]);
     return [
       ...comment('95th percentiles. The medians are measured, and the spread is assumed.'),
-      ...section('roundTrips', [...measured, ...near]),
+      ...section('roundTrips', [...measured, ...comment(USERS_NOTE), ...near]),
     ];
   }
 

@@ -20,8 +20,8 @@ const serverSchema = z.object({
   count: amount,
   time: z.object({ fixedUs: amount, contextTokenUs: amount, generatedTokenUs: amount }),
   typical: z.object({ contextTokens: amount, generatedTokens: amount }),
-  /** The median latency without the time in the queue and on the accelerator. */
-  transitUs: amount,
+  /** Quantiles of the latency without the time in the queue and on the accelerator. */
+  transitsUs: table,
 });
 export const demandSchema = z.object({
   model: text,
@@ -118,7 +118,10 @@ function summarizeServer({ ids }: LiveNode, samples: readonly Sample[]): Server 
       contextTokens: median(answers.map(({ contextTokens }) => contextTokens)),
       generatedTokens: median(answers.map(({ generatedTokens }) => generatedTokens)),
     },
-    transitUs: Math.max(0, median(transits)),
+    transitsUs: quantileTable(
+      transits.map((us) => Math.max(0, us)),
+      QUANTILE_STEPS,
+    ),
   };
 }
 
