@@ -4,7 +4,7 @@ import { manifestVersionShape, MAX_MODELS, name } from './manifest.ts';
 
 /** The signed documents that clusters exchange. `core/peering/` verifies them. */
 
-const MAX_CLUSTER_BRIDGES = 64;
+export const MAX_CLUSTER_BRIDGES = 64;
 
 const signatures = list(operatorSignatureShape, MAX_OPERATORS);
 

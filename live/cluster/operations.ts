@@ -1,22 +1,14 @@
 /** What a node does for the callers of its cluster routes. Each operation takes and returns JSON, and throws ClusterError. */
 import { list } from '../../core/kernel/shape.ts';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
-import { genesisHash, isRemoved } from '../../core/trust/genesis.ts';
-import { LiveIds } from '../base/identity.ts';
+import { isRemoved } from '../../core/trust/genesis.ts';
 import { fieldsOf, fromJson } from '../base/json-shape.ts';
 import { documentsToJson, readDocuments } from '../host/documents.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
+import { currentRecordOf } from './relations.ts';
 import type { ClusterService } from './service.ts';
-import {
-  batchShape,
-  boardShape,
-  cardShape,
-  ClusterError,
-  jsonOf,
-  MAX_BATCHES,
-  reportShape,
-} from './shapes.ts';
+import { batchShape, boardShape, cardShape, ClusterError, jsonOf, MAX_BATCHES } from './shapes.ts';
 import { hasAddress, memberCardsOf } from './supply.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -129,17 +121,11 @@ export function report(service: ClusterService, body: Fields, id: string): objec
   partners.checkBridge();
   if (fieldsOf(body['report'], 'report')['bridge'] !== id)
     throw new ClusterError('the report is of another node');
-  // A stranger's report must not fill the node's table of ids, so the cluster is identified with a table of its own.
-  const scratch = new LiveIds([]);
-  const genesis = genesisHash(
-    scratch,
-    fromJson(reportShape, body['report'], scratch, 'report').record.genesis,
-  );
-  const isKnown = board.partners.has(genesis);
-  if (!isKnown && (invitation === null || invitation.usedBy !== ''))
-    throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');
-  board.mergeReport(fromJson(reportShape, body['report'], ids.forStrangers, 'report'));
-  const { bridges } = board.partners.get(genesis)!.report.record;
+  const genesis = partners.receive(body['report'], (sender) => {
+    if (!board.partners.has(sender) && invitation?.usedBy !== '')
+      throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');
+  });
+  const { bridges } = currentRecordOf(board.partners.get(genesis)!);
   if (!bridges.some(({ peer }) => ids.idOf(peer) === id))
     throw new ClusterError("this node is not a bridge in its cluster's latest record");
   if (invitation !== null) {

@@ -1,18 +1,22 @@
 /** A bridge's exchange of reports with the bridges of other clusters. */
+import type { Shape } from '../../core/kernel/shape.ts';
 import { memoryOf } from '../../core/models/registry.ts';
 import { doesExport, sideOf } from '../../core/peering/peering.ts';
+import { genesisShape } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import { signHash } from '../base/identity.ts';
+import { LiveIds, signHash } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Board } from './board.ts';
 import { callPeer, type Contact } from './peer-calls.ts';
 import { isPeered, relationsOf } from './relations.ts';
+import { mergeReport } from './reports.ts';
 import {
   ClusterError,
   hashOf,
   jsonOf,
+  partnerShape,
   reportShape,
   reportTermsShape,
   wallUs,
@@ -21,10 +25,13 @@ import {
 } from './shapes.ts';
 import { memberCardsOf, nodeNamesOf } from './supply.ts';
 
+/** An unchanged report is signed again after this time, in case a bridge with a faster clock has superseded it. */
+const REISSUE_US = 3_600_000_000;
+
 export class PartnerExchange {
   private readonly live: LiveNode;
   private readonly board: Board;
-  /** The latest report for each partner. It is signed again only when its contents change. */
+  /** The latest report for each partner. It is signed again when its contents change. */
   private readonly issued = new Map<string, { readonly contents: string; readonly report: Report }>();
 
   constructor(live: LiveNode, board: Board) {
@@ -47,12 +54,33 @@ export class PartnerExchange {
 
   /** Sends this cluster's report to a bridge of another, and merges the report in its answer. */
   async exchange(genesis: string, contact: Contact, secret?: string): Promise<void> {
-    const { ids, identity } = this.live;
-    const answer = await callPeer(identity, contact, 'report', { report: this.reportFor(genesis), secret });
-    const report = fromJson(reportShape, answer['report'], ids.forStrangers, 'report');
-    if (genesisHash(ids, report.record.genesis) !== genesis)
-      throw new ClusterError(`${contact.address} belongs to another cluster than expected`);
-    this.board.mergeReport(report);
+    const body = { report: this.reportFor(genesis), secret };
+    const answer = await callPeer(this.live.identity, contact, 'report', body);
+    this.receive(answer['report'], (sender) => {
+      if (sender !== genesis)
+        throw new ClusterError(`${contact.address} belongs to another cluster than expected`);
+    });
+  }
+
+  /**
+   * Merges a report from outside the cluster, and returns its cluster's genesis hash. `check` may refuse that cluster.
+   * The report is first verified with a table of ids of its own, so that invalid reports cannot fill the node's table.
+   */
+  receive(json: unknown, check: (genesis: string) => void): string {
+    const { board } = this;
+    const ids = new LiveIds([]);
+    const copy = <T>(shape: Shape<T>, value: T): T =>
+      fromJson(shape, jsonOf(shape, value, board.ids), ids, 'copy');
+    const report = fromJson(reportShape, json, ids, 'report');
+    const sender = genesisHash(ids, report.record.genesis);
+    check(sender);
+    const known = board.partners.get(sender);
+    const held = known === undefined ? undefined : copy(partnerShape, known);
+    const partners = new Map(held === undefined ? [] : [[sender, held]]);
+    const authority = copy(genesisShape, board.authority);
+    if (mergeReport({ ids, genesis: board.genesis, authority, partners }, report) !== held)
+      board.mergeReport(fromJson(reportShape, json, board.ids.forStrangers, 'report'));
+    return sender;
   }
 
   /** Returns the signed report as JSON. */
@@ -62,7 +90,7 @@ export class PartnerExchange {
     const undated = this.termsFor(genesis);
     const contents = hashOf('report', reportTermsShape, undated, ids);
     let last = this.issued.get(genesis);
-    if (last?.contents !== contents) {
+    if (last?.contents !== contents || last.report.issuedWallUs < wallUs() - REISSUE_US) {
       const terms = { ...undated, issuedWallUs: Math.max(wallUs(), (last?.report.issuedWallUs ?? 0) + 1) };
       const signature = signHash(identity, hashOf('report', reportTermsShape, terms, ids));
       this.issued.set(genesis, (last = { contents, report: { ...terms, signature } }));

@@ -11,6 +11,7 @@ export interface Relation {
   readonly genesis: string;
   readonly name: string;
   readonly partner: Partner;
+  /** The partner's record, without the bridges that it has removed. */
   readonly record: ClusterRecord;
   /** The peerings and revocations that this cluster's operators have signed. */
   readonly ownOffers: Offer[];
@@ -49,7 +50,7 @@ export function relationsOf(board: Board): Relation[] {
       genesis,
       name: partner.report.record.genesis.cluster,
       partner,
-      record: partner.report.record,
+      record: currentRecordOf(partner),
       ownOffers,
       ownRevocations,
       peering: agreed === undefined ? null : combine(agreed, theirs.get(hashOf(agreed))!, board.genesis),
@@ -57,6 +58,10 @@ export function relationsOf(board: Board): Relation[] {
       open: isOpen ? { terms: newest.terms, isOurs: ours.has(hashOf(newest)) } : null,
     };
   });
+}
+
+export function currentRecordOf({ report: { record }, removed }: Partner): ClusterRecord {
+  return { ...record, bridges: record.bridges.filter(({ peer }) => !removed.includes(peer)) };
 }
 
 function combine(ours: Offer, theirs: Offer, own: string): Peering {

@@ -55,7 +55,10 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   const isKnown = held !== undefined && recordHash === clusterRecordHash(ids, held.report.record);
   if (!isKnown && !isSigned(recordHash, record.signatures))
     refuse('its operators in office have not signed its record; they must run `watershed cluster sign`');
-  if (!record.bridges.some(({ peer }) => peer === bridge) || isRemoved(authority, bridge))
+  const removed = record.bridges.map(({ peer }) => peer).filter((peer) => isRemoved(authority, peer));
+  // A removed bridge could omit the decision that removed it.
+  const isBanned = removed.includes(bridge) || (isKnown && held.removed.includes(bridge));
+  if (!record.bridges.some(({ peer }) => peer === bridge) || isBanned)
     refuse('it does not come from one of its bridges');
 
   const offers = new Map((held?.offers ?? []).map((offer) => [peeringHash(ids, offer.terms), offer]));
@@ -73,6 +76,7 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   return {
     report,
     sinceWallUs,
+    removed,
     offers: byVersion.slice(-MAX_PEERINGS),
     revocations: [...revocations.values()].slice(-MAX_PEERINGS),
   };

@@ -23,6 +23,7 @@ import { address, MAX_OPERATORS, operatorSignatureShape } from '../../core/schem
 import {
   clusterRecordShape,
   clusterTermsShape,
+  MAX_CLUSTER_BRIDGES,
   peeringTermsShape,
   revocationShape,
 } from '../../core/schema/border-documents.ts';
@@ -126,10 +127,12 @@ export const reportShape = record({ ...reportFields, signature });
 /** A bridge's signed statement of its cluster's side of the relation with another cluster. */
 export type Report = Of<typeof reportShape>;
 
-const partnerShape = record({
+export const partnerShape = record({
   report: reportShape,
   /** The start of the partner's current operator term. A report with an earlier term is refused. */
   sinceWallUs: integer,
+  /** The bridges in the record that the partner has removed by decision. */
+  removed: list(peer, MAX_CLUSTER_BRIDGES),
   ...sideFields,
 });
 /** Another cluster: its latest report, and the verified offers and revocations of all its reports. */

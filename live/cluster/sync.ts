@@ -7,6 +7,7 @@ import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
 import { callPeer, type Contact } from './peer-calls.ts';
+import { currentRecordOf } from './relations.ts';
 import type { ClusterService } from './service.ts';
 import { boardShape, ClusterError } from './shapes.ts';
 import { hasAddress, memberCardsOf } from './supply.ts';
@@ -106,7 +107,7 @@ export class Sync {
 
   private async withPartner(genesis: string): Promise<boolean> {
     const { board, live, log, partners } = this.service;
-    const { bridges, genesis: other } = board.partners.get(genesis)!.report.record;
+    const { bridges, genesis: other } = currentRecordOf(board.partners.get(genesis)!);
     if (!partners.isBridge) return true;
     let fault: string | null = null;
     for (const { peer, address } of sample(bridges, FANOUT)) {

@@ -25,6 +25,7 @@ describe('a cluster of separately configured nodes', function () {
       expect(ran.code, ran.said).to.equal(0);
       return ran.said;
     });
+  const served = (name: string) => eventually(name, () => paris.log.includes(`"server":"${name}"`));
   const waits = (key: string, host: Host, text: string) =>
     eventually(`${text} waits`, async () => {
       const { said } = await must('cluster', 'sign', ...as(key, host));
@@ -112,7 +113,8 @@ describe('a cluster of separately configured nodes', function () {
   });
 
   it('routes to the model of the later node, and calls that node by its name', async () => {
-    expect(await answered(LOCAL)).to.contain('france/lyon');
+    await answered(LOCAL);
+    await served('france/lyon');
   });
 
   it('renews all nodes at once, with signatures given at different gateways', async () => {
@@ -149,7 +151,8 @@ describe('a cluster of separately configured nodes', function () {
     expect(await waits(brazil.keys[0]!, rio, code)).to.contain(`brazil exports ${FOREIGN}, at 0.002 EUR`);
     expect((await ask(FOREIGN)).said).to.contain('UNKNOWN_MODEL');
     await approve(brazil, code);
-    await eventually('the name', async () => expect(await answered(FOREIGN)).to.contain('brazil/rio'));
+    await answered(FOREIGN);
+    await served('brazil/rio');
     expect((await ask(PRIVATE)).said).to.contain('UNKNOWN_MODEL');
   });
 
