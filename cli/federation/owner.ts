@@ -12,10 +12,9 @@ import { RECORDS_FILE, type RecordedPod } from '../../live/client/pod-records.ts
 import { GatewayRefused, PodOwner, type ReplicaState } from '../../live/client/pod-owner.ts';
 import { printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { ADDRESS_PATTERN } from './places.ts';
 
 const RUNS = 'runs';
-/** Matches a URL or `host:port`, or a comma-separated list of them. */
-export const ADDRESS_PATTERN = /^(https?:|[\w.-]+:\d+(,|$))/;
 /** Subcommands that create a missing key, and subcommands that need no key. */
 const CREATES_KEY: readonly string[] = ['key', 'create'];
 const KEYLESS: readonly string[] = ['pack', 'show', 'carry', 'fetch'];
@@ -50,7 +49,7 @@ export function gatewaysAt(at: string | undefined): string[] {
   const place = at === undefined ? `${RUNS}/ holds no live federation` : `no live federation runs in ${at}`;
   throw GatewayRefused.definitely(
     'NO_GATEWAY',
-    `${place}; start one with watershed live <file>, or name one with --federation`,
+    `${place}; start one with watershed live <file>, or name a gateway with --gateway`,
   );
 }
 

@@ -95,8 +95,9 @@ async function submitCharter(
   { charter, log: { ids } }: CharterDraft,
   options: CharterOptions,
 ): Promise<void> {
-  const { url, log } = await new ClusterClient(options).read(ids);
-  const caller = await Caller.open(url, ephemeralIdentity(), ids);
+  const at = new ClusterClient(options);
+  const { url, log } = await at.read(ids);
+  const caller = await Caller.open(url, at.reader ?? ephemeralIdentity(), ids);
   try {
     const isNew = await submitDocument(caller, { charter });
     printLine(

@@ -35,6 +35,10 @@ export function operatorAction(verb: OperatorVerb) {
 export function addGovernanceCommands(program: CliCommand): void {
   const add = (name: string, summary: string, details?: string): CliCommand =>
     withCluster(program.add(name, summary, details));
+  const reading = (name: string, summary: string, details?: string): CliCommand =>
+    add(name, summary, details).addOption(
+      new Option('--key <dir>', 'folder of your key, which a gateway requires').env('WATERSHED_KEY'),
+    );
   const signed = (name: string, summary: string, details?: string): CliCommand =>
     withOperatorKey(program.add(name, summary, details));
 
@@ -164,7 +168,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .argument('<decision>', 'id prefix of the decision to keep, as `decisions` shows it')
     .examples('settle "$DECISION_ID"')
     .action(operatorAction('settle'));
-  add('decisions', 'List and verify decisions', 'The list includes open proposals and their votes.')
+  reading('decisions', 'List and verify decisions', 'The list includes open proposals and their votes.')
     .argument('[which]', 'show one decision or proposal, by number or title')
     .option('--export <file>', 'write the decision log to a file that anyone can verify')
     .option('--force', FORCE_HELP)
@@ -175,7 +179,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     )
     .examples('decisions', 'decisions --export decisions.json', 'decisions --verify decisions.json')
     .action(operatorAction('decisions'));
-  add(
+  reading(
     'settings',
     "Show a node's effective settings",
     'Each changed setting is listed with its decision, date and previous value.',

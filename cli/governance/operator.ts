@@ -32,6 +32,7 @@ import { isSameText } from '../../live/client/name-matching.ts';
 import { findShareWarnings } from '../../sim/scenario/vote-shares.ts';
 import { showBooks } from '../billing/books.ts';
 import { signCharter } from './charter.ts';
+import { gatewaysIn } from '../federation/places.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from './cluster-client.ts';
 import { settleDebts } from '../billing/debts.ts';
 import { formatTime } from './format.ts';
@@ -135,7 +136,7 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
   const admit = options.admit?.map(readCandidate);
   return withOperator(options, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
-    const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
+    const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url, at.reader)))).flat();
     const removeNode = await findNodeIds({ at, url, log, identity }, options.removeNode ?? []);
     const changes = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
     if (changes.length === 0)
@@ -179,14 +180,14 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
 }
 
 /** Expands `my/model-v1@2=off` to one entry per version with that number, each identified by its hash. */
-async function withHashes(text: string, url: string): Promise<string[]> {
+async function withHashes(text: string, url: string, reader: Identity | null): Promise<string[]> {
   const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
   if (/@(sha256:[0-9a-f]{64}|local)=/.test(text)) return [text];
   if (name === undefined)
     throw new UsageError(
       `--model-version ${text}: name one version, e.g. my/model-v1@2=off or my/model-v1@local=on`,
     );
-  const model = (await listModelsAt(url)).find((one) => one.name === name);
+  const model = (await listModelsAt(url, reader)).find((one) => one.name === name);
   const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
   if (found.length === 0) throw new UsageError(`this node knows no version ${version} of ${name}`);
   return found.map(({ id }) => `${name}@sha256:${id}${value}`);
@@ -327,6 +328,8 @@ async function apply(
   if (key === undefined || /^\d+$/.test(key))
     throw new UsageError('--key must be a folder; a key is created there if it has none');
   if (existsSync(file)) throw new UsageError(`${file} already exists`);
+  // A gateway answers only signed requests.
+  if (gatewaysIn(options.dir) !== null) openApplicantKey(key);
   const at = new ClusterClient(options);
   const { log } = await at.read(new LiveIds([]));
   checkNewName(log, options.name);
@@ -337,9 +340,7 @@ async function apply(
   if (card === undefined) throw new UsageError('no free validator node; each operator needs a separate node');
   if (card.cluster !== log.genesis.cluster)
     throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
-  const isNew = !hasIdentity(key);
-  const { id } = openIdentity(key);
-  if (isNew) printError(`Created your key in ${key}. Keep it private: anyone who has it can act as you.`);
+  const { id } = openApplicantKey(key);
   const application = {
     format: 1,
     name: options.name,
@@ -353,4 +354,11 @@ async function apply(
     `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask an operator to run: watershed propose "Admit ${options.name}" --admit ${file}`,
   );
   return 0;
+}
+
+function openApplicantKey(folder: string): Identity {
+  const isNew = !hasIdentity(folder);
+  const identity = openIdentity(folder);
+  if (isNew) printError(`Created your key in ${folder}. Keep it private: anyone who has it can act as you.`);
+  return identity;
 }

@@ -2,7 +2,7 @@
  * Signed HTTP requests. The client signs each request for one gateway, a short validity period and the exact body. Its
  * id is the hash of its public key, so there is no login and the private key never leaves the client.
  */
-import { signRequest, type Identity } from './identity.ts';
+import { hashBytes, signRequest, type Identity } from './identity.ts';
 
 /** The fields that the signature covers. */
 export interface RequestTerms {
@@ -41,6 +41,26 @@ export function authorize(identity: Identity, terms: RequestTerms): string {
   const signature = signRequest(identity, textOf(terms)).toString('base64url');
   const { publicKey } = identity;
   return `${SCHEME} key=${publicKey}, until=${terms.untilMs}, body=${terms.bodyHash}, signature=${signature}`;
+}
+
+let lastUntilMs = 0;
+
+/** Returns the expiry time for a new request. Nodes reject replays, so each request of this process gets its own. */
+export function nextExpiryMs(): number {
+  lastUntilMs = Math.max(Date.now() + MAX_CLOCK_ERROR_MS, lastUntilMs + 1);
+  return lastUntilMs;
+}
+
+/** Returns the Authorization header for a request without an Idempotency-Key to the node with the given id. */
+export function authorizeAt(
+  identity: Identity,
+  id: string,
+  method: string,
+  target: string,
+  body = '',
+): string {
+  const terms = { method, target, gateway: id, key: '', untilMs: nextExpiryMs(), bodyHash: hashBytes(body) };
+  return authorize(identity, terms);
 }
 
 /** Returns true if the header uses the Watershed scheme. Other schemes belong to proxies. */

@@ -1,17 +1,22 @@
 /** A client, such as an operator's console or a publisher, that sends signed envelopes to one node. */
-import { io, type Socket } from 'socket.io-client';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { clientFetch, type ClientRequest } from '../base/client-fetch.ts';
-import type { FrameContent } from '../base/frames.ts';
-import { FrameReceiver, joinContents, readNonce, FrameSender } from '../base/frames.ts';
-import { LiveIds, signFrame, type Identity } from '../base/identity.ts';
+import { joinContents, toBase64, type FrameContent, type OutgoingFrame } from '../base/frames.ts';
+import { LiveIds, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';
+import { memberIdIn } from '../base/relay-path.ts';
+import { authorizeAt } from '../base/signed-request.ts';
 import { urlOf } from '../net/link.ts';
+import { PlainConnection } from './plain-connection.ts';
 
 const CONNECT_MS = 5_000;
+/** The longest time for which a node holds an HTTP request open. */
+const MAX_WAIT_MS = 60_000;
+/** Minimum upload rate in bytes per ms (128 kbit/s). */
+const MIN_UPLOAD_RATE = 16;
 const ANSWER_MS = 10_000;
 
 /** The node refused, or did not answer. */
@@ -30,6 +35,8 @@ export interface NodeCard {
   readonly bootNumber: number;
   /** Names of the installed models. */
   readonly models: readonly string[];
+  /** True if the node requires signed requests at this address, and offers no WebSocket there. */
+  readonly isGuarded: boolean;
 }
 
 export class Caller {
@@ -38,71 +45,42 @@ export class Caller {
   readonly ids: LiveIds;
   readonly url: string;
   readonly card: NodeCard;
-  private readonly socket: Socket;
-  private readonly hearer: FrameReceiver;
-  private readonly speaker: FrameSender;
+  /** Null if envelopes travel in HTTP requests. */
+  private socket: PlainConnection | null = null;
+  /** The HTTP requests of `say`, which are sent in order. It rejects once one of them has failed. */
+  private said: Promise<unknown> = Promise.resolve();
+  private readonly closed = new AbortController();
   private readonly waiting = new Map<number, (kind: number, body: unknown) => void>();
   private readonly timers = new Set<NodeJS.Timeout>();
   private nextN = 1;
 
   /** Rejects if no node responds at the address. */
   static async open(address: string, identity: Identity, ids = new LiveIds([])): Promise<Caller> {
-    const card = await readCard(address);
-    const url = urlOf(address).href;
-    const hearer = new FrameReceiver();
-    const auth = { nonce: Buffer.from(hearer.nonce).toString('hex') };
-    const socket = io(url, { transports: ['websocket'], forceNew: true, reconnection: false, auth });
-    const nonce = await new Promise<Uint8Array>((resolve, reject) => {
-      const fail = (): void =>
-        reject(new CallFailed(`cannot connect to ${address}; check that the node is running`));
-      const timer = setTimeout(fail, CONNECT_MS);
-      socket.once('connect_error', fail);
-      socket.once('nonce', (sent: unknown) => {
-        clearTimeout(timer);
-        const read = readNonce(sent);
-        if (read === null) fail();
-        else resolve(read);
-      });
-    }).catch((error: unknown) => {
-      socket.disconnect();
-      throw error;
-    });
-    return new Caller(url, card, identity, ids, socket, hearer, new FrameSender(nonce));
+    const card = await readCard(address, identity);
+    const caller = new Caller(urlOf(address).href, card, identity, ids);
+    if (card.isGuarded) return caller;
+    caller.socket = await PlainConnection.open(caller.url, identity, ids, (bytes) => caller.receive(bytes));
+    if (caller.socket === null)
+      throw new CallFailed(`cannot connect to ${address}; check that the node is running`);
+    return caller;
   }
 
-  private constructor(
-    url: string,
-    card: NodeCard,
-    identity: Identity,
-    ids: LiveIds,
-    socket: Socket,
-    hearer: FrameReceiver,
-    speaker: FrameSender,
-  ) {
+  private constructor(url: string, card: NodeCard, identity: Identity, ids: LiveIds) {
     this.url = url;
     this.card = card;
     this.identity = identity;
     this.ids = ids;
-    this.socket = socket;
-    this.hearer = hearer;
-    this.speaker = speaker;
-    socket.on('envelope', (...frame: unknown[]) => this.receive(frame));
   }
 
-  /** Sends a message without waiting for a reply. */
+  /** Sends a message without waiting for a reply. If the node refuses the request, the next `ask` or `read` rejects. */
   say(kind: number, body: unknown, contents: FrameContent[] = []): number {
-    const envelope = new Envelope();
     const n = this.nextN++;
-    envelope.kind = kind;
-    envelope.from = envelope.origin = this.ids.peerOf(this.identity.id);
-    envelope.to = this.ids.peerOf(this.card.id);
-    envelope.n = n;
-    envelope.body = body;
-    const bytes = new Encoder(this.ids).envelope(envelope);
-    const place = this.speaker.nextPlace();
-    const { publicKey } = this.identity;
-    const signature = signFrame(this.identity, place, bytes);
-    this.socket.emit('envelope', publicKey, place.n, bytes, signature, ...joinContents(contents));
+    const frame = this.frameOf(kind, body, n, contents);
+    if (this.socket !== null) this.socket.send(frame);
+    else {
+      this.said = this.said.then(() => this.post(frame, null, ANSWER_MS));
+      this.said.catch(() => undefined);
+    }
     return n;
   }
 
@@ -115,67 +93,129 @@ export class Caller {
     withinMs = ANSWER_MS,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
-      const n = this.say(kind, body, contents);
+      const n = this.nextN++;
+      const frame = this.frameOf(kind, body, n, contents);
       const end = (settle: () => void): void => {
         clearTimeout(timer);
-        this.timers.delete(timer);
+        this.timers.delete(timer!);
         this.waiting.delete(n);
-        settle();
+        if (!this.closed.signal.aborted) settle();
       };
       const fail = (reason: string): void => end(() => reject(new CallFailed(reason)));
-      const timer = setTimeout(() => fail(`${this.card.name} does not answer`), withinMs);
-      this.timers.add(timer);
+      // An HTTP request has its own timeout.
+      const timer =
+        this.socket === null
+          ? undefined
+          : setTimeout(() => fail(`${this.card.name} does not answer`), withinMs);
+      if (timer !== undefined) this.timers.add(timer);
       this.waiting.set(n, (said, answer) => {
         if (said === wanted) return end(() => resolve(answer as T));
         if (said !== REFUSED) return;
         const { code, detail } = answer as Refused;
         fail(`${ERROR_CODES[code]}: ${detail}`);
       });
+      if (this.socket !== null) return this.socket.send(frame);
+      this.said
+        .then(() => this.post(frame, wanted, withinMs))
+        .then(({ reply }) => this.receive(Buffer.from(String(reply), 'base64'), n))
+        .then(() => this.waiting.has(n) && fail(`${this.card.name} sent an invalid reply`))
+        .catch((error: unknown) => fail((error as Error).message));
     });
+  }
+
+  /** Fetches JSON from the node with this caller's key, after all messages have been sent. */
+  async read(path: string): Promise<Record<string, unknown>> {
+    await this.said;
+    return readFrom(this.url, path, this.card.isGuarded ? this.identity : null, this.card.id);
   }
 
   /** Disconnects. Pending requests never settle. */
   close(): void {
     for (const timer of this.timers) clearTimeout(timer);
-    this.socket.disconnect();
+    this.closed.abort();
+    this.socket?.close();
   }
 
-  private receive(frame: unknown[]): void {
-    const [publicKey, n, bytes, signature] = frame;
-    if (typeof publicKey !== 'string' || typeof n !== 'number') return;
-    if (!(bytes instanceof Uint8Array) || !(signature instanceof Uint8Array)) return;
-    if (!this.ids.verifyFrame(publicKey, this.hearer.placeOf(n), bytes, signature) || !this.hearer.admits(n))
-      return;
+  private frameOf(kind: number, body: unknown, n: number, contents: FrameContent[]): OutgoingFrame {
+    const from = this.ids.peerOf(this.identity.id);
+    const place = { from, origin: from, to: this.ids.peerOf(this.card.id) };
+    const envelope = Object.assign(new Envelope(), { kind, body, n }, place);
+    return { bytes: new Encoder(this.ids).envelope(envelope), contents };
+  }
+
+  private async post(
+    { bytes, contents }: OutgoingFrame,
+    wanted: number | null,
+    withinMs: number,
+  ): Promise<Record<string, unknown>> {
+    const [marks, run] = joinContents(contents);
+    const body = JSON.stringify({ frame: [toBase64(bytes), marks, toBase64(run)], wanted });
+    const waitMs = Math.min(withinMs, MAX_WAIT_MS);
+    const path = `/v1/envelopes?waitMs=${waitMs}`;
+    const timeout = AbortSignal.timeout(Math.ceil(waitMs + CONNECT_MS + body.length / MIN_UPLOAD_RATE));
+    const signal = wanted === null ? timeout : AbortSignal.any([timeout, this.closed.signal]);
+    const headers = { authorization: authorizeAt(this.identity, this.card.id, 'POST', path, body) };
+    const response = await fetchFrom(this.url, path, { method: 'POST', headers, body, signal });
+    const answer = await jsonIn(response, this.url);
+    if (!response.ok) throw new CallFailed(`${this.card.name}: ${String(answer['detail'])}`);
+    return answer;
+  }
+
+  /** @param n the request that a reply over HTTP belongs to */
+  private receive(bytes: Uint8Array, n?: number): void {
     const envelope = new Envelope();
     if (decodeEnvelope(bytes, this.ids, envelope) !== null) return;
-    this.waiting.get(envelope.n)?.(envelope.kind, envelope.body);
+    this.waiting.get(n ?? envelope.n)?.(envelope.kind, envelope.body);
   }
 }
 
-/** Fetches a node's description. Rejects if no node responds. */
-export async function readCard(address: string): Promise<NodeCard> {
-  const answer = await readFrom(address, '/v1/node');
-  const { manifest, bootNumber = 0 } = answer as { manifest?: NodeCard; bootNumber?: number };
-  if (typeof answer['name'] !== 'string' || typeof manifest?.id !== 'string')
+/** Fetches a node's description. Rejects if no node responds. A guarded node lists its models only to a known `reader`. */
+export async function readCard(address: string, reader: Identity | null = null): Promise<NodeCard> {
+  const path = '/v1/node';
+  let answer = await readFrom(address, path, memberIdIn(address) === null ? null : reader);
+  const {
+    manifest,
+    bootNumber = 0,
+    isGuarded = false,
+  } = answer as Partial<NodeCard> & { manifest?: NodeCard };
+  const { name } = answer;
+  if (typeof name !== 'string' || typeof manifest?.id !== 'string')
     throw new CallFailed(`${address}: this server is not a Watershed node`);
   const { id, cluster, region, types } = manifest;
+  if (isGuarded && reader !== null && !('load' in answer)) answer = await readFrom(address, path, reader, id);
   const { load } = answer as { load?: { installedModels?: string[] } };
-  return {
-    name: answer['name'],
-    id,
-    cluster,
-    region,
-    types,
-    bootNumber,
-    models: load?.installedModels ?? [],
-  };
+  return { name, id, cluster, region, types, bootNumber, models: load?.installedModels ?? [], isGuarded };
 }
 
-/** Fetches JSON from a node. Rejects if the node is unreachable or the response is not JSON. */
-export async function readFrom(address: string, path: string): Promise<Record<string, unknown>> {
-  const answer = await fetchFrom(address, path, { signal: AbortSignal.timeout(CONNECT_MS) });
+/**
+ * Fetches JSON from a node. Rejects if the node is unreachable, denies access, or the response is not JSON.
+ * @param reader the key that signs the request, which the user port requires
+ * @param id the node's id, if the caller knows it
+ */
+export async function readFrom(
+  address: string,
+  path: string,
+  reader: Identity | null = null,
+  id = memberIdIn(address),
+): Promise<Record<string, unknown>> {
+  const headers =
+    reader === null
+      ? {}
+      : { authorization: authorizeAt(reader, id ?? (await readCard(address)).id, 'GET', path) };
+  const response = await fetchFrom(address, path, { headers, signal: AbortSignal.timeout(CONNECT_MS) });
+  const answer = await jsonIn(response, address);
+  const { code, detail } = answer;
+  if (code === 'NOT_SIGNED' && reader === null)
+    throw new CallFailed(`${address} answers only signed requests; name the folder of your key with --key`);
+  const isDenied =
+    [401, 403, 502].includes(response.status) || (!response.ok && memberIdIn(address) !== null);
+  if (isDenied && typeof detail === 'string') throw new CallFailed(detail);
+  return answer;
+}
+
+async function jsonIn(response: Response, address: string): Promise<Record<string, unknown>> {
   try {
-    return fieldsOf(await answer.json(), 'answer');
+    return fieldsOf(await response.json(), 'answer');
   } catch {
     throw new CallFailed(`${address}: this server is not a Watershed node`);
   }

@@ -1,8 +1,9 @@
 /** Sends a signed HTTP request to each gateway in turn, until one succeeds or refuses definitively. */
 import { ALLOWS_NOTHING } from '../../core/schema/location-policy.ts';
 import { exchange, ExchangeError, type Answer, type ExchangeOptions } from '../base/exchange.ts';
-import { authorize, MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
+import { authorize, authorizeAt, nextExpiryMs } from '../base/signed-request.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
+import { memberIdIn } from '../base/relay-path.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 
 /** A gateway refused the request, or no gateway responded. */
@@ -73,9 +74,6 @@ const ABSENT_MS = 8_000;
 const TRANSIENT_CODES: readonly string[] = ['NOT_READY', 'OVERLOADED', 'UNKNOWN_OUTCOME', 'UNREACHABLE'];
 const NOT_A_NODE = 'NOT_A_NODE';
 
-/** Gateways reject replays, so each request of this process gets a distinct expiry time to make it unique. */
-let lastUntilMs = 0;
-
 export class GatewayCalls {
   private readonly identity: Identity;
   private readonly urls: readonly string[];
@@ -91,6 +89,11 @@ export class GatewayCalls {
    * the request, the next gateway is tried.
    */
   async ask(call: Call): Promise<Uint8Array> {
+    return (await this.askAny(call)).answer;
+  }
+
+  /** Like `ask`, but also returns the URL of the gateway that answered. */
+  async askAny(call: Call): Promise<{ answer: Uint8Array; url: string }> {
     const endMs = performance.now() + call.patienceMs;
     const absentMs = performance.now() + ABSENT_MS;
     let isDoubtful = false;
@@ -104,7 +107,7 @@ export class GatewayCalls {
       let isAnybodyThere = false;
       for (const url of this.urls) {
         try {
-          return await this.askOne(url, { ...call, onData }, endMs);
+          return { answer: await this.askOne(url, { ...call, onData }, endMs), url };
         } catch (error) {
           if (!(error instanceof GatewayRefused) || hasData) throw error;
           if (error.definite && !error.retryable && !isGatewaySpecific(error)) throw error;
@@ -145,13 +148,12 @@ export class GatewayCalls {
     const waitMs = Math.min(MAX_WAIT_MS, call.waitMs ?? DEFAULT_WAIT_MS, leftMs);
     const target = `${call.path}${call.path.includes('?') ? '&' : '?'}waitMs=${waitMs}`;
     const body = call.body ?? new Uint8Array();
-    lastUntilMs = Math.max(Date.now() + MAX_CLOCK_ERROR_MS, lastUntilMs + 1);
     const authorization = authorize(this.identity, {
       method: call.method,
       target,
       gateway: gateway.id,
       key: call.key ?? '',
-      untilMs: lastUntilMs,
+      untilMs: nextExpiryMs(),
       bodyHash: hashBytes(body),
     });
     const own = call.headersFor?.(gateway) ?? {};
@@ -184,12 +186,16 @@ export class GatewayCalls {
   private async identify(url: string, withinMs: number): Promise<Gateway> {
     const met = this.known.get(url);
     if (met !== undefined) return met;
-    const { bytes: answer } = await send(
+    // A gateway relays only signed requests.
+    const id = memberIdIn(url);
+    const headers = id === null ? {} : { Authorization: authorizeAt(this.identity, id, 'GET', '/v1/node') };
+    const { ok, bytes: answer } = await send(
       url,
       `${url}/v1/node`,
       { silentMs: Math.ceil(withinMs) },
-      { method: 'GET' },
+      { method: 'GET', headers },
     );
+    if (!ok && id !== null) throw refusalOf({ name: url }, answer);
     const gateway = gatewayOf(url, answer);
     if (gateway === null)
       throw GatewayRefused.definitely(

@@ -1,10 +1,11 @@
-/** Queries each pod host in a cluster directly for an owner's pods and replicas. */
+/** Queries each pod host in a cluster for an owner's pods and replicas. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { findPodPolicyFault, isDeletionSigned } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
+import { resolveUrl } from './members.ts';
 import type { ReplicaResponse, KnownPod, PodPage, ReplicaState, PodListEntry } from './pod-responses.ts';
 
 /** Timeout for each host. */
@@ -80,14 +81,22 @@ export class PodReplicas {
 
   private async askHosts<T>(path: string): Promise<HostReply<T>[]> {
     const { patienceMs } = this;
-    const answer = await this.gateways.ask({ method: 'GET', path: '/v1/pod-hosts', patienceMs });
+    const { answer, url: gateway } = await this.gateways.askAny({
+      method: 'GET',
+      path: '/v1/pod-hosts',
+      patienceMs,
+    });
     const { hosts } = jsonOf<{ hosts: { name: string; url: string }[] }>(answer);
     const inOrder = hosts.sort((left, right) => (left.name < right.name ? -1 : 1));
     return Promise.all(
       inOrder.map(async ({ name: host, url }) => {
         try {
           const times = { patienceMs: LOOK_MS, waitMs: LOOK_MS };
-          const said = await new GatewayCalls(this.identity, [url]).ask({ method: 'GET', path, ...times });
+          const said = await new GatewayCalls(this.identity, [resolveUrl(gateway, url)]).ask({
+            method: 'GET',
+            path,
+            ...times,
+          });
           return { host, told: jsonOf<T>(said) };
         } catch (error) {
           if (!(error instanceof GatewayRefused)) throw error;

@@ -24,7 +24,7 @@ import { CallFailed, fetchFrom, readFrom, type Caller } from './caller.ts';
 import { pathOf } from '../net/content-fetch.ts';
 import { signUpload } from '../node/content-upload.ts';
 import { MAX_INLINE_BYTES, isOutOfBand } from '../net/content-transfer.ts';
-import { hashBytes, signHash } from '../base/identity.ts';
+import { hashBytes, signHash, type Identity } from '../base/identity.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import type { PackedModel } from '../models/model-files.ts';
 
@@ -158,7 +158,7 @@ export class Publisher {
   }
 
   async list(): Promise<readonly ListedModel[]> {
-    return listModelsAt(this.caller.url);
+    return modelsIn(await this.caller.read('/v1/models'), this.caller.url);
   }
 
   private tell(news: Partial<ModelNews>): void {
@@ -196,8 +196,14 @@ export class Publisher {
   }
 }
 
-export async function listModelsAt(url: string): Promise<readonly ListedModel[]> {
-  const { models, detail } = await readFrom(url, '/v1/models');
+export async function listModelsAt(
+  url: string,
+  reader: Identity | null = null,
+): Promise<readonly ListedModel[]> {
+  return modelsIn(await readFrom(url, '/v1/models', reader), url);
+}
+
+function modelsIn({ models, detail }: Record<string, unknown>, url: string): readonly ListedModel[] {
   if (!Array.isArray(models)) throw new CallFailed(`${url}: ${String(detail ?? 'it lists no models')}`);
   return models as readonly ListedModel[];
 }

@@ -7,6 +7,7 @@ import { fromJson } from '../base/json-shape.ts';
 import { routeClusterAdmin } from '../cluster/routes.ts';
 import { AdminError } from './admin-socket.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
+import { routeOrders } from './order-routes.ts';
 import { reportRunning } from './node-report.ts';
 import { vouch } from './vouching.ts';
 
@@ -17,6 +18,7 @@ export function createAdminApp(host: AdminHost): Express {
   app.post('/certificate', async ({ body }, response) => void response.json(await renew(host, body)));
   app.post('/vouch', async ({ body }, response) => void response.json(await vouch(host, body)));
   routeClusterAdmin(app, host);
+  routeOrders(app, host);
   app.use(({ method, path }) => {
     throw new AdminError(`the running node does not know ${method} ${path}; restart it with this release`);
   });

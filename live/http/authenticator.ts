@@ -10,6 +10,7 @@ import { JsonError, parseJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { ParcelError } from './pod-parcel.ts';
 import { ReplayGuard } from './replay-guard.ts';
+import { splitRelayed } from '../base/relay-path.ts';
 import { findTimeFault, readAuthorization, textOf, type Authorization } from '../base/signed-request.ts';
 
 /** An authenticated request. */
@@ -114,8 +115,11 @@ export class Authenticator {
     const { publicKey, untilMs, bodyHash, signature } = authorization;
     const late = findTimeFault(untilMs, Date.now());
     if (late !== null) throw new SignatureError(late);
-    const { method, originalUrl: target } = request;
-    const gateway = this.live.identity.id;
+    const { method, originalUrl } = request;
+    const { id: gateway, target } = splitRelayed(originalUrl) ?? {
+      id: this.live.identity.id,
+      target: originalUrl,
+    };
     const text = textOf({
       method,
       target,

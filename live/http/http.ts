@@ -31,6 +31,8 @@ import { Metrics } from './metrics.ts';
 import { routePods } from './pods-http.ts';
 import type { PodRequests } from './pod-requests.ts';
 import { OpenRequests } from './open-requests.ts';
+import { routeEnvelopes } from './envelopes-http.ts';
+import { routeMembers } from './members-http.ts';
 import { routeMessages } from './messages-http.ts';
 import { routeModels } from './models-http.ts';
 import { routeOwnPods, routePodHosts, routeInventory } from './pod-inventory.ts';
@@ -76,7 +78,7 @@ export function createHttp(
   const keys = user === null ? null : new KeyRequests(live, user);
   app.use(OPENAI_PATH, openAiRouter(live, { user, keys, metrics, open, onFault }));
   app.use(
-    ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods'],
+    ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods', '/v1/members', '/v1/envelopes'],
     open.guard((response) => sendRefused(live, response, OVERLOADED, BUSY, {})),
   );
   app.get('/v1/health', (request, response) =>
@@ -84,11 +86,14 @@ export function createHttp(
   );
   app.get('/v1/node', (request, response) => {
     const isStranger = isGuarded(live, request) && callerOf(request) === undefined;
-    response.json(isStranger ? describeIdentity(live) : describeNode(live));
+    const description = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
+    response.json(isGuarded(live, request) ? { ...description, isGuarded: true } : description);
   });
   app.get('/metrics', async (_request, response) => {
     response.type(metrics.contentType).send(await metrics.read());
   });
+  routeMembers(app, live);
+  routeEnvelopes(app, live, authenticator);
   routeContents(app, live);
   routeModels(app, live);
   routeDecisions(app, live);

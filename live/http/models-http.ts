@@ -52,7 +52,7 @@ function sendModels(live: LiveNode, response: Response): void {
   else response.json({ node: live.config.name, models: listModels(live, models) });
 }
 
-function listModels(live: LiveNode, host: ModelHost): ListedModel[] {
+export function listModels(live: LiveNode, host: ModelHost): ListedModel[] {
   const { registry, currents } = host;
   const byName = new Map<string, ListedVersion[]>();
   for (const id of keysInOrder(registry.entries)) {

@@ -1,11 +1,12 @@
 /** Routes that list an owner's pods and replicas on a pod host, and the pod hosts of a cluster. */
 import type { Express, Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { addressOf, hasMemberType, memberStateOf } from '../../core/membership/members.ts';
+import { hasMemberType, memberStateOf } from '../../core/membership/members.ts';
 import { ALIVE, LEFT } from '../../core/membership/member.ts';
 import type { Of } from '../../core/kernel/shape.ts';
 import { podPolicyShape } from '../../core/schema/pod-terms.ts';
 import { nameOf, sendError } from './http-replies.ts';
+import { memberUrlOf } from './members-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeAbsence } from '../node/pod-counts.ts';
 import { toJson } from '../base/json-shape.ts';
@@ -100,7 +101,7 @@ export function routePodHosts(app: Express, live: LiveNode): void {
       hosts: hosts.map((peer) => ({
         id: node.pure.idOf(peer),
         name: nameOf(live, peer),
-        url: peer === node.self ? node.config.address : addressOf(node, peer),
+        url: memberUrlOf(live, peer),
         isAlive: peer === node.self || memberStateOf(node, peer) === ALIVE,
       })),
     });

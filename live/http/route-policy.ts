@@ -17,7 +17,8 @@ const USERS: readonly Role[] = ['user', 'operator'];
 const INFERENCE: readonly Role[] = [...USERS, 'key'];
 /** The end of an account must not lock its owner out of bills and personal data. */
 const OWNERS: readonly Role[] = [...USERS, 'former'];
-const CLUSTER_READERS: readonly Role[] = [...OWNERS, 'publisher', 'attestor', 'member'];
+const PEOPLE: readonly Role[] = [...OWNERS, 'publisher', 'attestor'];
+const CLUSTER_READERS: readonly Role[] = [...PEOPLE, 'member'];
 const POD = '/v1/pods/:owner/:number';
 
 export const ROUTES: readonly RouteRule[] = [
@@ -54,6 +55,11 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/ledger', allow: OWNERS },
   { method: 'get', path: '/v1/settlements', allow: ['operator'] },
   { method: 'get', path: '/v1/trust', allow: ['operator', 'attestor'] },
+
+  { method: 'get', path: '/v1/members', allow: PEOPLE },
+  // The member applies this table to the relayed request again.
+  { method: 'all', path: '/v1/members/:id/*path', allow: PEOPLE },
+  { method: 'post', path: '/v1/envelopes', allow: [...USERS, 'publisher', 'attestor'] },
 
   { method: 'get', path: '/v1/decisions', allow: CLUSTER_READERS },
   { method: 'get', path: '/v1/models', allow: CLUSTER_READERS },

@@ -3,7 +3,9 @@
  * carries a token, and the receiver downloads the chunk from the sender over HTTP. The envelope is delivered once all
  * its contents are verified, and is otherwise dropped.
  */
-import type { Ref } from '../../core/kernel/shape.ts';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
+import { KINDS } from '../../core/node/protocol.ts';
 import type { FrameContent } from '../base/frames.ts';
 import { ContentGrants, isGrant } from './content-grants.ts';
 import { fetchContent, type ContentSource, type FetchEnd } from './content-fetch.ts';
@@ -133,4 +135,12 @@ const REASONS: Readonly<Record<Exclude<FetchEnd, 'fetched'>, string>> = {
 function check(content: Ref, sent: unknown): Fault | null {
   if (!(sent instanceof Uint8Array)) return fault('malformed frame');
   return isContentOf(content, sent) ? null : fault('other content', true);
+}
+
+/** Returns the distinct contents that an envelope refers to. */
+export function refsOf(envelope: Envelope): Ref[] {
+  const entry = KINDS[envelope.kind]!;
+  const found = new Map<string, Ref>();
+  if (entry.hasRefs) visitRefs(entry.body, envelope.body, (content) => found.set(content.hash, content));
+  return [...found.values()];
 }

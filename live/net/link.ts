@@ -1,6 +1,7 @@
 /** Outgoing connections to other nodes: persistent links for frames, and one-off dials that identify a peer. */
 import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
+import type { Duplex } from 'node:stream';
 import { io, type Socket } from 'socket.io-client';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import {
@@ -16,6 +17,7 @@ import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts'
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { PeerAgent, secured } from './peer-tls.ts';
 import type { Session, SessionOpening } from './session.ts';
+import { Tunnel } from './tunnel.ts';
 
 /** Limits on the messages per peer that wait for a connection. The oldest are dropped first. */
 const MAX_QUEUED = 256;
@@ -43,6 +45,8 @@ export interface LinkEvents {
   onGreeted(greeting: PeerGreeting): void;
   /** Called for a frame from the peer on a TLS connection. */
   onBareFrame(frame: unknown[]): void;
+  /** Called when the peer opens a stream in a TLS connection. Returns false to refuse it. */
+  onStream(stream: Duplex): boolean;
   /** Signs a frame. */
   seal(parcel: OutgoingFrame, place: FramePosition): FrameArguments;
   /** Opens a session with the key that the peer offered. Returns null if it offered none. */
@@ -73,6 +77,7 @@ export class Link {
   /** Null until the peer has sent its nonce and authenticated. */
   private speaker: FrameSender | null = null;
   private session: Session | null = null;
+  private tunnel: Tunnel | null = null;
   private queue: QueuedParcel[] = [];
   private timer: NodeJS.Timeout | undefined;
   /** Failed attempts since the last successful connection. */
@@ -119,6 +124,7 @@ export class Link {
     this.speaker = null;
     this.session = null;
     this.socket = null;
+    this.tunnel?.close();
     socket?.removeAllListeners();
     socket?.disconnect();
   }
@@ -143,6 +149,7 @@ export class Link {
     if (agent === null)
       socket.on('envelope', (...frame: unknown[]) => this.events.onFrame(frame, this.hearer));
     else socket.on('bare', (...frame: unknown[]) => this.events.onBareFrame(frame));
+    this.tunnel = agent && new Tunnel(socket, (stream) => this.events.onStream(stream));
     this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
   }
 

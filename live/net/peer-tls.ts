@@ -9,6 +9,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, createServer, request, type RequestOptions, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { connect, createSecureContext, TLSSocket, type SecureContext } from 'node:tls';
+import { bitString, certificatePem, commonName, der, oid, sequence } from '../base/der.ts';
 import { idOfPublicKey, type Identity } from '../base/identity.ts';
 
 const HANDSHAKE_MS = 5_000;
@@ -68,13 +69,23 @@ export class PeerAgent extends Agent {
   private readonly context: SecureContext;
   private readonly expectedId: string | null;
   private readonly protocolName: string;
+  private readonly openStream: (() => Duplex | null) | undefined;
 
-  /** @param expectedId null accepts any node, for a first contact */
-  constructor(identity: Identity, expectedId: string | null, isRelay = false) {
+  /**
+   * @param expectedId null accepts any node, for a first contact
+   * @param openStream replaces TCP, for a node that accepts no connections
+   */
+  constructor(
+    identity: Identity,
+    expectedId: string | null,
+    isRelay = false,
+    openStream?: () => Duplex | null,
+  ) {
     super({ keepAlive: isRelay, timeout: isRelay ? 2_000 : undefined });
     this.context = contexts.get(identity) ?? createSecureContext(credentialsOf(identity));
     contexts.set(identity, this.context);
     this.expectedId = expectedId;
+    this.openStream = openStream;
     this.protocolName = isRelay ? RELAY_PROTOCOL : 'http/1.1';
   }
 
@@ -82,7 +93,11 @@ export class PeerAgent extends Agent {
     { host, port }: RequestOptions,
     handOver: (error: Error | null, socket: Duplex) => void,
   ): undefined {
+    const stream = this.openStream?.();
+    if (stream === null)
+      return void handOver(new Error('it has no address, and is not connected'), null as never);
     const socket = connect({
+      socket: stream,
       host: host ?? '',
       port: Number(port),
       secureContext: this.context,
@@ -137,27 +152,15 @@ function credentialsOf(identity: Identity): { key: string; cert: string; minVers
 
 /** Returns an X.509 certificate (RFC 5280, RFC 8410) in PEM. It is a fixed template around the key and the id. */
 export function certificateOf({ id, publicKey, privateKey }: Identity): string {
-  const sequence = (...parts: Buffer[]): Buffer => der(0x30, ...parts);
-  const bits = (bytes: Buffer): Buffer => der(0x03, Buffer.of(0), bytes);
-  const ed25519 = sequence(der(0x06, Buffer.of(0x2b, 0x65, 0x70)));
-  const commonName = der(0x06, Buffer.of(0x55, 0x04, 0x03));
-  const name = sequence(der(0x31, sequence(commonName, der(0x0c, Buffer.from(id)))));
+  const ed25519 = sequence(oid('2b6570'));
+  const name = commonName(id);
   const serialNumber = der(0x02, Buffer.of(1));
   // RFC 5280 reserves this end date for certificates that do not expire.
   const validity = sequence(
     der(0x17, Buffer.from('700101000000Z')),
     der(0x18, Buffer.from('99991231235959Z')),
   );
-  const subjectKey = sequence(ed25519, bits(Buffer.from(publicKey, 'base64url')));
+  const subjectKey = sequence(ed25519, bitString(Buffer.from(publicKey, 'base64url')));
   const signed = sequence(serialNumber, ed25519, name, validity, name, subjectKey);
-  const base64 = sequence(signed, ed25519, bits(sign(null, signed, privateKey))).toString('base64');
-  return `-----BEGIN CERTIFICATE-----\n${base64.match(/.{1,64}/g)!.join('\n')}\n-----END CERTIFICATE-----\n`;
-}
-
-/** Encodes one DER value of less than 64 KiB. */
-function der(tag: number, ...parts: Buffer[]): Buffer {
-  const body = Buffer.concat(parts);
-  const { length } = body;
-  const size = length < 128 ? [length] : length < 256 ? [0x81, length] : [0x82, length >> 8, length & 255];
-  return Buffer.concat([Buffer.of(tag, ...size), body]);
+  return certificatePem(sequence(signed, ed25519, bitString(sign(null, signed, privateKey))));
 }

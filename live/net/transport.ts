@@ -6,15 +6,14 @@
  */
 import type { IncomingMessage, Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
+import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { STORE, typeOfKind } from '../../core/schema/kinds.ts';
-import { KINDS } from '../../core/node/protocol.ts';
-import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
-import { ContentTransfer, type Fault } from './content-transfer.ts';
+import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
 import { MAX_POD_BYTES, type Contents } from '../devices/contents.ts';
 import {
   bareFrame,
@@ -36,6 +35,7 @@ import { peerIdOf } from './peer-tls.ts';
 import { readSessionFrame, readSignedFrame, type AuthenticFrame } from './plain-frames.ts';
 import { isWelcome, maySend, type KnownPeers, type Standing } from './standing.ts';
 import { createExchange, Session } from './session.ts';
+import { Tunnel } from './tunnel.ts';
 
 const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
 /** Number of inbound connections remembered for replying to peers without an address. The oldest are evicted. */
@@ -82,6 +82,7 @@ export interface TransportOptions {
 interface InboundConnection {
   readonly socket: Socket;
   readonly speaker: FrameSender | null;
+  tunnel?: Tunnel;
 }
 
 export class Transport {
@@ -139,6 +140,12 @@ export class Transport {
   /** Without TLS, no connection proves a key, so every id is a stranger's. */
   standingOf(id: string): Standing {
     return this.options.tls?.standingOf(id) ?? 'stranger';
+  }
+
+  /** Opens a stream to an outbound-only member. Returns null if the member is not connected. */
+  tunnelTo(id: string): Duplex | null {
+    const back = this.inboundFrom(id);
+    return back === null ? null : (back.tunnel ??= new Tunnel(back.socket)).open();
   }
 
   /** Adds a candidate address for a node, without connecting yet. Throws if the address is invalid. */
@@ -278,6 +285,10 @@ export class Transport {
       link = new Link(id, this.options.ids, () => this.addressesOf(id), {
         tlsIdentity: this.tlsIdentity,
         onGreeted: (greeting) => this.greetings.set(id, greeting),
+        onStream: (stream) =>
+          this.options.address === NO_ADDRESS &&
+          this.standingOf(id) === 'member' &&
+          this.options.http.emit('connection', stream),
         onBareFrame: (frame) => this.receiveBare(id, frame, null),
         seal: (parcel, place) => this.seal(parcel, place),
         openSession: (nonce, offered) => Session.open(this.options.identity, nonce, offered),
@@ -378,14 +389,6 @@ export class Transport {
     this.returns.set(from, back);
     if (this.returns.size > MAX_INBOUND) this.returns.delete(this.returns.keys().next().value!);
   }
-}
-
-/** Returns the distinct contents that an envelope refers to. */
-function refsOf(envelope: Envelope): Ref[] {
-  const entry = KINDS[envelope.kind]!;
-  const found = new Map<string, Ref>();
-  if (entry.hasRefs) visitRefs(entry.body, envelope.body, (content) => found.set(content.hash, content));
-  return [...found.values()];
 }
 
 /** Returns true if a connection was closed because a frame exceeded the size limit. */

@@ -91,6 +91,8 @@ export class LiveNode {
   /** The in-process operator console. */
   console: LocalUser | null = null;
   visitors: SignedClients | null = null;
+  /** Operators and publishers that send envelopes over HTTP. */
+  callers: SignedClients | null = null;
   /** True once the node refuses new work because it is about to stop. */
   isDraining = false;
   private readonly accelerator: Accelerator | null;
@@ -250,6 +252,7 @@ export class LiveNode {
     this.user?.close();
     this.console?.close();
     this.visitors?.close();
+    this.callers?.close();
     this.podContexts.close();
     for (const upstream of this.upstreams.values()) upstream.close();
     // Let the final responses be sent before closing their connections.
@@ -261,7 +264,8 @@ export class LiveNode {
   private send(envelope: Envelope, bytes: Uint8Array): void {
     if (envelope.to === this.user?.peer) this.user.receive(envelope);
     else if (envelope.to === this.console?.peer) this.console.receive(envelope);
-    else if (this.visitors?.receive(envelope) !== true) this.transport.send(envelope, bytes);
+    else if (this.callers?.receive(envelope) !== true && this.visitors?.receive(envelope) !== true)
+      this.transport.send(envelope, bytes);
   }
 
   private deviceOf(envelope: Envelope): Device {

@@ -35,9 +35,9 @@ export class ModelRefused extends OrderRefused {
 
 /** Implements `ModelSync` by sending orders to a simulated or live node. */
 export class NodeModels implements ModelSync {
-  private readonly console: NodeConsole;
+  private readonly console: Pick<NodeConsole, 'ask'>;
 
-  constructor(console: NodeConsole) {
+  constructor(console: Pick<NodeConsole, 'ask'>) {
     this.console = console;
   }
 

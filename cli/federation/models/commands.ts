@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { federationOption, type CliCommand } from '../../terminal/command.ts';
-import type { ModelTarget } from './model.ts';
+import type { ModelTarget } from './nodes.ts';
 
 export function addModelCommands(program: CliCommand): void {
   const model = program
@@ -12,7 +12,10 @@ export function addModelCommands(program: CliCommand): void {
       .add(usage, summary, details)
       .renamedOption('--dir', federationOption())
       .gatewayOptions()
-      .option('--node <node>', 'node to contact, by name or URL (default: the first compute node)')
+      .option(
+        '--node <node>',
+        "node to contact: a name, a URL, or your own node's folder (default: the first compute node)",
+      )
       .option(
         '--key <dir>',
         "folder of the signing key (default: the publisher's or operator's key in the federation folder)",
@@ -95,7 +98,10 @@ export function addModelCommands(program: CliCommand): void {
     ['check', "Compare a node's version with the stable version"],
   ] as const)
     add(`${verb} <name>`, summary, details)
-      .examples(`model ${verb} my/model-v1 --node france/compute-1`)
+      .examples(
+        `model ${verb} my/model-v1 --node france/compute-1`,
+        `model ${verb} my/model-v1 --node /var/lib/watershed`,
+      )
       .action((name: string, where: ModelTarget) => run(verb, where, name));
 }
 

@@ -1,5 +1,11 @@
 /** Prints a suggested command that can be pasted into a shell. */
 import { COLUMNS } from '../../terminal/lines.ts';
+import { gatewaysIn } from '../places.ts';
+
+/** Returns the flag that names this federation folder or gateway. */
+export function placeFlag(place: string | undefined): Record<string, string | undefined> {
+  return gatewaysIn(place) === null ? { federation: place } : { gateway: place };
+}
 
 /** `words` are printed as they are, and flag values are quoted if needed. Undefined flags are left out. A long command is continued with backslashes. */
 export function sayCommand(

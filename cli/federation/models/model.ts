@@ -1,31 +1,23 @@
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MODEL, MODEL_STATE } from '../../../core/schema/kinds.ts';
 import { MODEL_ORDERS, type ModelOrder, type ModelState } from '../../../core/schema/model-bodies.ts';
-import { Caller, CallFailed, readCard } from '../../../live/client/caller.ts';
-import { findRunningFederation, readNodes, type ListedNode } from '../../../live/pilot/federation-file.ts';
-import { PUBLISHER_FOLDER } from '../../../live/pilot/layout.ts';
-import { KeyError, readIdentity } from '../../../live/base/identity.ts';
+import { CallFailed, readCard } from '../../../live/client/caller.ts';
+import { AdminError } from '../../../live/host/admin-socket.ts';
+import { KeyError } from '../../../live/base/identity.ts';
 import type { ListedModel, ListedVersion } from '../../../live/http/models-http.ts';
-import { listModelsAt, Publisher } from '../../../live/client/publisher.ts';
+import { Publisher } from '../../../live/client/publisher.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
 import { HubFault, HubUnavailable } from '../../../live/models/hub-client.ts';
 import { addressOf } from '../../../sim/conform/model-sync.ts';
 import { printError, counted, escapeControls, printLine } from '../../terminal/lines.ts';
-import { sayCommand } from './hints.ts';
+import { placeFlag, sayCommand } from './hints.ts';
 import { findEmptyRegions, splitPurpose } from './inspect.ts';
+import { ModelNodes, type ModelTarget } from './nodes.ts';
 import { ProgressBar } from './progress.ts';
 import { publishModel, type PublishOptions } from './publish.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './wait.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
-export interface ModelTarget {
-  readonly dir?: string;
-  readonly node?: string;
-  readonly key?: string;
-}
-
-const RUNS = 'runs';
 /** Exit code when a node rejects the request. */
 const REFUSED = 1;
 const MB = 1_000_000;
@@ -47,7 +39,7 @@ export async function runModelVerb(
   words: readonly unknown[],
 ): Promise<number> {
   try {
-    const commands = new ModelCommands(where);
+    const commands = new ModelCommands(where, await ModelNodes.find(where));
     if ((MODEL_ORDERS as readonly string[]).includes(verb)) await commands.order(verb, words[0] as string);
     else {
       const act = commands[verb as keyof ModelCommands] as (...words: readonly unknown[]) => Promise<void>;
@@ -60,7 +52,8 @@ export async function runModelVerb(
       return INTERRUPTED;
     }
     const isMisuse = [UsageError, KeyError, ModelFault].some((kind) => error instanceof kind);
-    if (!isMisuse && ![CallFailed, HubFault, RangeError].some((kind) => error instanceof kind)) throw error;
+    if (!isMisuse && ![CallFailed, AdminError, HubFault, RangeError].some((kind) => error instanceof kind))
+      throw error;
     printError((error as Error).message);
     return isMisuse ? USAGE : error instanceof HubUnavailable ? TRY_AGAIN : REFUSED;
   }
@@ -69,37 +62,26 @@ export async function runModelVerb(
 /** Implements the `model` subcommands, with one method for each. */
 class ModelCommands {
   private readonly where: ModelTarget;
-  private readonly folder: string | null;
-  private readonly nodes: readonly ListedNode[];
+  private readonly nodes: ModelNodes;
 
-  constructor(where: ModelTarget) {
+  constructor(where: ModelTarget, nodes: ModelNodes) {
     this.where = where;
-    this.folder = where.dir ?? findRunningFederation(RUNS);
-    const nodes = this.folder === null ? null : readNodes(this.folder);
-    const isElsewhere = where.node?.includes('://') === true;
-    if (nodes === null && !isElsewhere)
-      throw new UsageError(
-        `no live federation runs in ${where.dir ?? `${RUNS}/`}; start one with watershed live <file>, or give a node's URL with --node`,
-      );
-    this.nodes = isElsewhere ? [{ name: where.node!, types: ['compute'], url: where.node! }] : nodes!;
+    this.nodes = nodes;
   }
 
   async publish(source: string, options: PublishOptions): Promise<void> {
-    const { name, url } = this.target();
+    const { name, url } = this.nodes.target();
     await publishModel(source, options, {
-      url,
+      card: await readCard(url, await this.nodes.keyOf('publisher')),
       name,
       where: this.where,
-      check: async (regions) => {
-        readIdentity(await this.keyFolder('publisher', url));
-        await this.warnOfRegions(regions);
-      },
-      speak: (act) => this.withCaller('publisher', act),
+      check: (regions) => this.warnOfRegions(regions),
+      speak: (act) => this.nodes.withCaller('publisher', act),
     });
   }
 
   async list(): Promise<void> {
-    const [lists, silent] = await this.listAll();
+    const [lists, silent] = await this.nodes.listAll();
     const names = [...new Set(lists.flatMap(({ models }) => models.map(({ name }) => name)))].sort();
     if (names.length === 0) printLine('Nothing has been published yet.');
     for (const name of names) {
@@ -146,7 +128,7 @@ class ModelCommands {
   async point(name: string, version: number): Promise<void> {
     const model = await this.find(name);
     const [{ id, withdrawnFrom }] = versionsOf(model, version);
-    await this.withCaller('publisher', async (caller) => {
+    await this.nodes.withCaller('publisher', async (caller) => {
       const publisher = new Publisher(caller);
       publisher.point(name, id, model.stable);
       await publisher.listed(name, id, true);
@@ -162,7 +144,7 @@ class ModelCommands {
     const model = await this.find(name);
     const ids = versionsOf(model, version).map(({ id }) => id);
     const untilMs = Date.now() + inSeconds * 1_000;
-    await this.withCaller('publisher', async (caller) => {
+    await this.nodes.withCaller('publisher', async (caller) => {
       const publisher = new Publisher(caller);
       for (const id of ids) publisher.withdraw(id, untilMs * 1_000);
       const dates = await Promise.all(ids.map((id) => publisher.withdrawn(name, id, untilMs)));
@@ -179,7 +161,7 @@ class ModelCommands {
   async order(verb: string, name: string): Promise<void> {
     const isLong = verb === 'pull' || verb === 'update';
     if (isLong) await this.awaitRelease(name);
-    await this.withCaller('operator', async (caller) => {
+    await this.nodes.withOrders(async (caller, node, region) => {
       const body: ModelOrder = {
         order: MODEL_ORDERS.indexOf(verb as (typeof MODEL_ORDERS)[number]),
         model: name,
@@ -188,7 +170,7 @@ class ModelCommands {
       const bar = new ProgressBar('pulling');
       const tell = (text: string): void => {
         bar.clear();
-        printError(`${caller.card.name}: ${text}`);
+        printError(`${node}: ${text}`);
       };
       let state = isLong
         ? await awaitOrder(asked, () => this.pollProgress(name, bar), tell).finally(() => bar.clear())
@@ -211,7 +193,7 @@ class ModelCommands {
             : `has version ${installed.version}, not loaded yet,`;
       const newest =
         latest === null ? 'no version has been published' : `the stable version is ${latest.version}`;
-      printLine(`${caller.card.name} ${what} of ${name}; ${newest}`);
+      printLine(`${node} ${what} of ${name}; ${newest}`);
       if (installed === null && latest === null)
         printError('This covers only published versions. A model that the scenario installs still runs.');
       if (verb !== 'pull' || installed === null) return;
@@ -222,8 +204,8 @@ class ModelCommands {
       // The gateway may be in a neighbouring region, so the top-level region is suggested.
       const flags = {
         model: name,
-        region: caller.card.region.split('/')[0]!,
-        federation: dir,
+        region: region.split('/')[0]!,
+        ...placeFlag(dir),
       };
       sayCommand(['watershed ask', '"Where does the water go?"'], flags);
     });
@@ -231,15 +213,16 @@ class ModelCommands {
 
   /** A release reaches other nodes by gossip. Waits until the target node knows the newest stable version that any node knows. */
   private async awaitRelease(name: string): Promise<void> {
-    if (this.nodes.length === 1) return;
-    const target = this.target();
+    const target = this.nodes.target();
+    const tell = (): void => printError(`${target.name}: waiting for news of the release`);
+    if (this.nodes.all.length === 1) return target.own?.awaitRelease(name, tell);
     const sequenceIn = (models: readonly ListedModel[]): number =>
       models.find((model) => model.name === name)?.stable?.sequence ?? 0;
-    const [lists] = await this.listAll();
+    const [lists] = await this.nodes.listAll();
     const newest = Math.max(...lists.map(({ models }) => sequenceIn(models)));
     const endMs = performance.now() + NEWS_MS;
-    for (let polls = 0; sequenceIn(await listModelsAt(target.url)) < newest; polls++) {
-      if (polls === 0) printError(`${target.name}: waiting for news of the release`);
+    for (let polls = 0; sequenceIn(await this.nodes.modelsAt()) < newest; polls++) {
+      if (polls === 0) tell();
       if (performance.now() > endMs)
         return printError(
           `warning: the newest release has not reached ${target.name}. Check that its cluster has a peering with the publishing cluster, and that the model is exported to it.`,
@@ -249,14 +232,14 @@ class ModelCommands {
   }
 
   private async pollProgress(name: string, bar: ProgressBar): Promise<Wait> {
-    const { url } = this.target();
+    const { url } = this.nodes.target();
     try {
-      const model = (await listModelsAt(url)).find((one) => one.name === name);
+      const model = (await this.nodes.modelsAt()).find((one) => one.name === name);
       const awaited = model === undefined ? null : awaitedOf(model);
       if (awaited !== null && awaited.held < awaited.chunks)
         bar.show((awaited.sizeBytes * awaited.held) / awaited.chunks, awaited.sizeBytes);
-      if (this.nodes.length === 1) return describeWait(model, null);
-      const [lists] = await this.listAll();
+      if (this.nodes.all.length === 1) return describeWait(model, null);
+      const [lists] = await this.nodes.listAll();
       const hasAll = ({ models }: (typeof lists)[number]): boolean =>
         models.some(({ versions }) =>
           versions.some(({ id, held, chunks }) => id === awaited?.id && held === chunks),
@@ -270,73 +253,18 @@ class ModelCommands {
 
   /** Only warns, because the region may have nodes that run elsewhere. */
   private async warnOfRegions(regions: readonly string[]): Promise<void> {
-    if (this.folder === null || regions.length === 0) return;
-    const cards = await Promise.allSettled(this.nodes.map(({ url }) => readCard(url)));
-    const known = cards.flatMap((card) => (card.status === 'fulfilled' ? [card.value.region] : []));
+    const known = regions.length === 0 ? null : await this.nodes.regions();
+    if (known === null) return;
     for (const region of findEmptyRegions(regions, known))
       printError(`warning: no node of this federation is in ${region}`);
   }
 
   private async find(name: string): Promise<ListedModel> {
-    const found = (await listModelsAt(this.target().url)).find((model) => model.name === name);
-    if (found === undefined) throw new CallFailed(`${this.target().name} knows no model ${name}`);
+    const found = (await this.nodes.modelsAt()).find((model) => model.name === name);
+    if (found === undefined) throw new CallFailed(`${this.nodes.target().name} knows no model ${name}`);
     return found;
   }
-
-  /** Returns each node's model list, and the names of nodes that did not answer. Rejects if no node answers. */
-  private async listAll(): Promise<[{ node: ListedNode; models: readonly ListedModel[] }[], string[]]> {
-    const keepers = this.nodes.filter(({ types }) => types.some((type) => REGISTRY_TYPES.includes(type)));
-    const answers = await Promise.allSettled(keepers.map(({ url }) => listModelsAt(url)));
-    const lists: { node: ListedNode; models: readonly ListedModel[] }[] = [];
-    const silent: string[] = [];
-    for (const [i, answer] of answers.entries())
-      if (answer.status === 'fulfilled') lists.push({ node: keepers[i]!, models: answer.value });
-      else if (lists.length === 0 && i === answers.length - 1) throw answer.reason;
-      else silent.push(keepers[i]!.name);
-    return [lists, silent];
-  }
-
-  /** Returns the node given by --node, or else the first compute node. */
-  private target(): ListedNode {
-    const { node } = this.where;
-    const found =
-      node === undefined
-        ? this.nodes.find(({ types }) => types.includes('compute'))
-        : this.nodes.find(({ name, url }) => name === node || url === node);
-    if (found !== undefined) return found;
-    const names = this.nodes.map(({ name }) => name).join(', ');
-    throw new UsageError(
-      node === undefined
-        ? 'the federation has no compute node'
-        : `unknown node ${node}; the nodes are ${names}`,
-    );
-  }
-
-  private async withCaller(
-    as: 'publisher' | 'operator',
-    act: (caller: Caller) => Promise<void>,
-  ): Promise<void> {
-    const { url } = this.target();
-    const caller = await Caller.open(url, readIdentity(await this.keyFolder(as, url)));
-    try {
-      await act(caller);
-    } finally {
-      caller.close();
-    }
-  }
-
-  private async keyFolder(as: 'publisher' | 'operator', url: string): Promise<string> {
-    if (this.where.key !== undefined) return this.where.key;
-    if (this.folder === null)
-      throw new UsageError('--key is required with a URL: name the folder of the signing key');
-    if (as === 'publisher') return join(this.folder, PUBLISHER_FOLDER);
-    const { cluster } = await readCard(url);
-    return join(this.folder, 'operators', cluster, '1');
-  }
 }
-
-/** Node types that hold a model registry. */
-const REGISTRY_TYPES: readonly string[] = ['compute', 'bridge', 'gateway'];
 
 /** Several versions can share a number, through `--version` or concurrent publishing at different nodes. */
 function versionsOf(model: ListedModel, version: number): [ListedVersion, ...ListedVersion[]] {

@@ -1,6 +1,6 @@
 /** `watershed model publish`: opens or downloads a model, checks it, signs it and uploads it to a node. */
 import { isRegionAllowed } from '../../../core/schema/regions.ts';
-import { CallFailed, readCard, type Caller } from '../../../live/client/caller.ts';
+import { CallFailed, type NodeCard, type Caller } from '../../../live/client/caller.ts';
 import { Publisher } from '../../../live/client/publisher.ts';
 import type { DownloadPlan } from '../../../live/models/hub-model.ts';
 import { isHubSource, parseHubSource } from '../../../live/models/hub-settings.ts';
@@ -9,7 +9,7 @@ import type { Pooling } from '../../../live/models/pooling-files.ts';
 import { addressOf } from '../../../sim/conform/model-sync.ts';
 import { printError, printLine } from '../../terminal/lines.ts';
 import { findNameFault, findWarnings, purposeWithSource, vetModel } from './inspect.ts';
-import { sayCommand } from './hints.ts';
+import { placeFlag, sayCommand } from './hints.ts';
 import { ProgressBar } from './progress.ts';
 import { describeDownload, openSource } from './source.ts';
 import { UsageError } from '../../terminal/usage.ts';
@@ -32,10 +32,10 @@ export interface PublishOptions {
 /** The node that receives the version. */
 interface Target {
   readonly name: string;
-  readonly url: string;
+  readonly card: NodeCard;
   /** The options that selected it, for suggested commands. */
   readonly where: { readonly dir?: string; readonly node?: string; readonly key?: string };
-  /** Throws if the publisher's key is missing, and warns about regions that have no node. */
+  /** Warns about regions that have no node. */
   check(regions: readonly string[]): Promise<void>;
   /** Connects as the publisher for the duration of `act`. */
   speak(act: (caller: Caller) => Promise<void>): Promise<void>;
@@ -56,7 +56,7 @@ export async function publishModel(source: string, options: PublishOptions, targ
   // Everything that can be checked without the model is checked before a long download.
   if (isHubSource(source) || options.name !== undefined)
     nameOf(isHubSource(source) ? parseHubSource(source).repository : undefined);
-  const { name: node, region } = await readCard(target.url);
+  const { name: node, region } = target.card;
   const regions = options.regions ?? [region];
   // The node would reject the files but keep the signed entry, which would use up the version number.
   if (!isRegionAllowed(regions, region))
@@ -108,12 +108,14 @@ async function signAndUpload(
     const { dir, node, key } = target.where;
     if (!options.point) {
       printLine('No node runs it yet. To make it the stable version:');
-      return sayCommand(['watershed model promote', `${name} ${version}`], { federation: dir, node, key });
+      return sayCommand(['watershed model promote', `${name} ${version}`], { ...placeFlag(dir), node, key });
     }
     if (earlier.length > 0)
       printLine('Nodes that run the model now try this version, one per cluster first.');
-    printLine(`To run it on a compute node in ${regions.join(', ')}:`);
-    sayCommand(['watershed model pull', name], { node: target.name, federation: dir });
+    const who = target.card.isGuarded ? ', its owner runs on that machine' : '';
+    printLine(`To run it on a compute node in ${regions.join(', ')}${who}:`);
+    const flags = target.card.isGuarded ? { node: 'NODE_FOLDER' } : { node: target.name, ...placeFlag(dir) };
+    sayCommand(['watershed model pull', name], flags);
   });
 }
 

@@ -3,12 +3,16 @@ import { join } from 'node:path';
 import { RELEASE_WARNING } from '../../../core/pods/metadata/absence.ts';
 import { POD_OVERRIDDEN, POD_OVERRIDE } from '../../../core/schema/kinds.ts';
 import type { PodOverride } from '../../../core/schema/pod-records.ts';
-import { KeyError, readIdentity } from '../../../live/base/identity.ts';
+import { KeyError, readIdentity, type Identity } from '../../../live/base/identity.ts';
 import { Caller, CallFailed, readCard, readFrom } from '../../../live/client/caller.ts';
+import { resolveUrl } from '../../../live/client/members.ts';
+import { OwnNode } from '../../../live/client/own-node.ts';
+import { AdminError } from '../../../live/host/admin-socket.ts';
 import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
 import { printError, counted, printLine } from '../../terminal/lines.ts';
-import { ADDRESS_PATTERN, gatewaysAt } from '../owner.ts';
+import { gatewaysAt } from '../owner.ts';
+import { ADDRESS_PATTERN, isNodeFolder } from '../places.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
 export interface HostOptions {
@@ -26,10 +30,11 @@ const REFUSED = 1;
 const HOUR_MS = 3_600_000;
 
 /** Prints the state of every pod host, and what to do about it. Returns 75 unless all of them answer and none is waiting. */
-export function showHosts({ at }: HostOptions): Promise<number> {
+export function showHosts({ at, key }: HostOptions): Promise<number> {
   return reportingErrors(async () => {
-    const hosts = await findHosts(at);
-    const states = await Promise.all(hosts.map(readState));
+    const reader = key === undefined ? null : readIdentity(key);
+    const hosts = await findHosts(at, reader);
+    const states = await Promise.all(hosts.map((host) => readState(host, reader)));
     if (hosts.length === 0) printLine('There are no pod hosts.');
     const width = Math.max(0, ...hosts.map(({ name }) => name.length)) + 2;
     hosts.forEach(({ name }, i) => {
@@ -60,7 +65,11 @@ export function showHosts({ at }: HostOptions): Promise<number> {
 function advise(text: string, verb: string, hosts: readonly Host[]): void {
   console.log('');
   printLine(text);
-  console.log(`  watershed pod ${verb} ${hosts.map(({ name }) => name).join(' ')}`);
+  const isOwnersOrder = hosts.some(({ url }) => url.startsWith('https:'));
+  const words = isOwnersOrder
+    ? "NODE_FOLDER    # on the host's own machine"
+    : hosts.map(({ name }) => name).join(' ');
+  console.log(`  watershed pod ${verb} ${words}`);
 }
 
 /** Returns a summary, followed by details. */
@@ -79,9 +88,9 @@ function describe(state: PodAbsence | null): string[] {
 }
 
 /** Returns null if the host does not answer. Hosts of earlier releases report no state, and have no quarantine. */
-async function readState({ url }: Host): Promise<PodAbsence | null> {
+async function readState({ url }: Host, reader: Identity | null): Promise<PodAbsence | null> {
   try {
-    const { self } = (await readFrom(url, '/v1/pod-hosts')) as { self?: PodAbsence };
+    const { self } = (await readFrom(url, '/v1/pod-hosts', reader)) as { self?: PodAbsence };
     return self ?? { isQuarantined: false, waitingFor: [], unconfirmedMs: 0, wallMs: 0 };
   } catch (error) {
     if (error instanceof CallFailed) return null;
@@ -89,15 +98,18 @@ async function readState({ url }: Host): Promise<PodAbsence | null> {
   }
 }
 
-/** Sends an operator's order to the named hosts. Each host logs it. */
+/** Sends an order to hosts that are given by name, or by their folders on this machine. Each host logs it. */
 export function overrideHosts(
   verb: 'release' | 'confirm-clock',
   names: readonly string[],
   { at, key }: HostOptions,
 ): Promise<number> {
   return reportingErrors(async () => {
-    const known = await findHosts(at);
+    const known = names.every(isNodeFolder)
+      ? []
+      : await findHosts(at, key === undefined ? null : readIdentity(key));
     const hosts = names.map((name) => {
+      if (isNodeFolder(name)) return { name, url: null };
       const host = known.find((one) => one.name.normalize() === name.normalize());
       if (host !== undefined) return host;
       throw new UsageError(
@@ -106,10 +118,10 @@ export function overrideHosts(
     });
     const order: PodOverride = { release: verb === 'release', confirmClock: verb === 'confirm-clock' };
     for (const { name, url } of hosts) {
-      const caller = await Caller.open(url, readIdentity(key ?? (await findOperatorKey(at, url))));
-      const done = await caller
-        .ask<PodOverride>(POD_OVERRIDE, order, POD_OVERRIDDEN)
-        .finally(() => caller.close());
+      const done =
+        url === null
+          ? await new OwnNode(name).ask<PodOverride>(POD_OVERRIDE, order)
+          : await orderAsOperator(url, readIdentity(key ?? (await findOperatorKey(at, url))), order);
       if (done.release) {
         printLine(`${name}: quarantine released`);
         printError(`Warning: ${RELEASE_WARNING}.`);
@@ -123,6 +135,20 @@ export function overrideHosts(
   });
 }
 
+async function orderAsOperator(url: string, key: Identity, order: PodOverride): Promise<PodOverride> {
+  const caller = await Caller.open(url, key);
+  try {
+    return await caller.ask<PodOverride>(POD_OVERRIDE, order, POD_OVERRIDDEN);
+  } catch (error) {
+    if (!caller.card.isGuarded || !(error as Error).message.startsWith('NOT_ADMITTED')) throw error;
+    throw new CallFailed(
+      `only the owner of ${caller.card.name} may give it orders; run this command on its machine, with the node's folder`,
+    );
+  } finally {
+    caller.close();
+  }
+}
+
 async function findOperatorKey(at: string | undefined, url: string): Promise<string> {
   if (isAddress(at))
     throw new UsageError("--key is required with a URL: name the folder of the operator's key");
@@ -130,12 +156,15 @@ async function findOperatorKey(at: string | undefined, url: string): Promise<str
 }
 
 /** All pod hosts of a local federation, or those of the cluster of the node at a URL. */
-async function findHosts(at: string | undefined): Promise<Host[]> {
+async function findHosts(at: string | undefined, reader: Identity | null): Promise<Host[]> {
+  const gateway = isAddress(at) ? gatewaysAt(at)[0]! : '';
   const hosts = isAddress(at)
-    ? ((await readFrom(gatewaysAt(at)[0]!, '/v1/pod-hosts'))['hosts'] as Host[] | undefined)
+    ? ((await readFrom(gateway, '/v1/pod-hosts', reader))['hosts'] as Host[] | undefined)
     : readNodes(folderAt(at))!.filter(({ types }) => types.includes('pod-host'));
   if (!Array.isArray(hosts)) throw new UsageError(`${at} is not a Watershed node`);
-  return hosts.toSorted((left, right) => (left.name < right.name ? -1 : 1));
+  return hosts
+    .map(({ name, url }) => ({ name, url: resolveUrl(gateway, url) }))
+    .toSorted((left, right) => (left.name < right.name ? -1 : 1));
 }
 
 function isAddress(at: string | undefined): boolean {
@@ -146,7 +175,7 @@ function folderAt(at: string | undefined): string {
   const folder = at ?? findRunningFederation(RUNS);
   if (folder !== null && readNodes(folder) !== null) return folder;
   throw new UsageError(
-    `no live federation runs in ${at ?? `${RUNS}/`}; start one with watershed live, or give a node's URL with --federation`,
+    `no live federation runs in ${at ?? `${RUNS}/`}; start one with watershed live, or name a gateway with --gateway`,
   );
 }
 
@@ -154,8 +183,8 @@ async function reportingErrors(run: () => Promise<number>): Promise<number> {
   try {
     return await run();
   } catch (error) {
-    if (![UsageError, KeyError, CallFailed].some((kind) => error instanceof kind)) throw error;
+    if (![UsageError, KeyError, CallFailed, AdminError].some((kind) => error instanceof kind)) throw error;
     printError((error as Error).message);
-    return error instanceof CallFailed ? REFUSED : USAGE;
+    return error instanceof CallFailed || error instanceof AdminError ? REFUSED : USAGE;
   }
 }

@@ -1,0 +1,27 @@
+/** Tells apart the places that --gateway, --federation and --node can name. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { hasIdentity } from '../../live/base/identity.ts';
+import { ADMIN_SOCKET } from '../../live/host/admin-socket.ts';
+
+/** Matches a URL or `host:port`, or a comma-separated list of them. */
+export const ADDRESS_PATTERN = /^(https?:|[\w.-]+:\d+(,|$))/;
+
+/** Returns the gateways' addresses, or null if the place is a folder. */
+export function gatewaysIn(place: string | undefined): string[] | null {
+  return place !== undefined && ADDRESS_PATTERN.test(place) ? place.split(',') : null;
+}
+
+/** Returns true if the word is the folder of a node on this machine, whether or not the node is running. */
+export function isNodeFolder(word: string | undefined): word is string {
+  return (
+    word !== undefined &&
+    hasIdentity(word) &&
+    [ADMIN_SOCKET, 'node.yaml'].some((file) => existsSync(join(word, file)))
+  );
+}
+
+/** Returns true if a node has this name, with or without its cluster's. */
+export function isNamed({ name }: { readonly name: string }, word: string): boolean {
+  return [name, name.slice(name.indexOf('/') + 1)].some((one) => one.normalize() === word.normalize());
+}

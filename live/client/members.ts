@@ -1,0 +1,36 @@
+/** Lists a cluster's members through one of its gateways. */
+import type { Identity } from '../base/identity.ts';
+import { CallFailed, readFrom } from './caller.ts';
+
+export interface Member {
+  readonly id: string;
+  readonly name: string;
+  readonly types: readonly string[];
+  /** The URL at which this client reaches the member. With TLS, it leads through the gateway. */
+  readonly url: string;
+  readonly isAlive: boolean;
+}
+
+/** Returns the members that the first gateway to answer knows, starting with that gateway. Rejects with CallFailed. */
+export async function listMembers(gateways: readonly string[], reader: Identity | null): Promise<Member[]> {
+  let last = new CallFailed('no gateway was named');
+  for (const gateway of gateways) {
+    try {
+      const { members } = await readFrom(gateway, '/v1/members', reader);
+      if (!Array.isArray(members)) throw new CallFailed(`${gateway} lists no members; upgrade it`);
+      return (members as Member[]).map((one, i) => ({
+        ...one,
+        url: i === 0 ? gateway : resolveUrl(gateway, one.url),
+      }));
+    } catch (error) {
+      if (!(error instanceof CallFailed)) throw error;
+      last = error;
+    }
+  }
+  throw last;
+}
+
+/** Resolves a member's URL as a gateway lists it. */
+export function resolveUrl(gateway: string, listed: string): string {
+  return listed === '' || listed.startsWith('/') ? gateway.replace(/\/+$/, '') + listed : listed;
+}

@@ -1,0 +1,57 @@
+/** The admin routes through which a node's owner gives orders to its core. live/client/own-node.ts is their client. */
+import type { Express } from 'express';
+import { KINDS } from '../../core/node/protocol.ts';
+import { MODEL, POD_OVERRIDE } from '../../core/schema/kinds.ts';
+import { manifestFor, NodeDiscovery, OrderRefused } from '../../sim/conform/cluster-discovery.ts';
+import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
+import { listModels } from '../http/models-http.ts';
+import { runtimeOf, type AdminHost } from './admin-host.ts';
+import { AdminError } from './admin-socket.ts';
+
+const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE];
+const DISCOVERY_METHODS = [
+  'discoverClusters',
+  'joinCluster',
+  'leaveCluster',
+  'announceCapabilities',
+] as const;
+
+export function routeOrders(app: Express, host: AdminHost): void {
+  app.get('/manifest', (_request, response) => {
+    const { driver, config, identity } = runtimeOf(host).live;
+    response.json({ name: config.name, manifest: manifestFor(driver.node.config.manifest, identity.id) });
+  });
+  app.get('/models', (_request, response) => {
+    const { live } = runtimeOf(host);
+    const { models } = live.driver.node;
+    if (models === null) throw new AdminError('this node has no model registry; name a compute node');
+    response.json({ models: listModels(live, models) });
+  });
+  app.post('/orders', async (request, response) => {
+    const { live, console, booted } = runtimeOf(host);
+    const { kind, body } = fieldsOf(request.body, 'the order');
+    if (!ORDERS.includes(kind)) throw new AdminError('the running node does not know this order; restart it');
+    const order: unknown = fromJson(KINDS[kind as number]!.body, body, live.ids, 'body');
+    await booted;
+    console.ask(kind as number, order, (replyKind, reply) => {
+      const json = toJson(KINDS[replyKind]!.body, reply, (peer) => live.ids.idOf(peer));
+      if (!response.headersSent) response.json({ kind: replyKind, body: json });
+      return true;
+    });
+  });
+  for (const method of DISCOVERY_METHODS)
+    app.post(`/discovery/${method}`, async (request, response) => {
+      const { console, booted } = runtimeOf(host);
+      await booted;
+      try {
+        const discovery = new NodeDiscovery(console);
+        response.json({
+          result: await Reflect.apply(discovery[method], discovery, request.body as unknown[]),
+        });
+      } catch (error) {
+        if (!(error instanceof OrderRefused)) throw error;
+        const { code, message, canBeTriedAgain } = error;
+        response.json({ refusal: [code, message.slice(code.length + 2), canBeTriedAgain] });
+      }
+    });
+}
