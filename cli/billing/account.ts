@@ -35,7 +35,8 @@ import {
   printLine,
 } from '../terminal/lines.ts';
 import { checkOutput, describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
-import { ADDRESS_PATTERN, gatewaysAt, identityFor } from '../federation/owner.ts';
+import { ADDRESS_PATTERN } from '../federation/places.ts';
+import { gatewaysAt, identityFor } from '../federation/owner.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';

@@ -13,12 +13,8 @@ export function gatewaysIn(place: string | undefined): string[] | null {
 }
 
 /** Returns true if the word is the folder of a node on this machine, whether or not the node is running. */
-export function isNodeFolder(word: string | undefined): word is string {
-  return (
-    word !== undefined &&
-    hasIdentity(word) &&
-    [ADMIN_SOCKET, 'node.yaml'].some((file) => existsSync(join(word, file)))
-  );
+export function isNodeFolder(word: string): boolean {
+  return hasIdentity(word) && [ADMIN_SOCKET, 'node.yaml'].some((file) => existsSync(join(word, file)));
 }
 
 /** Returns true if a node has this name, with or without its cluster's. */

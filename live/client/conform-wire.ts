@@ -54,6 +54,10 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const publisher = target.publisher === null ? null : readIdentity(target.publisher);
   const ids = new LiveIds([]);
   const found = await dial(address, null, ids);
+  if (found.url === null && address.startsWith('https:'))
+    throw new ConformError(
+      `${found.detail}. The test joins the cluster as a node without TLS, so it cannot test a node made by \`node init\`; test the same release under \`watershed live\``,
+    );
   if (found.url === null) throw new ConformError(found.detail);
   const { id, url } = found;
   const known = await readOperators(url);

@@ -7,7 +7,6 @@ import {
   type Capability,
   type Cluster,
   type ClusterDiscovery,
-  type NodeManifest,
 } from '../../sim/conform/cluster-discovery.ts';
 import { NodeModels, type ModelSync, type ModelVersion } from '../../sim/conform/model-sync.ts';
 import { LiveIds } from '../base/identity.ts';
@@ -15,6 +14,7 @@ import { fromJson, toJson } from '../base/json-shape.ts';
 import { callAdmin } from '../host/admin-socket.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import { CallFailed } from './caller.ts';
+import type { NodeManifest } from './node-manifest.ts';
 
 /** Downloads, trials and handovers are slow, and admission waits for operators. */
 const ORDER_MS = 24 * 3_600_000;
@@ -41,7 +41,10 @@ export class OwnNode implements ClusterDiscovery, ModelSync {
   }
 
   /** Joins, or rejoins, the cluster whose documents the node holds. `watershed node join` gives it those documents. */
-  joinCluster(clusterId: string, manifest: NodeManifest): Promise<void> {
+  joinCluster(
+    clusterId: string,
+    manifest: Pick<NodeManifest, 'id' | 'type' | 'cluster' | 'region'>,
+  ): Promise<void> {
     return this.discover('joinCluster', clusterId, manifest);
   }
 

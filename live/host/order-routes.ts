@@ -2,8 +2,9 @@
 import type { Express } from 'express';
 import { KINDS } from '../../core/node/protocol.ts';
 import { MODEL, POD_OVERRIDE } from '../../core/schema/kinds.ts';
-import { manifestFor, NodeDiscovery, OrderRefused } from '../../sim/conform/cluster-discovery.ts';
+import { NodeDiscovery, OrderRefused } from '../../sim/conform/cluster-discovery.ts';
 import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
+import { describeManifest } from '../client/node-manifest.ts';
 import { listModels } from '../http/models-http.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from './admin-socket.ts';
@@ -18,8 +19,8 @@ const DISCOVERY_METHODS = [
 
 export function routeOrders(app: Express, host: AdminHost): void {
   app.get('/manifest', (_request, response) => {
-    const { driver, config, identity } = runtimeOf(host).live;
-    response.json({ name: config.name, manifest: manifestFor(driver.node.config.manifest, identity.id) });
+    const { driver, config } = runtimeOf(host).live;
+    response.json({ name: config.name, manifest: describeManifest(driver.node, driver.readClocks()) });
   });
   app.get('/models', (_request, response) => {
     const { live } = runtimeOf(host);

@@ -6,6 +6,7 @@ import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { decodeEnvelope, Encoder, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
+import { RULE } from '../../core/rulings/rulings.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { isPublisher } from '../../core/trust/authority.ts';
 import { readBareFrame, toBase64 } from '../base/frames.ts';
@@ -18,7 +19,7 @@ import { sendError } from './http-replies.ts';
 
 /** The core checks each of these against the signatures in it, or against the sender's office. */
 const CLIENT_KINDS: ReadonlySet<number> = new Set([
-  ...[GOVERNANCE_SUBMIT, LEDGER_SUBMIT, REMITTANCE, kinds.RULE, kinds.FIND_CLUSTERS],
+  ...[GOVERNANCE_SUBMIT, LEDGER_SUBMIT, REMITTANCE, RULE, kinds.FIND_CLUSTERS],
   ...[kinds.MODEL_NEWS, kinds.MODEL_STOCK, kinds.MODEL, kinds.POD_OVERRIDE],
 ]);
 /** Body limits, with room for base64. Only a publisher sends contents. */

@@ -101,7 +101,7 @@ export class NodeDiscovery implements ClusterDiscovery {
         { from: found.length },
         CLUSTERS,
       );
-      found.push(...clusters.map(describe));
+      found.push(...clusters.map(describeCluster));
       if (clusters.length === 0 || found.length >= total) return found;
     }
   }
@@ -179,7 +179,15 @@ export function manifestFor({ types, cluster, region }: Manifest, id: string): N
   return { id, type: types as NodeType[], cluster, region };
 }
 
-function describe({ genesis, cluster, region, exports, ageUs, isPeered, isOwn }: ListedCluster): Cluster {
+export function describeCluster({
+  genesis,
+  cluster,
+  region,
+  exports,
+  ageUs,
+  isPeered,
+  isOwn,
+}: ListedCluster): Cluster {
   return { id: genesis, name: cluster, region, exports, ageUs, isPeered, isOwn };
 }
 

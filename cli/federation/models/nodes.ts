@@ -37,7 +37,7 @@ export class ModelNodes {
     const { dir, node, key } = where;
     const gateways = gatewaysIn(dir);
     const reader = key === undefined ? null : readIdentity(key);
-    if (isNodeFolder(node)) {
+    if (node !== undefined && isNodeFolder(node)) {
       const own = new OwnNode(node);
       const { name, manifest } = await own.describe();
       const members = gateways === null || reader === null ? [] : await listMembers(gateways, reader);
