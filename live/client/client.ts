@@ -4,7 +4,7 @@ import { CLUSTERS, FIND_CLUSTERS, type Clusters } from '../../core/schema/kinds.
 import { describeCluster, type Cluster } from '../../sim/conform/cluster-discovery.ts';
 import { trustCertificates } from '../base/client-fetch.ts';
 import { readIdentity, type Identity } from '../base/identity.ts';
-import type { answerToJson } from '../devices/payloads.ts';
+import type { AnswerJson } from '../devices/payloads.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import { ApiKeyClient } from './api-keys.ts';
 import { Caller } from './caller.ts';
@@ -38,7 +38,7 @@ export interface Question {
 
 export interface Answer {
   /** The model's output, in the form that `POST /v1/ask` documents. */
-  readonly answer: ReturnType<typeof answerToJson>;
+  readonly answer: AnswerJson;
   readonly model: string;
   readonly servedBy: string;
   readonly cluster: string;

@@ -55,15 +55,17 @@ function listMembers(live: LiveNode): object[] {
 function relay(live: LiveNode, agents: Map<string, PeerAgent>, request: Request, response: Response): void {
   const { transport, identity, ids } = live;
   const { id = '', target } = splitRelayed(request.originalUrl) ?? {};
-  if (live.user === null || isRelayed(request.socket))
+  if (live.user === null || isRelayed(request.socket) || request.url !== request.originalUrl)
     return sendError(
       response,
       404,
       'NOT_FOUND',
       'only a gateway relays requests; use the address of a gateway',
     );
-  if (id === identity.id || transport.standingOf(id) !== 'member')
-    return sendError(response, 404, 'NOT_FOUND', 'no other member of this cluster has this id');
+  // A request for the gateway itself passes the guard again, with its inner path.
+  if (id === identity.id) return void live.handler(Object.assign(request, { url: target }), response);
+  if (transport.standingOf(id) !== 'member')
+    return sendError(response, 404, 'NOT_FOUND', 'no member of this cluster has this id');
   const peer = ids.peerOf(id);
   const fail = (reason: string): void => {
     if (response.headersSent) response.destroy();
