@@ -121,13 +121,13 @@ describe('a cluster of separately configured nodes', function () {
     await admit(france, nice);
     const untilOf = (host: Host): number[] =>
       [documentsOf(host).certificate, documentsOf(host).attestations[0]].map((one) => one.untilWallUs);
-    const before = await eventually('documents', () => Math.max(...france.hosts.flatMap(untilOf)));
+    const before = await eventually('documents', () => france.hosts.flatMap(untilOf));
     await nice.stop();
     await must('cluster', 'sign', ...as(ann), '--approve', 'renewal');
     await waits(bo, lyon, 'renewal  Renew all documents');
     await must('cluster', 'sign', ...as(bo, lyon), '--approve', 'renewal');
     nice.start();
-    await eventually('renewed', () => france.hosts.flatMap(untilOf).every((until) => until > before));
+    await eventually('renewed', () => france.hosts.flatMap(untilOf).every((until, i) => until > before[i]!));
     await waits(ann, paris, 'Nothing waits');
   });
 
