@@ -7,14 +7,14 @@ import { documentsToJson, readDocuments } from '../host/documents.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
 import { currentRecordOf } from './relations.ts';
-import type { ClusterService } from './service.ts';
+import type { BoardReplica } from './board-replica.ts';
 import { batchShape, boardShape, cardShape, ClusterError, jsonOf, MAX_BATCHES } from './shapes.ts';
 import { hasAddress, memberCardsOf } from './supply.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** For an operator or the node's owner: returns the board, with the decision log that is needed to verify it. */
-export function view({ live, board }: ClusterService): object {
+export function view({ live, board }: BoardReplica): object {
   const { format, node, wallMs, genesis, names, documents } = describeDecisions(live);
   return {
     format: 1,
@@ -25,48 +25,48 @@ export function view({ live, board }: ClusterService): object {
 }
 
 /** For an operator or the node's owner: stores signed batches, and returns the new view. */
-export function submit(service: ClusterService, body: Fields): object {
-  const batches = fromJson(list(batchShape, MAX_BATCHES), body['batches'], service.live.ids, 'batches');
-  const faults = batches.flatMap((batch) => service.board.mergeBatch(batch) ?? []);
-  service.store();
-  return { ...view(service), faults };
+export function submit(replica: BoardReplica, body: Fields): object {
+  const batches = fromJson(list(batchShape, MAX_BATCHES), body['batches'], replica.live.ids, 'batches');
+  const faults = batches.flatMap((batch) => replica.board.mergeBatch(batch) ?? []);
+  replica.store();
+  return { ...view(replica), faults };
 }
 
 /** For an operator or the node's owner: issues an invitation with this node as the sponsor. */
-export function invite(service: ClusterService, body: Fields): object {
-  const { live, board } = service;
+export function invite(replica: BoardReplica, body: Fields): object {
+  const { live, board } = replica;
   const purpose = body['purpose'] === 'peer' ? 'peer' : 'join';
   const { address } = live.driver.node.given;
-  checkMember(service);
-  if (purpose === 'peer') service.partners.checkBridge();
+  checkMember(replica);
+  if (purpose === 'peer') replica.partners.checkBridge();
   if (!hasAddress({ address }))
     throw new ClusterError(`${live.config.name} has no address; invite from a node that others can reach`);
-  const { secret, issued } = issue(service.invitations, purpose);
-  service.invitations = issued;
-  service.store();
+  const { secret, issued } = issue(replica.invitations, purpose);
+  replica.invitations = issued;
+  replica.store();
   return {
     line: formatInvitation({ purpose, address, sponsor: live.identity.id, genesis: board.genesis, secret }),
   };
 }
 
 /** For an operator or the node's owner: makes this bridge exchange reports with the bridge in an invitation. */
-export async function introduce(service: ClusterService, body: Fields): Promise<object> {
+export async function introduce(replica: BoardReplica, body: Fields): Promise<object> {
   const { genesis, sponsor, address, secret } = parseInvitation(String(body['line']), 'peer');
-  checkMember(service);
-  if (genesis === service.board.genesis)
+  checkMember(replica);
+  if (genesis === replica.board.genesis)
     throw new ClusterError("this is your own cluster's invitation; give it to the other cluster's operator");
-  await service.partners.exchange(genesis, { id: sponsor, address }, secret);
-  service.store();
-  await service.sync.withAllMembers();
-  return view(service);
+  await replica.partners.exchange(genesis, { id: sponsor, address }, secret);
+  replica.store();
+  await replica.sync.withAllMembers();
+  return view(replica);
 }
 
 /** For a node with an invitation: stores its application, and returns the cluster's founding documents. */
-export function apply(service: ClusterService, body: Fields, id: string): object {
-  const { live, board } = service;
+export function apply(replica: BoardReplica, body: Fields, id: string): object {
+  const { live, board } = replica;
   const { ids } = live;
-  const invitation = findUsable(service.invitations, 'join', body['secret'], id);
-  checkMember(service);
+  const invitation = findUsable(replica.invitations, 'join', body['secret'], id);
+  checkMember(replica);
   const founding = readDocuments(live.folder, ids)!;
   const documents = documentsToJson(
     { ...founding, certificate: null, attestations: [], seeds: [], record: null, peerings: [] },
@@ -83,13 +83,13 @@ export function apply(service: ClusterService, body: Fields, id: string): object
   if (!board.mergeCard(card))
     throw new ClusterError("the application is invalid or the board is full; check this machine's clock");
   invitation.usedBy = id;
-  service.store();
-  service.log.info({ applicant: card.name, id }, 'a node has applied; the operators can sign its admission');
+  replica.store();
+  replica.log.info({ applicant: card.name, id }, 'a node has applied; the operators can sign its admission');
   return { documents, isAdmitted: board.grants.has(card.node), needed: board.authority.threshold };
 }
 
 /** For a node outside the cluster: returns its certificate and the board once the operators have signed, and nothing before. */
-export function admission({ live, board }: ClusterService, _body: Fields, id: string): object {
+export function admission({ live, board }: BoardReplica, _body: Fields, id: string): object {
   const peer = live.ids.find(id);
   const grant = board.members.find((one) => one.grant.subject === peer)?.grant;
   if (grant !== undefined && grant.certificate.untilWallUs > Date.now() * 1_000)
@@ -101,8 +101,8 @@ export function admission({ live, board }: ClusterService, _body: Fields, id: st
 }
 
 /** For a member: merges its board, or returns this node's board if the digests differ. */
-export function sync(service: ClusterService, body: Fields): object {
-  const { board, live } = service;
+export function sync(replica: BoardReplica, body: Fields): object {
+  const { board, live } = replica;
   if (body['board'] === undefined) {
     const { digest } = board;
     return body['digest'] === digest ? { digest } : { digest, board: board.toJson() };
@@ -112,12 +112,12 @@ export function sync(service: ClusterService, body: Fields): object {
 }
 
 /** For a bridge of a partner, or of a cluster with an invitation: merges its report and returns this cluster's. */
-export function report(service: ClusterService, body: Fields, id: string): object {
-  const { board, live, partners } = service;
+export function report(replica: BoardReplica, body: Fields, id: string): object {
+  const { board, live, partners } = replica;
   const { ids } = live;
   const invitation =
-    body['secret'] === undefined ? null : findUsable(service.invitations, 'peer', body['secret'], id);
-  checkMember(service);
+    body['secret'] === undefined ? null : findUsable(replica.invitations, 'peer', body['secret'], id);
+  checkMember(replica);
   partners.checkBridge();
   if (fieldsOf(body['report'], 'report')['bridge'] !== id)
     throw new ClusterError('the report is of another node');
@@ -130,12 +130,12 @@ export function report(service: ClusterService, body: Fields, id: string): objec
     throw new ClusterError("this node is not a bridge in its cluster's latest record");
   if (invitation !== null) {
     invitation.usedBy = id;
-    service.store();
+    replica.store();
   }
   return { report: partners.reportFor(genesis) };
 }
 
-function checkMember({ isMember, isRunning, live }: ClusterService): void {
+function checkMember({ isMember, isRunning, live }: BoardReplica): void {
   if (!isMember || !isRunning)
     throw new ClusterError(
       `${live.config.name} is not a member of its cluster yet; \`watershed node status\` on its machine says why`,

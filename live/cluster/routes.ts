@@ -9,10 +9,10 @@ import { jsonReader } from '../http/json-body.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import * as operations from './operations.ts';
-import { clusterOf, type ClusterService } from './service.ts';
+import { clusterOf, type BoardReplica } from './board-replica.ts';
 import { ClusterError, MAX_BOARD_BYTES } from './shapes.ts';
 
-type Operation = (service: ClusterService, body: operations.Fields, id: string) => object | Promise<object>;
+type Operation = (replica: BoardReplica, body: operations.Fields, id: string) => object | Promise<object>;
 
 const readLarge = jsonReader(`${MAX_BOARD_BYTES}b`);
 const readReport = jsonReader('1mb');
@@ -29,7 +29,7 @@ export function routeCluster(app: Express, live: LiveNode): void {
       if (isForNodes && id === null)
         return sendError(response, 403, 'NOT_ADMITTED', 'this route is only for nodes, on the peer port');
       try {
-        response.json(await operation(serviceOf(live), bodyOf(request), id ?? ''));
+        response.json(await operation(replicaOf(live), bodyOf(request), id ?? ''));
       } catch (error) {
         if (error instanceof JsonError) sendError(response, 400, 'BAD_REQUEST', error.message);
         else if (error instanceof ClusterError)
@@ -52,7 +52,7 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
     (operation: Operation): RequestHandler =>
     async (request, response) => {
       try {
-        response.json(await operation(serviceOf(runtimeOf(host).live), bodyOf(request), ''));
+        response.json(await operation(replicaOf(runtimeOf(host).live), bodyOf(request), ''));
       } catch (error) {
         const isExpected = error instanceof ClusterError || error instanceof JsonError;
         throw isExpected ? new AdminError(error.message) : error;
@@ -68,23 +68,23 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
   );
   app.post(
     '/v1/cluster/leave',
-    handle((service) => service.leave()),
+    handle((replica) => replica.leave()),
   );
   app.post(
     '/v1/cluster/rejoin',
-    handle((service, body) => {
-      service.rejoin(fromJson(seedShape, body, service.live.ids, 'sponsor'));
+    handle((replica, body) => {
+      replica.rejoin(fromJson(seedShape, body, replica.live.ids, 'sponsor'));
       return {};
     }),
   );
 }
 
-function serviceOf(live: LiveNode): ClusterService {
-  const service = clusterOf(live);
-  if (service === null)
+function replicaOf(live: LiveNode): BoardReplica {
+  const replica = clusterOf(live);
+  if (replica === null)
     throw new ClusterError('this command is for nodes of a cluster made by `watershed cluster found`');
-  if (!service.isRunning) throw new ClusterError('the node is starting; retry in a few seconds');
-  return service;
+  if (!replica.isRunning) throw new ClusterError('the node is starting; retry in a few seconds');
+  return replica;
 }
 
 function bodyOf(request: Request): operations.Fields {

@@ -3,7 +3,7 @@
  *
  * Every node keeps a copy of the cluster's board (board.ts) and exchanges it with the other members (sync.ts). The board
  * holds a card from each node, the batches that operators sign (batches.ts), and a report from each partner cluster
- * (reports.ts). service.ts derives the node's documents from the board and supplies them to the core.
+ * (reports.ts). board-replica.ts derives the node's documents from the board and supplies them to the core.
  */
 import { knownModelShape, MAX_ADMITTED, MAX_PARTNERS } from '../../core/documents/documents.ts';
 import type { Ids } from '../../core/kernel/peers.ts';

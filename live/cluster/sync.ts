@@ -8,7 +8,7 @@ import { isRemoved } from '../../core/trust/genesis.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
 import { callPeer, type Contact } from './peer-calls.ts';
 import { currentRecordOf } from './relations.ts';
-import type { ClusterService } from './service.ts';
+import type { BoardReplica } from './board-replica.ts';
 import { boardShape, ClusterError } from './shapes.ts';
 import { hasAddress, memberCardsOf } from './supply.ts';
 
@@ -45,18 +45,18 @@ class Schedule {
 export class Sync {
   /** The latest result of polling for the node's admission, as it was logged. */
   private admissionNote: string | null = null;
-  private readonly service: ClusterService;
+  private readonly replica: BoardReplica;
   private readonly members = new Schedule();
   private readonly admission = new Schedule();
   private readonly partners = new Map<string, Schedule>();
   private readonly partnerFaults = new Map<string, string>();
 
-  constructor(service: ClusterService) {
-    this.service = service;
+  constructor(replica: BoardReplica) {
+    this.replica = replica;
   }
 
   tick(): void {
-    const { board, live, isMember, hasLeft } = this.service;
+    const { board, live, isMember, hasLeft } = this.replica;
     const { node } = live.driver;
     if (!isMember) {
       if (!hasLeft) this.admission.run(`${board.revision}`, MAX_POLL_MS, () => this.pollAdmission());
@@ -80,7 +80,7 @@ export class Sync {
   }
 
   private liveMembers(): Contact[] {
-    const { board, live } = this.service;
+    const { board, live } = this.replica;
     const { membership, self } = live.driver.node;
     const isLive = (peer: number): boolean => {
       const row = membership?.table.find(peer) ?? -1;
@@ -97,7 +97,7 @@ export class Sync {
   }
 
   private async withMember(contact: Contact): Promise<void> {
-    const { board, live } = this.service;
+    const { board, live } = this.replica;
     const answer = await callPeer(live.identity, contact, 'sync', { digest: board.digest });
     if (answer['digest'] === board.digest || answer['board'] === undefined) return;
     board.merge(fromJson(boardShape, answer['board'], live.ids, 'board'));
@@ -106,7 +106,7 @@ export class Sync {
   }
 
   private async withPartner(genesis: string): Promise<boolean> {
-    const { board, live, log, partners } = this.service;
+    const { board, live, log, partners } = this.replica;
     const { bridges, genesis: other } = currentRecordOf(board.partners.get(genesis)!);
     if (!partners.isBridge) return true;
     let fault: string | null = null;
@@ -122,9 +122,9 @@ export class Sync {
 
   /** Returns false, so that polling continues until the node is a member. */
   private async pollAdmission(): Promise<boolean> {
-    const { board, live, log } = this.service;
+    const { board, live, log } = this.replica;
     const { config, self } = live.driver.node;
-    const seeds = [...this.service.sponsors, ...config.seeds].flatMap(({ peer, address }) =>
+    const seeds = [...this.replica.sponsors, ...config.seeds].flatMap(({ peer, address }) =>
       peer === null ? [] : [{ peer, address }],
     );
     const [seed] = sample(seeds, 1);
@@ -141,16 +141,16 @@ export class Sync {
   }
 
   private async fetchAdmission(contact: Contact): Promise<void> {
-    const { service } = this;
-    const { board, live } = service;
+    const { replica } = this;
+    const { board, live } = replica;
     const answer = await callPeer(live.identity, contact, 'admission', {});
-    if (answer['certificate'] === undefined || !service.isRunning) return;
+    if (answer['certificate'] === undefined || !replica.isRunning) return;
     const contents = fromJson(boardShape, answer['board'], live.ids, 'board');
     // A new node has no decision log yet, so it takes the cluster's history from the sponsor that its invitation pins.
     if (board.complete.length === 0) board.adopt(contents);
     else {
       board.merge(contents);
-      service.join(fromJson(certificateShape, answer['certificate'], live.ids, 'certificate'));
+      replica.join(fromJson(certificateShape, answer['certificate'], live.ids, 'certificate'));
     }
   }
 
@@ -161,7 +161,7 @@ export class Sync {
       return null;
     } catch (error) {
       if (!(error instanceof ClusterError || error instanceof JsonError))
-        this.service.log.error({ error: String((error as Error).stack) }, 'an exchange of documents failed');
+        this.replica.log.error({ error: String((error as Error).stack) }, 'an exchange of documents failed');
       return (error as Error).message;
     }
   }

@@ -17,7 +17,7 @@ import {
 import { hasType } from '../../core/schema/manifest.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { openUser } from '../base/identity.ts';
-import { ClusterService } from '../cluster/service.ts';
+import { BoardReplica } from '../cluster/board-replica.ts';
 import { GatewayUser, type RequestOutcome } from '../http/gateway-user.ts';
 import { nameOf, requestIdOf } from '../http/http-replies.ts';
 import { createHttp } from '../http/http.ts';
@@ -120,7 +120,7 @@ export class NodeRuntime {
     const { live, log } = this;
     const onFault = (error: unknown): void =>
       log.error({ error: String((error as Error).stack) }, 'a request over HTTP failed');
-    const cluster = ClusterService.open(live, this.console, log);
+    const cluster = BoardReplica.open(live, this.console, log);
     if (cluster !== null) this.addListener(cluster);
     void this.booted.then(() => cluster?.start());
     live.handler = createHttp(live, this.user, this.visitors, onFault, [this.operations]);

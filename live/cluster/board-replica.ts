@@ -1,5 +1,5 @@
 /**
- * Keeps a running node's board, and applies it. The service stores every change, supplies the resulting documents to
+ * Keeps a running node's board, and applies it. The replica stores every change, supplies the resulting documents to
  * the core, and makes the node join once it is admitted. sync.ts does the talking to other nodes.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -29,14 +29,14 @@ const RESUPPLY_MS = 600_000;
 const JOIN_MS = 300_000;
 const JOIN_RETRY_MS = 5_000;
 
-const services = new WeakMap<LiveNode, ClusterService>();
+const replicas = new WeakMap<LiveNode, BoardReplica>();
 
 /** Returns null for a node that was not made by `cluster found` or `node join`. */
-export function clusterOf(live: LiveNode): ClusterService | null {
-  return services.get(live) ?? null;
+export function clusterOf(live: LiveNode): BoardReplica | null {
+  return replicas.get(live) ?? null;
 }
 
-export class ClusterService {
+export class BoardReplica {
   readonly live: LiveNode;
   readonly log: Logger;
   readonly board: Board;
@@ -59,9 +59,9 @@ export class ClusterService {
   private lastFault = '';
 
   /** Returns null if the node's folder has no board. Throws JsonError if the file is damaged. */
-  static open(live: LiveNode, console: LiveConsole, log: Logger): ClusterService | null {
+  static open(live: LiveNode, console: LiveConsole, log: Logger): BoardReplica | null {
     const state = readState(live.folder, live.ids);
-    return state === null ? null : new ClusterService(live, console, log, state);
+    return state === null ? null : new BoardReplica(live, console, log, state);
   }
 
   private constructor(live: LiveNode, console: LiveConsole, log: Logger, state: ClusterState) {
@@ -75,7 +75,7 @@ export class ClusterService {
     this.sponsors = [...live.driver.node.given.seeds];
     this.partners = new PartnerExchange(live, this.board);
     this.sync = new Sync(this);
-    services.set(live, this);
+    replicas.set(live, this);
   }
 
   /** Call this once the core has booted. Before that, the node has not read which operators are in office. */
