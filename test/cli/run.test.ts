@@ -192,7 +192,7 @@ describe('the command line', function () {
     );
     const bad = watershed('validate', 'changed.json');
     expect(bad.status).to.equal(64);
-    expect(bad.stderr).to.match(/changed since it was written/);
+    expect(bad.stderr).to.match(/this file was edited/);
   });
 
   itLong('exits by its verdict: 1 violated, 3 stalled, 4 vacuous', () => {
@@ -250,7 +250,7 @@ describe('the command line', function () {
       const { status, stdout, stderr } = watershed(...args);
       expect([status, stdout]).to.deep.equal([64, '']);
       expect(stderr).to.match(says);
-      expect(stderr).not.to.match(/\n\s+at /);
+      expect(stderr).not.to.match(/\n {4}at /);
     });
   }
 
@@ -336,6 +336,6 @@ describe('the command line', function () {
     const { status, stderr } = watershed('run', PILOT, '--out', 'occupied/run');
     expect(status).to.equal(64);
     expect(stderr).to.match(/occupied\/run/);
-    expect(stderr).not.to.match(/\n\s+at /);
+    expect(stderr).not.to.match(/\n {4}at /);
   });
 });

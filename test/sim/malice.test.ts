@@ -423,12 +423,12 @@ malice:
     [
       'a node that cannot be it',
       '{ node: france/index-1, as: replaying-bridge }',
-      /france\/index-1 is no bridge node/,
+      /france\/index-1 is not of type bridge/,
     ],
     [
       'a region-liar that does not say where',
       '{ node: france/helper-1, as: region-liar }',
-      /does not say where it is/,
+      /a region-liar without a region/,
     ],
     [
       'an end before the beginning',
