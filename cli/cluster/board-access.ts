@@ -38,7 +38,7 @@ export function accessOf({ gateway, folder, key }: AccessOptions): Call {
 }
 
 async function callGateway(url: string, key: Identity, path: string, body?: object): Promise<Fields> {
-  const { id } = await readCard(url);
+  const { id } = await readCard(url, key);
   const text = body === undefined ? '' : JSON.stringify(body);
   const method = body === undefined ? 'GET' : 'POST';
   const untilMs = Date.now() + MAX_CLOCK_ERROR_MS;

@@ -208,6 +208,12 @@ export class Hosts {
     return cluster;
   }
 
+  /** The latest warnings and errors of every node, to explain a failure. */
+  problems(): string {
+    const isProblem = (line: string): boolean => !/"level":(30|"info")|^$/.test(line);
+    return this.all.flatMap(({ log }) => log.split('\n').filter(isProblem).slice(-8)).join('\n');
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.all.map((host) => host.stop('SIGKILL')));
     rmSync(this.root, { recursive: true, force: true });

@@ -14,6 +14,9 @@ describe('a cluster of separately configured nodes', function () {
   let paris: Host, lyon: Host, nice: Host, rio: Host;
   let france: Cluster, brazil: Cluster;
   after(() => hosts.close());
+  afterEach(function () {
+    if (this.currentTest?.state === 'failed') console.log(hosts.problems());
+  });
 
   const as = (key: string, host = paris): string[] => [...host.gateway, '--key', key];
   const documentsOf = ({ folder }: Host) => JSON.parse(readFileSync(join(folder, 'documents.json'), 'utf8'));
