@@ -266,7 +266,7 @@ describe('operators of a live cluster', function () {
       }
       expect(await type('decisions'), said).to.equal(0);
       expect(said).to.contain('These decisions conflict');
-      const [chosen] = /[0-9a-f]{8}(?= {2}[^\n]*france.one)/.exec(said)!;
+      const [chosen] = /[0-9a-f]{8}(?= {2}france.one is the validator)/.exec(said)!;
       for (const key of ['3', '~/lena']) {
         expect(await type('decisions 7'), 'it does not stand yet').to.equal(64);
         expect(await type(`settle ${chosen} --key ${key}`), said).to.equal(0);
