@@ -1,7 +1,11 @@
 /** The `watershed key` subcommands, which manage API keys. */
-import { MAX_KEY_LIFETIME_US } from '../../core/api-keys/api-keys.ts';
-import { MAX_LABEL_BYTES, MAX_REQUESTS_PER_MINUTE, type Grant } from '../../core/api-keys/documents.ts';
-import { KEY_LEASE_US } from '../../core/api-keys/key-status.ts';
+import { MAX_KEY_LIFETIME_US } from '../../core/economy/api-keys/api-keys.ts';
+import {
+  MAX_LABEL_BYTES,
+  MAX_REQUESTS_PER_MINUTE,
+  type Grant,
+} from '../../core/economy/api-keys/documents.ts';
+import { KEY_LEASE_US } from '../../core/economy/api-keys/key-status.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { ApiKeyClient, type KeyLimits, type ListedKey } from '../../live/client/api-keys.ts';
 import { GatewayRefused } from '../../live/client/gateway-calls.ts';

@@ -1,4 +1,4 @@
-import { apiKeys } from '../api-keys/api-keys.ts';
+import { apiKeys } from '../economy/api-keys/api-keys.ts';
 import { documents } from '../documents/documents.ts';
 import { ledger } from '../economy/ledger/ledger.ts';
 import { settlement } from '../economy/settlement/settlement.ts';

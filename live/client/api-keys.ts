@@ -7,8 +7,8 @@ import {
   signedKeyShape,
   type Grant,
   type SignedKey,
-} from '../../core/api-keys/documents.ts';
-import type { KeyStatus } from '../../core/api-keys/key-status.ts';
+} from '../../core/economy/api-keys/documents.ts';
+import type { KeyStatus } from '../../core/economy/api-keys/key-status.ts';
 import { createSecret, formatToken } from '../base/api-token.ts';
 import { LiveIds, signHash, type Identity } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';

@@ -1,8 +1,8 @@
 /** Authenticates API keys at a gateway, and runs inference requests within their limits. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { KEY_SPEND, type KeySpend } from '../../core/api-keys/api-keys.ts';
-import type { Grant } from '../../core/api-keys/documents.ts';
-import { apiKeysIn, keyStatusOf, type KeyStatus } from '../../core/api-keys/key-status.ts';
+import { KEY_SPEND, type KeySpend } from '../../core/economy/api-keys/api-keys.ts';
+import type { Grant } from '../../core/economy/api-keys/documents.ts';
+import { apiKeysIn, keyStatusOf, type KeyStatus } from '../../core/economy/api-keys/key-status.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import type { Answer } from '../../core/schema/kinds.ts';
 import { isRegionAllowed } from '../../core/schema/regions.ts';

@@ -1,9 +1,14 @@
 /** `/v1/keys`: an owner lists API keys, and submits signed grants and revocations. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
-import { KEY_SUBMIT, KEY_SUBMITTED, type KeySubmitted } from '../../core/api-keys/api-keys.ts';
-import { grantShape, signedKeyShape, type SignedKey } from '../../core/api-keys/documents.ts';
-import { apiKeysIn, keyStatusOf, spentTokensOf, type KeyStatus } from '../../core/api-keys/key-status.ts';
+import { KEY_SUBMIT, KEY_SUBMITTED, type KeySubmitted } from '../../core/economy/api-keys/api-keys.ts';
+import { grantShape, signedKeyShape, type SignedKey } from '../../core/economy/api-keys/documents.ts';
+import {
+  apiKeysIn,
+  keyStatusOf,
+  spentTokensOf,
+  type KeyStatus,
+} from '../../core/economy/api-keys/key-status.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
 import { INVALID_REQUEST, UNKNOWN_OUTCOME, type ErrorCode } from '../../core/schema/outcomes.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';

@@ -1,7 +1,13 @@
-import { KEY_SPEND, KEY_SUBMIT, KEY_SUBMITTED, type KeySubmitted } from '../../core/api-keys/api-keys.ts';
-import { idOfGrant, revocationHash, type Grant } from '../../core/api-keys/documents.ts';
+import {
+  KEY_SPEND,
+  KEY_SUBMIT,
+  KEY_SUBMITTED,
+  type KeySubmitted,
+} from '../../core/economy/api-keys/api-keys.ts';
+import { idOfGrant, revocationHash, type Grant } from '../../core/economy/api-keys/documents.ts';
+import { keyStatusOf } from '../../core/economy/api-keys/key-status.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import { WALL_EPOCH_US } from '../base/clocks.ts';
+import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
@@ -77,6 +83,13 @@ export class KeyOwners {
       });
     }
     return open.length > 0;
+  }
+
+  /** Makes the check that a live gateway makes for each request with this key. */
+  isAcceptedAt({ node, clock }: Machine, id: string): boolean {
+    const now = { monoUs: 0, wallUs: 0 };
+    readClock(clock, this.world.nowUs, now);
+    return keyStatusOf(node, now, id) === 'active';
   }
 
   private gatewaysOf(cluster: number): Machine[] {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { idOfGrant, type Grant } from '../../core/api-keys/documents.ts';
-import { apiKeysIn, KEY_LEASE_US, spentTokensOf } from '../../core/api-keys/key-status.ts';
-import { KEYS_PAGE, KEYS_PULL } from '../../core/api-keys/replication.ts';
+import { idOfGrant, type Grant } from '../../core/economy/api-keys/documents.ts';
+import { apiKeysIn, KEY_LEASE_US, spentTokensOf } from '../../core/economy/api-keys/key-status.ts';
+import { KEYS_PAGE, KEYS_PULL } from '../../core/economy/api-keys/replication.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
-import { KeyCluster } from '../core/api-keys/key-cluster.ts';
+import { KeyCluster } from '../core/economy/api-keys/key-cluster.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 const ACTIONS = [

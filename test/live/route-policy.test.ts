@@ -1,21 +1,13 @@
-/** Calls every route that a `node init` node mounts, on both ports, as each kind of caller that must be refused. */
-import { randomUUID } from 'node:crypto';
+/** Calls every route that a `node init` node mounts, on both ports. route-policy.long.ts covers removed callers. */
 import { readFileSync } from 'node:fs';
-import { request, type RequestOptions } from 'node:https';
-import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Express, Router } from 'express';
 import pino from 'pino';
-import { ephemeralIdentity, hashBytes, readIdentity, type Identity } from '../../live/base/identity.ts';
-import { authorize } from '../../live/base/signed-request.ts';
+import { ephemeralIdentity, readIdentity } from '../../live/base/identity.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
-import { ROUTES, type RouteRule } from '../../live/http/route-policy.ts';
-import { PeerAgent } from '../../live/net/peer-tls.ts';
+import { ROUTES } from '../../live/http/route-policy.ts';
 import { eventually, Hosts, must, type Host } from './hosts.ts';
-
-const GUARDED = ROUTES.filter(({ allow }) => allow !== 'public');
-const nameOf = ({ method, path }: Pick<RouteRule, 'path'> & { method: string }) =>
-  `${method.toUpperCase()} ${path}`;
+import { closedTo, nameOf, routeCalls, type Caller } from './route-calls.ts';
 
 /** Lists the routes in an Express router. Express does not keep the prefix of a nested router, so the policy supplies it. */
 function mountedIn({ stack }: Router, prefix = ''): string[] {
@@ -35,89 +27,26 @@ function mountedIn({ stack }: Router, prefix = ''): string[] {
 }
 
 describe('the route policy of a node made by node init', function () {
-  this.timeout(240_000);
+  this.timeout(120_000);
   const hosts = new Hosts();
   let gate: Host;
-  let doomed: Host;
   let running: NodeHost;
-  let keys: string[];
+  const { call, expectRefused, close } = routeCalls(() => gate);
   const user = readIdentity(hosts.key('ann'));
   const asUser = () => ['--owner', hosts.key('ann'), ...gate.gateway];
-  const asOperator = (i = 0) => ['--key', keys[i]!, ...gate.gateway];
-
-  interface Caller {
-    signer?: Identity;
-    token?: string;
-    /** With a TLS key, the request goes to the peer port. */
-    tlsKey?: Identity;
-    headers?: Record<string, string>;
-    body?: string;
-  }
-
-  function call(route: string, { signer, token, tlsKey, headers: more, body = '' }: Caller) {
-    const [verb, pattern] = route.split(' ') as [string, string];
-    const method = verb === 'ALL' ? 'GET' : verb;
-    const path = pattern
-      .replace(':number', '1')
-      .replace(/[{}]/g, '')
-      .replace(/[:*]\w+/g, gate.id);
-    const headers: Record<string, string> = { 'idempotency-key': randomUUID(), ...more };
-    if (token !== undefined) headers['authorization'] = `Bearer ${token}`;
-    if (signer !== undefined) {
-      const target = path.replace(/^\/v1\/members\/\w+(?=\/)/, '');
-      const terms = {
-        method,
-        target,
-        gateway: gate.id,
-        untilMs: Date.now() + 60_000,
-        bodyHash: hashBytes(''),
-      };
-      headers['authorization'] = authorize(signer, { ...terms, key: headers['idempotency-key']! });
-    }
-    const port: RequestOptions =
-      tlsKey === undefined
-        ? { port: gate.ports.users, ca: readFileSync(gate.ca), servername: 'localhost', agent: false }
-        : { port: gate.ports.peers, agent: agentOf(tlsKey) };
-    return new Promise<{ status: number; text: string }>((resolve, reject) => {
-      request({ host: '127.0.0.1', method, path, headers, ...port }, (reply) => {
-        let text = '';
-        reply
-          .on('data', (data) => (text += data))
-          .on('end', () => resolve({ status: reply.statusCode!, text }));
-      })
-        .on('error', reject)
-        .end(body);
-    });
-  }
-
-  /** The peer port limits a stranger's handshakes, so each key keeps its connection. */
-  const agents = new Map<string, PeerAgent>();
-  function agentOf(key: Identity): PeerAgent {
-    if (!agents.has(key.id))
-      agents.set(key.id, Object.assign(new PeerAgent(key, gate.id), { keepAlive: true }));
-    return agents.get(key.id)!;
-  }
-
-  async function expectRefused(caller: Caller, status: number, rules = GUARDED): Promise<void> {
-    for (const rule of rules)
-      expect((await call(nameOf(rule), caller)).status, nameOf(rule)).to.equal(status);
-  }
-
-  const closedTo = (role: string) => GUARDED.filter(({ allow }) => !allow.includes(role as never));
+  const asOperator = () => ['--key', hosts.key('operator'), ...gate.gateway];
 
   before(async () => {
     gate = await hosts.init('gate', 'gateway,index,bridge,pod-host');
-    doomed = await hosts.init('doomed', 'index');
-    const third = await hosts.init('third', 'index');
-    ({ keys } = await hosts.form('france', [gate, third, doomed], { operators: 3, threshold: 2 }));
-    // The gateway runs in this process, so that the test can see its routes.
-    await gate.stop();
+    await must('cluster', 'found', gate.folder, '--name', 'france', '--key', hosts.key('operator'));
+    // The node runs in this process, so that the test can see its routes.
     running = new NodeHost(gate.folder, pino({ enabled: false }), (error) => expect.fail(error.stack));
     await running.start();
+    await gate.until(true);
     await eventually('opening an account', () => must('ledger', 'subscribe', user.id, ...asOperator()));
   });
   after(async () => {
-    for (const agent of agents.values()) agent.destroy();
+    close();
     await running?.stop();
     await hosts.close();
   });
@@ -128,7 +57,14 @@ describe('the route policy of a node made by node init', function () {
     // A route for all methods of a declared path only answers 405, and the guard never lets a request reach it.
     const isFallback = (route: string) =>
       !declared.includes(route) && ROUTES.some(({ path }) => route === `ALL ${path}`);
-    expect([...mounted].filter((route) => !isFallback(route))).to.have.members(declared);
+    expect(
+      [...mounted].filter((route) => !declared.includes(route) && !isFallback(route)),
+      'undeclared',
+    ).to.deep.equal([]);
+    expect(
+      declared.filter((route) => !mounted.has(route)),
+      'not mounted',
+    ).to.deep.equal([]);
   });
 
   it('has only the documented public routes', async () => {
@@ -146,6 +82,7 @@ describe('the route policy of a node made by node init', function () {
       'phase',
       'bootNumber',
       'manifest',
+      'isGuarded',
     ]);
     expect(await fieldsFor({ signer: user })).to.include('load');
   });
@@ -183,9 +120,8 @@ describe('the route policy of a node made by node init', function () {
     );
   });
 
-  it('limits a user, an API key, a member and a former user to their routes', async () => {
+  it('limits a user, an API key and a former user to their routes', async () => {
     await expectRefused({ signer: user }, 403, closedTo('user'));
-    await expectRefused({ tlsKey: readIdentity(doomed.folder) }, 403, closedTo('member'));
     const token = (
       await eventually('creating a key', () => must('key', 'create', 'test', ...asUser()))
     ).out.trim();
@@ -195,30 +131,5 @@ describe('the route policy of a node made by node init', function () {
     await expectRefused({ token }, 403);
     await expectRefused({ signer: user }, 403, closedTo('former'));
     await must('key', 'revoke', 'test', ...asUser());
-  });
-
-  it('refuses a removed operator and a removed node', async () => {
-    const [operator, node] = [readIdentity(keys[2]!), readIdentity(doomed.folder)];
-    const isServed = async (caller: Caller) => (await call('GET /v1/decisions', caller)).status === 200;
-    expect([await isServed({ signer: operator }), await isServed({ tlsKey: node })]).to.deep.equal([
-      true,
-      true,
-    ]);
-    const charter = join(hosts.root, 'charter.json');
-    const validators = ['gate', 'third', 'doomed'].flatMap((name) => ['--validator', name]);
-    await must('charter', charter, ...validators, ...asOperator());
-    for (const i of [0, 1, 2]) await must('charter', charter, '--sign', ...asOperator(i));
-    const changes = ['--remove', '3', '--remove-node', node.id, '--track', 'emergency'];
-    await eventually('proposing', () => must('propose', 'Removals', ...changes, ...asOperator()));
-    for (const i of [2, 1, 0])
-      await eventually('voting', () => must('vote', 'Removals', 'yes', ...asOperator(i)));
-    await eventually(
-      'the removals',
-      async () => !(await isServed({ signer: operator })) && !(await isServed({ tlsKey: node })),
-    );
-    for (const identity of [operator, node]) {
-      await expectRefused({ signer: identity }, 403);
-      await expectRefused({ tlsKey: identity }, 403);
-    }
   });
 });

@@ -1,6 +1,6 @@
 /** The OpenAI-compatible API of a gateway. A request is made for the authenticated caller, or else for the gateway's own user. */
 import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
-import type { Grant } from '../../../core/api-keys/documents.ts';
+import type { Grant } from '../../../core/economy/api-keys/documents.ts';
 import { memoryOf } from '../../../core/models/registry.ts';
 import type { Answer } from '../../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';

@@ -1,5 +1,3 @@
-import { keyStatusOf } from '../../../core/api-keys/key-status.ts';
-import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee } from '../invariant.ts';
@@ -16,17 +14,16 @@ export class KeyRevocationCheck extends Guarantee {
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
-    const now = { monoUs: 0, wallUs: 0 };
-    for (const { id, cluster, grant, revokedUs } of world.orders.keyOwners.keys) {
+    const { keyOwners } = world.orders;
+    for (const { id, cluster, grant, revokedUs } of keyOwners.keys) {
       if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US) continue;
       const machines = world.machines.filter((machine) => machine.cluster === cluster);
       if (isBeyondModel(world, machines)) continue;
-      for (const { node, spec, isUp, clock } of machines) {
-        if (!isUp || node.gateway === null) continue;
+      for (const machine of machines) {
+        if (!machine.isUp || machine.node.gateway === null) continue;
         this.checked++;
-        readClock(clock, world.nowUs, now);
-        if (keyStatusOf(node, now, id) === 'active')
-          this.violate(world, `${spec.name} still accepts the revoked API key "${grant.label}"`);
+        if (keyOwners.isAcceptedAt(machine, id))
+          this.violate(world, `${machine.spec.name} still accepts the revoked API key "${grant.label}"`);
       }
     }
   }

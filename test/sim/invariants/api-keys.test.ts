@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { apiKeysIn } from '../../../core/api-keys/key-status.ts';
+import { apiKeysIn } from '../../../core/economy/api-keys/key-status.ts';
 import { Simulation } from '../../../sim/explore/simulate.ts';
 import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
 

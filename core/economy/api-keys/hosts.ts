@@ -3,12 +3,12 @@
  * go. The member table forgets dead nodes, which would let a partitioned gateway become its own majority. So each host
  * stores the list, and a host is dropped from it only when it leaves or the operators remove it.
  */
-import type { Node } from '../feature/node.ts';
-import type { Peer } from '../kernel/peers.ts';
-import { ALIVE, LEFT } from '../membership/member.ts';
-import { membersOf, memberStateOf } from '../membership/members.ts';
-import { hasType } from '../schema/manifest.ts';
-import { isRemoved } from '../trust/genesis.ts';
+import type { Node } from '../../feature/node.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { ALIVE, LEFT } from '../../membership/member.ts';
+import { membersOf, memberStateOf } from '../../membership/members.ts';
+import { hasType } from '../../schema/manifest.ts';
+import { isRemoved } from '../../trust/genesis.ts';
 import { MAX_KEY_HOSTS, writeOwnRecord, type ApiKeys, type HostList, type KeysStep } from './state.ts';
 
 const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;

@@ -1,8 +1,8 @@
 /** A node's API keys, and what it knows about the other nodes that store them. */
-import type { Step } from '../feature/feature.ts';
-import type { Peer } from '../kernel/peers.ts';
-import { flag, integer, list, optional, peer, record, table, type Of } from '../kernel/shape.ts';
-import { SECOND_US } from '../kernel/time.ts';
+import type { Step } from '../../feature/feature.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { flag, integer, list, optional, peer, record, table, type Of } from '../../kernel/shape.ts';
+import { SECOND_US } from '../../kernel/time.ts';
 import { keyId, signedKeyFields } from './documents.ts';
 
 /** The limit on key hosts, including those that have left. A cluster that reaches it accepts no keys. */

@@ -1,9 +1,9 @@
-import { KEY_SPEND, KEY_SUBMIT, type KeySubmitted } from '../../../core/api-keys/api-keys.ts';
-import { idOfGrant, revocationHash, type Grant } from '../../../core/api-keys/documents.ts';
-import { keyStatusOf } from '../../../core/api-keys/key-status.ts';
-import { outlivesBackup } from '../../../core/schema/disk-records.ts';
-import { genesisHash } from '../../../core/trust/genesis.ts';
-import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
+import { KEY_SPEND, KEY_SUBMIT, type KeySubmitted } from '../../../../core/economy/api-keys/api-keys.ts';
+import { idOfGrant, revocationHash, type Grant } from '../../../../core/economy/api-keys/documents.ts';
+import { keyStatusOf } from '../../../../core/economy/api-keys/key-status.ts';
+import { outlivesBackup } from '../../../../core/schema/disk-records.ts';
+import { genesisHash } from '../../../../core/trust/genesis.ts';
+import { envelopeOf, Rig, SECOND_US } from '../../../rig.ts';
 
 export const DAY_US = 24 * 3_600 * SECOND_US;
 export const OWNER = 'operator 1 of france';

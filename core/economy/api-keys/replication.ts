@@ -2,12 +2,12 @@
  * Replication of API keys. Every key host pulls from every other one the changes after a cursor. A pull also
  * acknowledges what the sender has stored, and a reply that leaves nothing missing renews the sender's lease.
  */
-import type { Envelope } from '../kernel/envelope.ts';
-import type { Peer } from '../kernel/peers.ts';
-import { flag, integer, list, record, type Of } from '../kernel/shape.ts';
-import { SECOND_US } from '../kernel/time.ts';
-import { isStarted } from '../membership/members.ts';
-import { kindOf } from '../schema/kinds.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { flag, integer, list, record, type Of } from '../../kernel/shape.ts';
+import { SECOND_US } from '../../kernel/time.ts';
+import { isStarted } from '../../membership/members.ts';
+import { kindOf } from '../../schema/kinds.ts';
 import { findSignedKeyFault, idOfGrant } from './documents.ts';
 import { isKeyHost, otherHostsOf, updateHosts } from './hosts.ts';
 import {

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { apiKeysIn } from '../../../core/api-keys/key-status.ts';
-import { KEYS_PAGE, type Page } from '../../../core/api-keys/replication.ts';
-import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
-import { LEAVE } from '../../../core/schema/kinds.ts';
-import { envelopeOf, SECOND_US } from '../../rig.ts';
+import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
+import { KEYS_PAGE, type Page } from '../../../../core/economy/api-keys/replication.ts';
+import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
+import { LEAVE } from '../../../../core/schema/kinds.ts';
+import { envelopeOf, SECOND_US } from '../../../rig.ts';
 import { DAY_US, KeyCluster, OWNER } from './key-cluster.ts';
 
 const everywhere = (status: string) => [status, status, status];

@@ -1,10 +1,10 @@
 /** The signed documents of an API key. None of them contains the key's secret. */
-import { nameBy } from '../kernel/document-names.ts';
-import type { Pure } from '../kernel/peers.ts';
-import { integer, list, optional, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
-import type { Genesis } from '../schema/admission-documents.ts';
-import { name } from '../schema/manifest.ts';
-import { genesisHash } from '../trust/genesis.ts';
+import { nameBy } from '../../kernel/document-names.ts';
+import type { Pure } from '../../kernel/peers.ts';
+import { integer, list, optional, peer, record, shared, text, upTo, type Of } from '../../kernel/shape.ts';
+import type { Genesis } from '../../schema/admission-documents.ts';
+import { name } from '../../schema/manifest.ts';
+import { genesisHash } from '../../trust/genesis.ts';
 
 export const MAX_LABEL_BYTES = 64;
 export const MAX_KEY_REGIONS = 32;

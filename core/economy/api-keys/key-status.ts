@@ -1,10 +1,10 @@
 /** Decides whether a gateway may accept an API key now. */
-import { subscriptionOf } from '../economy/ledger/accounts.ts';
-import type { Node } from '../feature/node.ts';
-import type { Peer } from '../kernel/peers.ts';
-import { SECOND_US, type Now } from '../kernel/time.ts';
-import { isStarted } from '../membership/members.ts';
-import { isOperatorInOffice } from '../trust/authority.ts';
+import { subscriptionOf } from '../ledger/accounts.ts';
+import type { Node } from '../../feature/node.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { SECOND_US, type Now } from '../../kernel/time.ts';
+import { isStarted } from '../../membership/members.ts';
+import { isOperatorInOffice } from '../../trust/authority.ts';
 import { majorityOf, otherHostsOf } from './hosts.ts';
 import type { ApiKeys, Entry, KeyRecord } from './state.ts';
 

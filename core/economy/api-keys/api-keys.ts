@@ -7,12 +7,12 @@
  *
  * The ledger's gossip cannot carry keys, because it never tells a node that it is up to date.
  */
-import type { Feature } from '../feature/feature.ts';
-import type { Envelope } from '../kernel/envelope.ts';
-import { integer, record, text, type Of } from '../kernel/shape.ts';
-import { SECOND_US } from '../kernel/time.ts';
-import { kindOf } from '../schema/kinds.ts';
-import { CONTROL, REQUESTS } from '../schema/message-classes.ts';
+import type { Feature } from '../../feature/feature.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
+import { integer, record, text, type Of } from '../../kernel/shape.ts';
+import { SECOND_US } from '../../kernel/time.ts';
+import { kindOf } from '../../schema/kinds.ts';
+import { CONTROL, REQUESTS } from '../../schema/message-classes.ts';
 import { findSignedKeyFault, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
 import { majorityOf, otherHostsOf, updateHosts } from './hosts.ts';
 import { mayOwnKeys } from './key-status.ts';
