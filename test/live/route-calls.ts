@@ -1,7 +1,7 @@
 /** Calls the routes of the policy table on a node made by `node init`. */
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { request, type RequestOptions } from 'node:https';
+import { Agent, request, type RequestOptions } from 'node:https';
 import { expect } from 'chai';
 import { hashBytes, type Identity } from '../../live/base/identity.ts';
 import { authorize } from '../../live/base/signed-request.ts';
@@ -26,6 +26,8 @@ export interface Caller {
 
 /** `target` is called for each request, so the host need not exist yet. Call `close` in `after`. */
 export function routeCalls(target: () => Host) {
+  const userAgent = new Agent({ keepAlive: true });
+
   function call(route: string, { signer, token, tlsKey, headers: more, body = '' }: Caller) {
     const gate = target();
     const [verb, pattern] = route.split(' ') as [string, string];
@@ -49,7 +51,7 @@ export function routeCalls(target: () => Host) {
     }
     const port: RequestOptions =
       tlsKey === undefined
-        ? { port: gate.ports.users, ca: readFileSync(gate.ca), servername: 'localhost', agent: false }
+        ? { port: gate.ports.users, ca: readFileSync(gate.ca), servername: 'localhost', agent: userAgent }
         : { port: gate.ports.peers, agent: agentOf(tlsKey) };
     return new Promise<{ status: number; text: string }>((resolve, reject) => {
       request({ host: '127.0.0.1', method, path, headers, ...port }, (reply) => {
@@ -76,5 +78,9 @@ export function routeCalls(target: () => Host) {
       expect((await call(nameOf(rule), caller)).status, nameOf(rule)).to.equal(status);
   }
 
-  return { call, expectRefused, close: () => agents.forEach((agent) => agent.destroy()) };
+  return {
+    call,
+    expectRefused,
+    close: () => [userAgent, ...agents.values()].forEach((agent) => agent.destroy()),
+  };
 }

@@ -21,8 +21,9 @@ function mountedIn({ stack }: Router, prefix = ''): string[] {
       );
     }
     if (!('stack' in handle)) return [];
-    const matcher = layer as unknown as { match(path: string): boolean; path: string };
-    return mountedIn(handle as Router, ROUTES.some(({ path }) => matcher.match(path)) ? matcher.path : '/?');
+    const matcher = layer as unknown as { match(path: string): false | { path: string } };
+    const found = ROUTES.map(({ path }) => matcher.match(path)).find((match) => match !== false);
+    return mountedIn(handle as Router, found?.path ?? '/undeclared');
   });
 }
 
@@ -40,7 +41,9 @@ describe('the route policy of a node made by node init', function () {
     gate = await hosts.init('gate', 'gateway,index,bridge,pod-host');
     await must('cluster', 'found', gate.folder, '--name', 'france', '--key', hosts.key('operator'));
     // The node runs in this process, so that the test can see its routes.
-    running = new NodeHost(gate.folder, pino({ enabled: false }), (error) => expect.fail(error.stack));
+    running = new NodeHost(gate.folder, pino({}, { write: () => undefined }), (error) =>
+      expect.fail(error.stack),
+    );
     await running.start();
     await gate.until(true);
     await eventually('opening an account', () => must('ledger', 'subscribe', user.id, ...asOperator()));
