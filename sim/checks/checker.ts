@@ -24,6 +24,7 @@ import { describeWait } from './waits.ts';
 import { askedIn, endedOf, missesOf, nameOf, percent, shareOk } from './service-levels.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
+import { suspendedIn } from './suspensions.ts';
 
 /**
  * The result of a run:
@@ -95,7 +96,7 @@ export class Checker implements Watcher {
   private readonly noteCounts = new Float64Array(kinds.NOTES.length);
 
   constructor(scenario: ResolvedScenario, isChecking = false) {
-    const suspended: readonly string[] = scenario.expectations.suspends ?? [];
+    const suspended = suspendedIn(scenario);
     const invariants = createInvariants(this.lineage, isChecking);
     if (scenario.calm !== undefined) invariants.push(new RestartConsistency(this.lineage));
     this.invariants = invariants.filter(({ name }) => !suspended.includes(name));

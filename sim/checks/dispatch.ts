@@ -5,6 +5,7 @@ import type { Invariant, Subject, Watches } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { suspendedIn } from './suspensions.ts';
 
 /** The list of all invariants, with null in place of those that are disabled for this run. */
 export type ActiveInvariants = readonly (Invariant | null)[];
@@ -16,7 +17,7 @@ export function selectInvariants(
   isChecking: boolean,
 ): ActiveInvariants {
   const { nodes, pods, agents, models, publishers, clusters, assemblies } = scenario;
-  const suspended: readonly string[] = scenario.expectations.suspends ?? [];
+  const suspended = suspendedIn(scenario);
   const has: Record<Subject, boolean> = {
     pods: pods !== undefined || nodes.some(({ podStorage }) => podStorage !== null),
     agents: agents !== undefined,

@@ -125,6 +125,7 @@ import { LedgerAntiEntropyCheck } from './economy/ledger/anti-entropy.ts';
 import { KeyRevocationCheck } from './requests/key-revocation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
+import { DemotionCheck } from './trust/demotions.ts';
 
 /** Every invariant, in the order in which they run. To add an invariant, add its class to this list. */
 const CLASSES = [
@@ -135,6 +136,7 @@ const CLASSES = [
   RejectionCodesCheck,
   RequestedTrustCheck,
   RequiredTrustCheck,
+  DemotionCheck,
   LevelEvidenceCheck,
   LevelAssignmentCheck,
   PromptResidencyCheck,

@@ -13,6 +13,7 @@ import type { ResolvedOrder } from '../scenario/orders/resolved-orders.ts';
 import { KeyOwners } from './key-owners.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
+import { demote } from './demotion.ts';
 
 /** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
@@ -69,6 +70,9 @@ export class Orders implements Actor {
           operators.order(machine, SET, { wanted }, null);
         return;
       }
+      case 'demote':
+        for (const machine of this.among(order.nodes, cluster)) demote(world, machine, order.level);
+        return;
       case 'peer':
       case 'unpeer':
         this.updateBridges(order.between, cluster, world.nowUs === order.atUs + STALE_US);

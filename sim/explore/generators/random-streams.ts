@@ -35,6 +35,7 @@ export const STREAM_KEYS = {
   fullDiskOrders: 812,
   peeringChanges: 813,
   accomplices: 814,
+  demotions: 851,
   countings: 901,
   fullTellers: 902,
   moves: 903,

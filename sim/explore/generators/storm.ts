@@ -50,6 +50,7 @@ import { withVariant, type Variant } from './membership/variants.ts';
 import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
+import { drawDemotions } from './membership/demotions.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -234,6 +235,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...away.orders,
     ...(traded.orders ?? []),
     ...absence.orders,
+    ...drawDemotions(begun, swarmOf(begun), seed),
   ];
   const malice = withAccomplices(
     begun,

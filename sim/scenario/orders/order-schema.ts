@@ -4,7 +4,7 @@ import { priceField } from '../places/peering-schema.ts';
 import { nodesField, pairField, placesField } from '../places/place-fields.ts';
 import { parametersSchema } from '../parameters-schema.ts';
 import { policyFields } from '../pods/pods-schema.ts';
-import { modelName } from '../word-fields.ts';
+import { modelName, trustLevel } from '../word-fields.ts';
 
 const EXACT_PODS = "a pod, e.g. france/pod-3 or p3 for the scenario's third pod, or a list of pods";
 const podsField = (about: string) =>
@@ -26,6 +26,10 @@ const orderFields = {
   set: mapField('Overrides protocol parameters on the nodes.', {
     nodes: nodesField('The target nodes.'),
     parameters: parametersSchema,
+  }).optional(),
+  demote: mapField('An operator limits the trust level of the nodes, as `watershed trust` does.', {
+    nodes: nodesField('The target nodes.'),
+    to: trustLevel('The highest level that they may have. `verified` lifts the limit.'),
   }).optional(),
   peer: mapField('Creates a peering between two clusters, or replaces its terms.', {
     between: pairField('Two sides.'),

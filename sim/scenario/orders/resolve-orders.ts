@@ -14,6 +14,7 @@ import type { Model } from '../schema.ts';
 import type { Item, Items } from '../sections.ts';
 import type { SourcePath } from '../source.ts';
 import { formatDuration } from '../units.ts';
+import { trustOf } from '../places/resolve-nodes.ts';
 
 /** The nodes, models and pods that orders can refer to. */
 interface OrderContext extends ResolveContext {
@@ -111,6 +112,9 @@ const RESOLVE: Resolve = {
       nodes: resolveNodeWords(nodes, place.at('nodes'), stage),
       parameters: readParameters(parameters),
     },
+  ],
+  demote: ({ nodes, to }, place, stage) => [
+    { kind: 'demote', nodes: resolveNodeWords(nodes, place.at('nodes'), stage), level: trustOf(to) },
   ],
   peer: ({ between, exports, until = null, inFlight = null, price }, place, stage) => {
     const isOfBoth = exports === 'all' || Array.isArray(exports);

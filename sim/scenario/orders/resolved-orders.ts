@@ -13,6 +13,8 @@ export type ResolvedOrder =
       readonly nodes: readonly string[];
       readonly parameters: Partial<Parameters>;
     } & Timed)
+  /** An operator limits these nodes to a trust level. The highest level lifts the limit. */
+  | ({ readonly kind: 'demote'; readonly nodes: readonly string[]; readonly level: number } & Timed)
   | ({ readonly kind: 'peer' } & PeeringTerms & Timed)
   /** The first cluster withdraws from the peering. */
   | ({ readonly kind: 'unpeer'; readonly between: readonly [string, string] } & Timed)

@@ -7,6 +7,7 @@ import { keyOfParameter } from '../parameters-schema.ts';
 import { writeExports, writePrice } from '../places/write-peerings.ts';
 import { writeNodes, writeWords } from '../places/write-places.ts';
 import { writeDuration, writeShare } from '../write-quantities.ts';
+import { TRUST_LEVELS } from '../word-fields.ts';
 
 /** Converts orders and protocol parameters back to scenario syntax. This is the inverse of `resolve-orders.ts`. */
 
@@ -42,6 +43,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
     nodes: writeNodes(nodes, told),
     parameters: writeParameters(parameters),
   }),
+  demote: ({ nodes, level }, told) => ({ nodes: writeNodes(nodes, told), to: TRUST_LEVELS[level - 1] }),
   peer: ({ between, exports, untilUs, maxInFlight, price }) => ({
     between: [...between],
     exports: writeExports(between, exports),

@@ -128,6 +128,7 @@ function drawNewEconomies(clusters: readonly ResolvedCluster[], draw: Dice): Mon
       tariffNoticeUs: billingMonthUs,
       arrearsNoticeUs: draw(60) * SECOND_US,
       strangerRequests: draw(50),
+      strangerStoragePpm: [2_000, 100_000, 1_000_000][draw(2)],
       lifelineRequests: 0,
     },
   };
@@ -158,6 +159,7 @@ function drawChangedEconomies({ clusters, peerings, durationUs }: ResolvedScenar
       lifelineRequests: 0,
       arrearsNoticeUs: draw(30) * SECOND_US,
       strangerRequests: draw(30),
+      strangerStoragePpm: [2_000, 100_000, 1_000_000][draw(2)],
     },
   };
 }

@@ -269,6 +269,8 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   deletePods: onPods('deletePods', 2),
   // This order is only useful after a long absence, so long-absences.ts generates it.
   releasePods: () => null,
+  // demotions.ts generates this order.
+  demote: () => null,
   takeReceipts: onPods('takeReceipts', 5),
   stopAgents: inClusters('stopAgents', hasAgents),
   revokeAgents: inClusters('revokeAgents', hasAgents),

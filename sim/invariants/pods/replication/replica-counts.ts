@@ -157,5 +157,10 @@ export function mayFillUp({ scenario }: World, { spec }: Machine): boolean {
   let bytes = 0;
   for (const { cluster, people, each, sizeBytes } of scenario.pods ?? [])
     if (cluster === spec.cluster) bytes += people * each * sizeBytes;
-  return spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
+  // Where there is a tariff, owners without an account can use only a share of the space.
+  const isBilled = scenario.clusters.some(
+    ({ name, economy }) => name === spec.cluster && economy !== undefined,
+  );
+  const share = isBilled ? scenario.parameters.strangerStoragePpm / 1_000_000 : 1;
+  return share * spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
 }
