@@ -3,6 +3,9 @@ import { certificateOf } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
+import { attestationsInForce } from '../../core/trust/ruled-levels.ts';
+import { attestedLevelOf } from '../../core/trust/standing-log.ts';
+import { PEER } from '../../core/trust/attestation.ts';
 
 export const DAY_MS = 24 * 3_600_000;
 /** The log and `node status` warn about a document from half its lifetime, or else from this many days before it expires. */
@@ -31,7 +34,8 @@ export function expiriesOf({ genesis, certificate, attestations, peerings }: Sig
     if (untilMs > (latest.get(what)?.untilMs ?? 0)) latest.set(what, { what, untilMs, remedy, warnDays });
   };
   if (certificate !== null) add('the admission', certificate);
-  for (const attestation of attestations) add('the trust attestation', attestation);
+  for (const attestation of attestations)
+    add('the trust attestation', attestation, `${RENEW} or \`watershed trust renew\``);
   for (const { peering, revocation } of peerings) {
     const { left, right, untilWallUs } = peering;
     // A peering that ended long ago was meant to end.
@@ -43,7 +47,11 @@ export function expiriesOf({ genesis, certificate, attestations, peerings }: Sig
 }
 
 export function expiriesOfNode(node: Node): Expiry[] {
-  const { genesis, attestations, peerings } = node.config;
+  const { genesis, peerings } = node.config;
+  // Only the attestations that give the node its level matter, and a ruling may be one of them.
+  const inForce = attestationsInForce(node.config, node.self, node.config.attestations);
+  const { level } = attestedLevelOf(inForce, Date.now() * 1_000);
+  const attestations = inForce.filter((one) => one.level >= Math.max(level, PEER));
   return expiriesOf({ genesis, attestations, peerings, certificate: certificateOf(node) });
 }
 

@@ -1,8 +1,10 @@
-/** Logs changes of a node's readiness, and warns daily about documents that expire soon. */
+/** Logs changes of a node's readiness and trust level, and warns daily about documents that expire soon. */
 import type { Logger } from 'pino';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeReach, readinessOf } from '../node/readiness.ts';
 import { DAY_MS, daysLeft, expiriesOfNode, WARN_DAYS } from './expiry.ts';
+import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { isStarted } from '../../core/membership/members.ts';
 
 const CHECK_MS = 1_000;
 /** Every node is alone for a moment after it boots, which deserves no warning. */
@@ -15,6 +17,7 @@ export class HealthLog {
   private startedMs = 0;
   private warnedMs = -Infinity;
   private last = '';
+  private level: number | null = null;
 
   constructor(live: LiveNode, log: Logger) {
     this.live = live;
@@ -34,6 +37,7 @@ export class HealthLog {
   private check(): void {
     this.live.room.look();
     this.logReadiness();
+    this.logTrust();
     if (performance.now() - this.warnedMs < DAY_MS) return;
     this.warnedMs = performance.now();
     for (const expiry of expiriesOfNode(this.live.driver.node)) {
@@ -41,6 +45,17 @@ export class HealthLog {
       if (days >= 0 && days < (expiry.warnDays ?? WARN_DAYS))
         this.log.warn({ days }, `${expiry.what} expires in ${days} days; ${expiry.remedy}`);
     }
+  }
+
+  private logTrust(): void {
+    const { driver } = this.live;
+    if (!isStarted(driver.node)) return;
+    const [before, level] = [this.level, ownTrust(driver.node, driver.readClocks())];
+    this.level = level;
+    if (before === null || before === level) return;
+    const change = `the trust level changed from ${TRUST_LEVELS[before]} to ${TRUST_LEVELS[level]}`;
+    if (level > before) this.log.info(change);
+    else this.log.warn(`${change}; an operator can see why with \`watershed trust show\``);
   }
 
   private logReadiness(): void {

@@ -24,7 +24,7 @@ import { describeWait } from './waits.ts';
 import { askedIn, endedOf, missesOf, nameOf, percent, shareOk } from './service-levels.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
-import { suspendedIn } from './suspensions.ts';
+import { isSuspended } from './suspensions.ts';
 
 /**
  * The result of a run:
@@ -96,10 +96,9 @@ export class Checker implements Watcher {
   private readonly noteCounts = new Float64Array(kinds.NOTES.length);
 
   constructor(scenario: ResolvedScenario, isChecking = false) {
-    const suspended = suspendedIn(scenario);
     const invariants = createInvariants(this.lineage, isChecking);
     if (scenario.calm !== undefined) invariants.push(new RestartConsistency(this.lineage));
-    this.invariants = invariants.filter(({ name }) => !suspended.includes(name));
+    this.invariants = invariants.filter((one) => !isSuspended(scenario, one));
     this.calm = new RecoveryWatch(scenario);
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
     this.judges = selectInvariants(invariants, scenario, isChecking);

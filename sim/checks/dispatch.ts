@@ -5,7 +5,7 @@ import type { Invariant, Subject, Watches } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { suspendedIn } from './suspensions.ts';
+import { isSuspended } from './suspensions.ts';
 
 /** The list of all invariants, with null in place of those that are disabled for this run. */
 export type ActiveInvariants = readonly (Invariant | null)[];
@@ -17,7 +17,6 @@ export function selectInvariants(
   isChecking: boolean,
 ): ActiveInvariants {
   const { nodes, pods, agents, models, publishers, clusters, assemblies } = scenario;
-  const suspended = suspendedIn(scenario);
   const has: Record<Subject, boolean> = {
     pods: pods !== undefined || nodes.some(({ podStorage }) => podStorage !== null),
     agents: agents !== undefined,
@@ -27,7 +26,7 @@ export function selectInvariants(
   };
   return all.map((one) => {
     const isIdle = !isChecking && one.subject !== undefined && !has[one.subject];
-    return isIdle || suspended.includes(one.name) ? null : one;
+    return isIdle || isSuspended(scenario, one) ? null : one;
   });
 }
 

@@ -1,11 +1,14 @@
-import type { InvariantName } from '../invariants/all.ts';
+import type { Invariant } from '../invariants/invariant.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** The invariants that predict a node's behaviour from the trust level in the scenario, which a demotion changes. */
-const ASSUME_FIXED_TRUST: readonly InvariantName[] = [];
-
-/** Returns the names of the invariants that a run skips. */
-export function suspendedIn({ expectations, orders = [] }: ResolvedScenario): readonly string[] {
-  const { suspends = [] } = expectations;
-  return orders.some(({ kind }) => kind === 'demote') ? [...suspends, ...ASSUME_FIXED_TRUST] : suspends;
+/**
+ * Returns true if a run skips an invariant. A run with demotions checks only guarantees, because the internal checks
+ * predict each node's behaviour from the trust levels in the scenario.
+ */
+export function isSuspended(
+  { expectations, orders = [] }: ResolvedScenario,
+  { name, tier }: Invariant,
+): boolean {
+  if (expectations.suspends?.some((one) => one === name) === true) return true;
+  return tier === 'internal' && orders.some(({ kind }) => kind === 'demote');
 }

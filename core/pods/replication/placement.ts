@@ -6,10 +6,11 @@ import { membersOf, memberStateOf } from '../../membership/members.ts';
 import { ALIVE, LEFT } from '../../membership/member.ts';
 import type { Node } from '../node.ts';
 import { allowsStorage, isDurablePlace, type PlaceRule } from '../../schema/location-policy.ts';
-import { effectiveTrust, ownTrust } from '../../trust/attestation.ts';
+import { effectiveTrust, ownTrust, VERIFIED } from '../../trust/attestation.ts';
 import { mayDo } from '../../trust/permissions.ts';
 import { holdersRuleOf, type PeerHosts, type PodEntry, type PodHost } from '../state.ts';
 import { attestationsInForce } from '../../trust/ruled-levels.ts';
+import { isAttestor } from '../../trust/authority.ts';
 
 /** A pod host with the properties that placement depends on. */
 export interface Place {
@@ -119,11 +120,11 @@ export function eligiblePlaces(
 }
 
 /**
- * Returns the hosts that share a pod's usage limits (R6.2-4): its holders if every host were present. Absent and
- * departing hosts keep their shares, and unknown hosts are put in the first tier, so no share is assigned twice.
+ * Returns the hosts that share a pod's usage limits (R6.2-4): its holders if every host were present. Absent, departing
+ * and demoted hosts keep their shares, and unknown hosts are put in the first tier, so no share is assigned twice.
  */
 export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule: PlaceRule): Peer[] {
-  const heard = placesOf(node, pods.peerHosts, now);
+  const heard = placesOf(node, pods.peerHosts, now).map((place) => beforeDemotion(node, pods, now, place));
   const able = pods.circle.flatMap((peer) => {
     const place = heard.find((one) => one.peer === peer);
     if (place === undefined) return [{ peer, tier: 0 }];
@@ -186,4 +187,12 @@ export function receiptHoldersFor(node: Node, pods: PodHost, entry: PodEntry, no
     ({ peer }) => peer !== node.self && isAlive(node, peer) && isPresent(node, peerHosts, now, peer),
   );
   return next === undefined ? others : [...others, next];
+}
+
+/** Returns a host with the level that it would have without its ceiling. */
+function beforeDemotion({ config, self }: Node, { peerHosts }: PodHost, now: Now, place: Place): Place {
+  if (config.ruled?.has(place.peer) !== true) return place;
+  const attestations = place.peer === self ? config.attestations : peerHosts.get(place.peer)!.attestations;
+  const counted = attestations.filter(({ issuer }) => isAttestor(config, issuer));
+  return { ...place, level: Math.max(place.level, effectiveTrust(now, { claimedTrust: VERIFIED }, counted)) };
 }

@@ -8,7 +8,7 @@ const VERIFIED = 4;
 
 /**
  * In an eighth of the seeds, demotes up to three nodes and restores them later. It is rare because such a run skips the
- * invariants that assume fixed trust levels.
+ * internal checks.
  */
 export function drawDemotions(
   { nodes, swarm }: ResolvedScenario,

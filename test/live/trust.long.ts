@@ -1,0 +1,136 @@
+/** The trust commands against the node processes of `watershed live`. */
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { LEAVE, REFUSED } from '../../core/schema/kinds.ts';
+import { openIdentity, readIdentity } from '../../live/base/identity.ts';
+import { Caller } from '../../live/client/caller.ts';
+import { startFederation, type Federation } from '../../live/pilot/federation.ts';
+import { ask, askUntil, makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
+import { runLine } from './terminal.ts';
+import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
+
+const MODEL = 'watershed/hashed-ngrams-v1';
+const PERSONAL = { model: MODEL, text: 'my diagnosis', minTrust: 'community', regions: ['eu'] };
+
+describe('trust in a live cluster', function () {
+  this.timeout(120_000);
+  const pilot = pilotOf([
+    pilotNode('france/door', 'eu/fr', ['gateway']),
+    pilotNode('france/index', 'eu/fr', ['index']),
+    { ...pilotNode('france/gpu', 'eu/fr', ['compute'], [MODEL]), attestedTrust: 1 },
+  ]);
+  const scenario = {
+    ...pilot,
+    parameters: { ...pilot.parameters, risePeerUs: 1_000_000 },
+    clusters: pilot.clusters.map((one) => ({ ...one, operators: { count: 3, threshold: 2 } })),
+  };
+  let folder: string;
+  let federation: Federation;
+
+  before(async () => {
+    folder = makeFolder();
+    federation = await startFederation(scenario, { folder });
+  });
+  after(async () => {
+    await federation?.stop();
+    removeFolder(folder);
+  });
+
+  async function type(line: string, code = 0): Promise<string> {
+    const ran = await runLine(line.startsWith('trust vouch') ? line : `${line} --dir ~`, folder);
+    expect(ran.code, ran.said).to.equal(code);
+    return ran.said;
+  }
+
+  async function expectLevel(level: string): Promise<void> {
+    let nodes: { name: string; level: string }[] = [];
+    const isReached = await until(async () => {
+      ({ nodes } = JSON.parse(await type('trust show --json --key 2')));
+      return nodes.find(({ name }) => name === 'france/gpu')?.level === level;
+    }, 30_000);
+    expect(isReached, JSON.stringify(nodes)).to.equal(true);
+  }
+
+  async function expectAnswer(code: string | undefined): Promise<void> {
+    const { body } = await askUntil(
+      federation.nodes[0]!.url,
+      PERSONAL,
+      (reply) => reply.body['code'] === code,
+      30_000,
+    );
+    expect(body['code'], JSON.stringify(body)).to.equal(code);
+  }
+
+  let height = 0;
+  async function decide(title: string, changes: string): Promise<string> {
+    const said = await type(`propose ${title} ${changes} --key 2 --track emergency`);
+    for (const key of [2, 3]) await type(`vote ${title} yes --key ${key}`);
+    height++;
+    const isDecided = async () => (await runLine(`decisions ${height} --dir ~`, folder)).code === 0;
+    expect(await until(isDecided, 40_000)).to.equal(true);
+    return said;
+  }
+
+  it("vouches for a node by order of the voucher's owner, and withdraws the vouch", async () => {
+    const [door, , gpu] = federation.nodes;
+    await expectLevel('experimental');
+    expect(await type(`trust vouch ${gpu!.folder} door`, 1)).to.contain('this one is experimental');
+    expect(await type(`trust vouch ${door!.folder} gpus`, 1)).to.contain('unknown node gpus');
+    await type(`trust vouch ${door!.folder} gpu`);
+    await expectLevel('peer');
+    expect(await type('trust show')).to.contain('france/gpu: vouched for by france/door');
+    await type(`trust vouch ${door!.folder} gpu --withdraw`);
+    await expectLevel('experimental');
+  });
+
+  it('promotes a node and revokes it, and the revocation survives a restart', async () => {
+    await expectAnswer('TRUST_TOO_LOW');
+    expect(await type('trust attest gpu --level community')).to.contain('In force on 3 of 3 nodes');
+    await expectAnswer(undefined);
+    await type('trust revoke france/gpu --key 2');
+    await type('trust revoke index --key 2');
+    expect((await ask(federation.nodes[0]!.url, PERSONAL)).body['code']).to.equal('TRUST_TOO_LOW');
+    await federation.stop();
+    // This start signs new attestations for the index node, which must not undo its revocation.
+    federation = await startFederation(scenario, { folder });
+    await expectAnswer('TRUST_TOO_LOW');
+    expect(await type('trust show')).to.match(/france\/index +experimental/);
+  });
+
+  it('refuses a stranger until a decision names it as an attestor', async () => {
+    const { id } = openIdentity(join(folder, 'auditor'));
+    expect(await type('trust attest index --level peer --key ~/auditor', 1)).to.contain('nor an attestor');
+    await type('charter ~/charter');
+    for (const key of [1, 2, 3]) await type(`charter ~/charter --sign --key ${key}`);
+    await decide('Auditor', `--attestor ${id}=on --publisher ${id}=on`);
+    await type('trust attest index --level community --key ~/auditor');
+    expect(JSON.parse(await type('trust show --json')).publishers).to.include(id);
+  });
+
+  it('warns before the removal of an operator demotes a node, and restores its level afterwards', async () => {
+    await type('trust attest gpu --level community --key 1');
+    await type('trust revoke gpu --key 2');
+    await type('trust attest gpu --level community --key 1');
+    expect(await decide('Goodbye', '--remove 1')).to.contain('levels of france/gpu depend on a key');
+    await expectLevel('experimental');
+    await type('trust show --key 1', 1);
+    expect(await type('trust show --key 2')).to.contain('lost the level that operator 1 had attested');
+    await type('trust renew --from 1 --key 2');
+    await expectAnswer(undefined);
+  });
+
+  it('takes orders from operators in office only', async () => {
+    const { url } = federation.nodes[2]!;
+    const caller = await Caller.open(url, readIdentity(join(folder, 'operators/france/1')));
+    const reply = await caller.ask<{ code: number }>(LEAVE, {}, REFUSED).finally(() => caller.close());
+    expect(reply.code).to.equal(NOT_ADMITTED);
+    await expectAnswer(undefined);
+  });
+
+  it('runs no model without a vote once the cluster requires one', async () => {
+    expect(await decide('Votes', '--set modelApproval=1')).to.contain(`including ${MODEL}`);
+    await expectAnswer('NO_CAPABLE_NODE');
+    await decide('Ngrams', `--model-version ${MODEL}@local=on`);
+    await expectAnswer(undefined);
+  });
+});
