@@ -10,10 +10,12 @@ import { TRUST_TOO_LOW } from '../../../core/schema/outcomes.ts';
 import { ownTrust } from '../../../core/trust/attestation.ts';
 import { ceilingOf } from '../../../core/trust/ruled-levels.ts';
 import { law } from '../../laws/law.ts';
-import { holdersOf, podCluster, PodOwner, signPolicy } from '../../pods.ts';
+import { AT_HOME, holdersOf, podCluster, PodOwner, signPolicy } from '../../pods.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 import { vouchFor } from '../../vouches.ts';
 import { listedLevel, restart, send, signRuling, submit } from './attestors.ts';
+import { sharersOf } from '../../../core/pods/replication/placement.ts';
+import { compilePolicy } from '../../../core/schema/location-policy.ts';
 
 const FRANCE = FEDERATION.slice(0, 3).map((spec) => ({ ...spec, peered: [] }));
 const withChanges = (specs: readonly NodeSpec[], changes: Record<string, Partial<NodeSpec>>): NodeSpec[] =>
@@ -134,6 +136,17 @@ describe('rulings on trust levels', () => {
     );
     expect(send(rig, RULE, rig.peer('mallory'), 'front', { ruling: good })).to.match(/only its signer/);
     expect(rig.node('front').config.ruled).to.equal(undefined);
+  });
+
+  it("do not give a demoted host's share of a limited grant to another host", () => {
+    const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters: { podCopies: 2 } })).start();
+    const rule = compilePolicy('eu/fr', AT_HOME);
+    const sharersAt = (name: string) =>
+      sharersOf(rig.node(name), rig.node(name).pods!, rig.nowOf(rig.station(name)), 'ab', rule);
+    const before = sharersAt('host-1');
+    submit(rig, 'front', signRuling(rig, rig.stations.get(before[0])!.name, 1));
+    rig.advance(10 * SECOND_US);
+    for (const name of ['host-1', 'host-2', 'host-3']) expect(sharersAt(name)).to.deep.equal(before);
   });
 
   it('are acknowledged only once they are on disk', () => {
