@@ -8,6 +8,7 @@ import type { Settings } from './inference/cluster.ts';
 import { measureEmbeddings } from './inference/embeddings.ts';
 import { measureGeneration } from './inference/generation.ts';
 import { measureProxy } from './inference/proxy.ts';
+import { measureTls } from './inference/tls.ts';
 import type { Figures } from './main.ts';
 
 const OPTIONS = {
@@ -20,9 +21,14 @@ const OPTIONS = {
   peers: { type: 'string', default: fileURLToPath(new URL('../.cache/bench-peers', import.meta.url)) },
 } as const;
 
-const PARTS = { embeddings: measureEmbeddings, generation: measureGeneration, proxy: measureProxy };
+const PARTS = {
+  embeddings: measureEmbeddings,
+  generation: measureGeneration,
+  proxy: measureProxy,
+  tls: measureTls,
+};
 
-/** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy. */
+/** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy, and TLS with plain HTTP. */
 export async function measure(args: string[]): Promise<Figures> {
   const { values } = parseArgs({ args, options: OPTIONS });
   const all = Object.keys(PARTS) as (keyof typeof PARTS)[];

@@ -8,7 +8,7 @@ import type { ModelLocation } from '../../live/models/archive.ts';
 import { fetchHubModel } from '../../live/models/hub-model.ts';
 import { isHubSource } from '../../live/models/hub-settings.ts';
 import { openLocalModel } from '../../live/models/local-model.ts';
-import { startFederation, type FederationOptions } from '../../live/pilot/federation.ts';
+import { startFederation, type Federation, type FederationOptions } from '../../live/pilot/federation.ts';
 import { loadScenarioText } from '../../sim/explore/load.ts';
 import { Endpoint } from './endpoint.ts';
 
@@ -44,7 +44,7 @@ clusters:
 /** Starts the cluster, passes its OpenAI endpoint to `use`, and stops it again. */
 export async function withCluster<T>(
   options: Omit<FederationOptions, 'folder'>,
-  use: (endpoint: Endpoint) => Promise<T>,
+  use: (endpoint: Endpoint, federation: Federation, folder: string) => Promise<T>,
 ): Promise<T> {
   const scenario = loadScenarioText(
     SCENARIO,
@@ -58,7 +58,7 @@ export async function withCluster<T>(
       federation.nodes.map(({ pid }) => pid),
     );
     try {
-      return await use(endpoint);
+      return await use(endpoint, federation, folder);
     } finally {
       endpoint.close();
       await federation.stop();

@@ -1,6 +1,7 @@
 /** A client for an OpenAI-compatible API on this machine. It also measures the CPU time of the processes behind the API. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { Agent, request, type IncomingMessage } from 'node:http';
+import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cost } from './rounds.ts';
@@ -13,9 +14,12 @@ export class Endpoint {
   private readonly url: string;
   private readonly pids: readonly number[];
   private readonly headers: Record<string, string>;
-  private readonly agent = new Agent({ keepAlive: true, timeout: 2_000 });
+  private readonly agent: Agent;
 
-  constructor(url: string, pids: readonly number[], apiKey = 'unused') {
+  /** @param ca the server's certificate, for HTTPS */
+  constructor(url: string, pids: readonly number[], apiKey = 'unused', ca?: string) {
+    const options = { keepAlive: true, timeout: 2_000 };
+    this.agent = ca === undefined ? new Agent(options) : new TlsAgent({ ...options, ca });
     this.url = url;
     this.headers = { 'content-type': 'application/json', authorization: `Bearer ${apiKey}` };
     this.pids = pids;
@@ -25,7 +29,7 @@ export class Endpoint {
   async post(path: string, body: object): Promise<string> {
     const options = { method: 'POST', agent: this.agent, headers: this.headers };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(this.url + path, options, resolve)
+      (this.agent instanceof TlsAgent ? tlsRequest : request)(this.url + path, options, resolve)
         .on('error', reject)
         .end(JSON.stringify(body));
     });

@@ -14,6 +14,7 @@ import type { Identity, LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { CallFailed } from './caller.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
+import { resolveUrl } from './members.ts';
 
 const WAIT_MS = 5_000;
 
@@ -71,10 +72,13 @@ export interface LedgerReport extends BillingInfo {
   readonly silent: readonly string[];
 }
 
-async function readOne(urls: readonly string[], identity: Identity): Promise<Record<string, unknown>> {
+async function readOne(
+  urls: readonly string[],
+  identity: Identity,
+): Promise<[Record<string, unknown>, url: string]> {
   const call = { method: 'GET', path: '/v1/ledger', patienceMs: WAIT_MS } as const;
-  const answer = await new GatewayCalls(identity, urls).ask(call);
-  return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
+  const { answer, url } = await new GatewayCalls(identity, urls).askAny(call);
+  return [fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer'), url];
 }
 
 /**
@@ -86,7 +90,7 @@ export async function readLedger(
   identity: Identity,
   ids: LiveIds,
 ): Promise<LedgerReport> {
-  const first = await readOne(urls, identity).catch((error: unknown) => {
+  const [first, firstUrl] = await readOne(urls, identity).catch((error: unknown) => {
     throw error instanceof GatewayRefused ? new CallFailed(error.message) : error;
   });
   const money = readBillingInfo(first, ids, 'answer');
@@ -97,13 +101,14 @@ export async function readLedger(
   if (!Array.isArray(first['documents']))
     return { ...told, records: null, documents: new Map(), bills: [], silent: [] };
   const others = (first['gateways'] as { name: string; url: string }[]).filter(
-    ({ name }) => name !== money.node,
+    ({ name, url }) => name !== money.node && url !== '',
   );
   const silent: string[] = [];
   const answers = await Promise.all(
     others.map(async (gateway) => {
       try {
-        return [await readOne([gateway.url], identity)];
+        const [answer] = await readOne([resolveUrl(firstUrl, gateway.url)], identity);
+        return [answer];
       } catch (error) {
         if (!(error instanceof GatewayRefused)) throw error;
         silent.push(gateway.name);

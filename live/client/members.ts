@@ -30,7 +30,8 @@ export async function listMembers(gateways: readonly string[], reader: Identity 
   throw last;
 }
 
-/** Resolves a member's URL as a gateway lists it. */
+/** Resolves a member's URL as the node at `gateway` lists it. That node may itself be behind a gateway. */
 export function resolveUrl(gateway: string, listed: string): string {
-  return listed === '' || listed.startsWith('/') ? gateway.replace(/\/+$/, '') + listed : listed;
+  if (listed === '') return gateway;
+  return listed.startsWith('/') ? gateway.replace(/\/v1\/members\/.*|\/+$/, '') + listed : listed;
 }

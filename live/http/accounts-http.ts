@@ -22,6 +22,7 @@ import { genesisHash } from '../../core/trust/genesis.ts';
 import { toJson } from '../base/json-shape.ts';
 import { readMonth } from '../base/months.ts';
 import { isSigned } from '../base/signed-request.ts';
+import { memberUrlOf } from './members-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Bookkeeper } from './bookkeeper.ts';
 import { nameOf, sendError } from './http-replies.ts';
@@ -98,7 +99,7 @@ class AccountAnswers {
     const peers = [...new Set([node.self, ...gatewaysOf({ node })])];
     return peers.map((peer) => ({
       name: nameOf(this.live, peer),
-      url: peer === node.self ? node.config.address : addressOf(node, peer),
+      url: memberUrlOf(live, peer),
     }));
   }
 

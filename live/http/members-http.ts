@@ -39,7 +39,7 @@ function listMembers(live: LiveNode): object[] {
   const { node } = live.driver;
   const describe = (peer: Peer, types: number, isAlive: boolean): object => ({
     id: live.ids.idOf(peer),
-    name: peer === node.self ? live.config.name : nameOf(live, peer),
+    name: nameOf(live, peer),
     types: NODE_TYPES.filter((type) => (types & bitOfType(type)) !== 0),
     url: memberUrlOf(live, peer),
     isAlive,

@@ -47,6 +47,8 @@ export interface LayoutOptions {
   readonly modelFiles?: Readonly<Record<string, string | ModelLocation>>;
   /** OpenAI-compatible servers that compute some models, as `readUpstreamsFile` returns them. */
   readonly upstreams?: readonly UpstreamEntry[];
+  /** Changes a node's configuration before it is written. The TLS benchmark uses it to switch TLS on. */
+  readonly adjust?: (config: LiveConfig, spec: ResolvedNode) => LiveConfig;
   /** Called with each problem that does not prevent the start. */
   readonly onWarning?: (problem: string) => void;
 }
@@ -123,8 +125,9 @@ export function layOut(
       node: writeNodeConfig({ ...configs[i]!, ...(routed.length > 0 && { upstreams: routed }) }, ids),
       journals: options.journals ?? JOURNAL_LIMITS,
     };
-    writeConfig(folders[i]!, config);
-    return { spec, folder: folders[i]!, config, id: keys[i]!.id };
+    const adjusted = options.adjust?.(config, spec) ?? config;
+    writeConfig(folders[i]!, adjusted);
+    return { spec, folder: folders[i]!, config: adjusted, id: keys[i]!.id };
   });
 }
 
