@@ -28,6 +28,8 @@ export const SECOND_US = 1_000_000;
 
 /** A node of a test; what is left out is the plainest thing that works. */
 export interface NodeSpec {
+  /** The default is the node's name. */
+  readonly address?: string;
   readonly name: string;
   readonly cluster: string;
   readonly region: string;
@@ -491,7 +493,7 @@ export function configOf(cast: Cast, specs: readonly NodeSpec[], spec: NodeSpec)
     auditors: [cast.peer('auditor')],
     genesis,
     certificate: spec.isAdmitted === false ? null : certifyFor(cast, genesis, self, termOf(spec)),
-    address: spec.name,
+    address: spec.address ?? spec.name,
     detector: spec.detector ?? 'swim',
     seeds: (
       spec.seeds ??

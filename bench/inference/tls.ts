@@ -55,7 +55,7 @@ async function withUserPort<T>(isTls: boolean, use: (endpoint: Endpoint) => Prom
     const ca = isTls ? readFileSync(join(gateway.folder, 'users-cert.pem'), 'utf8') : undefined;
     if (ca !== undefined) trustCertificates(ca, url);
     const keys = new ApiKeyClient(readIdentity(join(folder, 'operators', 'france', '1')), [url]);
-    const { token } = await keys.create({ ...KEY_LIMITS, quotaTokens: 0, requestsPerMinute: 999_999 });
+    const { token } = await keys.create({ ...KEY_LIMITS, quotaTokens: null, requestsPerMinute: 60_000 });
     const pids = nodes.map(({ pid }) => pid);
     const endpoint = new Endpoint(`${url}/openai/v1`, pids, token, ca);
     try {

@@ -17,7 +17,6 @@ import { findKeepers, accountStatusOf } from '../../core/economy/usage/account-s
 import { gatewaysOf, recordsOfSubscriber } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
-import { addressOf } from '../../core/membership/members.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { toJson } from '../base/json-shape.ts';
 import { readMonth } from '../base/months.ts';

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import type { Duplex } from 'node:stream';
 import { io, type Socket } from 'socket.io-client';
+import { MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import {
   bareFrame,
@@ -14,11 +15,13 @@ import {
   type OutgoingFrame,
 } from '../base/frames.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
+import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { PeerAgent, secured } from './peer-tls.ts';
 import type { Session, SessionOpening } from './session.ts';
 import { Tunnel } from './tunnel.ts';
 
+export const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
 /** Limits on the messages per peer that wait for a connection. The oldest are dropped first. */
 const MAX_QUEUED = 256;
 const MAX_QUEUED_MS = 5_000;
@@ -68,6 +71,8 @@ export interface LinkEvents {
 export class Link {
   /** The address of the current connection or attempt. */
   address = '';
+  /** The time of the last `send`. */
+  usedMs = performance.now();
   private readonly peer: string;
   private readonly ids: LiveIds;
   private readonly addresses: () => readonly string[];
@@ -106,6 +111,7 @@ export class Link {
   /** Returns null if the message was sent or queued, or else the reason. */
   send(parcel: OutgoingFrame): string | null {
     this.isAwaited = true;
+    this.usedMs = performance.now();
     if (this.speaker !== null) return this.emit(parcel, this.speaker) ? null : 'peer too slow';
     this.queue.push({ parcel, sinceMs: performance.now() });
     if (this.queue.length > MAX_QUEUED) {
@@ -379,5 +385,6 @@ function connect(address: string, agent: PeerAgent | null, nonce = ''): Socket {
     reconnection: false,
     forceNew: true,
     perMessageDeflate: false as never,
+    ...{ maxPayload: MAX_FRAME_BYTES },
   });
 }

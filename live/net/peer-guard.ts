@@ -83,6 +83,7 @@ export class PeerGuard {
   /** The TCP sockets of unfinished handshakes by remote endpoint, because a TLS socket does not expose its own. */
   private readonly pending = new Map<string, Socket>();
   private readonly open = new Set<TLSSocket>();
+  private readonly dialled = new Source();
   private readonly sources = new Map<string, Source>();
   /** The source from which each known node last connected. Handshakes from these are not rate-limited. */
   private readonly knownSources = new Map<string, string>();
@@ -95,9 +96,21 @@ export class PeerGuard {
     server.prependListener('secureConnection', (socket: TLSSocket) => this.onSecured(socket));
   }
 
-  /** Counts a message or request of an unknown key. Returns false if it exceeds the rate. */
-  admitsMessage(socket: Socket): boolean {
-    return this.allowancesOf(socket).messages.take();
+  /**
+   * Counts a message of an unknown key. Returns false if it exceeds the rate.
+   * @param socket null on a connection that this node has opened. All of those share one allowance.
+   */
+  admitsMessage(socket: Socket | null): boolean {
+    return (socket === null ? this.dialled : this.allowancesOf(socket)).messages.take();
+  }
+
+  /** Returns false if an HTTP request comes from an unknown key and exceeds the rate. */
+  admitsRequest(socket: Socket): boolean {
+    return (
+      !this.strangers.has(socket) ||
+      this.classify(socket as TLSSocket) !== 'stranger' ||
+      this.admitsMessage(socket)
+    );
   }
 
   /** Closes a WebSocket's connection if an unknown key sends too much, before a large frame is buffered. */

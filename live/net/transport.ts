@@ -14,7 +14,7 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { STORE, typeOfKind } from '../../core/schema/kinds.ts';
 import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
-import { MAX_POD_BYTES, type Contents } from '../devices/contents.ts';
+import type { Contents } from '../devices/contents.ts';
 import {
   bareFrame,
   FrameReceiver,
@@ -28,7 +28,7 @@ import {
 } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../base/host-check.ts';
 import { PeerTableFull, signFrame, signHello, type Identity, type LiveIds } from '../base/identity.ts';
-import { hrefOf, isStalled, Link, urlOf } from './link.ts';
+import { hrefOf, isStalled, Link, MAX_FRAME_BYTES, urlOf } from './link.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
@@ -37,7 +37,6 @@ import { isWelcome, maySend, type KnownPeers, type Standing } from './standing.t
 import { createExchange, Session } from './session.ts';
 import { Tunnel } from './tunnel.ts';
 
-const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
 /** Number of inbound connections remembered for replying to peers without an address. The oldest are evicted. */
 const MAX_INBOUND = 1_024;
 /** Maximum known addresses per peer. */
@@ -134,7 +133,11 @@ export class Transport {
     );
     this.server.use((socket, next) => next(this.checkGreeting(socket)));
     this.server.on('connection', (socket) => this.accept(socket));
-    if (address === NO_ADDRESS) this.linkTimer = setInterval(() => this.linkToMembers(), LINK_MS).unref();
+    if (tls !== undefined)
+      this.linkTimer = setInterval(
+        () => this.tendLinks(),
+        address === NO_ADDRESS ? LINK_MS : WELCOME_MS,
+      ).unref();
   }
 
   /** Without TLS, no connection proves a key, so every id is a stranger's. */
@@ -226,8 +229,14 @@ export class Transport {
     socket.on('envelope', (...frame: unknown[]) => this.receive(readSignedFrame(frame, ids, hearer), back));
   }
 
-  /** Keeps a connection to every member that has an address, because no member can connect to this node. */
-  private linkToMembers(): void {
+  /** Closes unused links to applicants and former members. An outbound-only node keeps a link to every member with an address. */
+  private tendLinks(): void {
+    for (const [id, link] of this.links) {
+      if (performance.now() < link.usedMs + WELCOME_MS || this.standingOf(id) !== 'stranger') continue;
+      link.close();
+      this.links.delete(id);
+    }
+    if (this.options.address !== NO_ADDRESS) return;
     for (const id of this.options.tls?.members() ?? []) {
       const address = this.announcedBy(id);
       if (address !== null) this.linkTo(id, [address]);
@@ -323,8 +332,10 @@ export class Transport {
   }
 
   private receiveBare(from: string, frame: unknown[], back: InboundConnection | null): void {
-    const isLimited = back !== null && this.standingOf(from) === 'stranger';
-    if (isLimited && !this.guard!.admitsMessage(back.socket.request.socket))
+    if (
+      this.standingOf(from) === 'stranger' &&
+      !this.guard!.admitsMessage(back?.socket.request.socket ?? null)
+    )
       return this.count('stranger too fast');
     const read = readBareFrame(frame);
     this.receive(read === null ? 'malformed frame' : { from, ...read }, back);

@@ -1,6 +1,11 @@
 /** One live node: it connects the core to its driver (driver.ts), its devices (../devices) and the transport (../net). */
 import { randomBytes } from 'node:crypto';
-import { createServer, type RequestListener, type Server as HttpServer } from 'node:http';
+import {
+  createServer,
+  type RequestListener,
+  type Server as HttpServer,
+  type ServerResponse,
+} from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -135,7 +140,10 @@ export class LiveNode {
     events: LiveNodeEvents,
   ) {
     this.folder = folder;
-    this.http = http.on('request', (request, response) => this.handler(request, response));
+    this.http = http.on('request', (request, response) => {
+      if (this.transport.guard?.admitsRequest(request.socket) ?? true) this.handler(request, response);
+      else sendTooMany(response);
+    });
     this.config = config;
     this.events = events;
     this.accelerator = accelerator;
@@ -305,6 +313,12 @@ export class LiveNode {
     this.journal.leave();
     this.events.onFailed(error);
   }
+}
+
+function sendTooMany(response: ServerResponse): void {
+  const detail = 'too many requests from unknown keys at your address; retry in a second';
+  response.writeHead(429, { 'Content-Type': 'application/json', 'Retry-After': '1', Connection: 'close' });
+  response.end(JSON.stringify({ code: 'OVERLOADED', definite: true, retryable: true, detail }));
 }
 
 /** The subfolder for the files of loaded published models. */

@@ -1,10 +1,13 @@
 import { expect } from 'chai';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { VERSION } from '../../core/node/version.ts';
+import { eventually, Hosts, must } from '../live/hosts.ts';
+import { writeModel } from '../live/model-town.ts';
 
 const HOME = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -63,6 +66,74 @@ describe('the package', function () {
     expect(said).to.match(
       /^pilot-three-clusters fails under seed \d+: the property is false\nsmallest storm/,
     );
+  });
+
+  it('exports watershed/live, which works against a TLS cluster', async () => {
+    const hosts = new Hosts();
+    try {
+      const front = await hosts.init('front', 'gateway,index,bridge');
+      const worker = await hosts.init('worker', 'compute', '--address', 'none');
+      const [key] = (await hosts.form('france', [front, worker])).keys;
+      const model = join(project, 'model.onnx');
+      writeModel(model, 2e6);
+      await eventually('publishing', () =>
+        must('model', 'publish', model, '--name', 'my/model', '--key', key, ...front.gateway),
+      );
+      const program = `
+        import { readFileSync } from 'node:fs';
+        import { connect, connectNode, DiscoveryRefused, NodeNotRunning } from 'watershed/live';
+        import type { ClusterDiscovery, ModelSync, NodeManifest } from 'watershed/live';
+        const [gateway, ca, key, folder] = process.argv.slice(2);
+        const client = await connect({ gateway, key, ca: readFileSync(ca) });
+        const node = await connectNode(folder);
+        const [discovery, sync, manifest]: [ClusterDiscovery, ModelSync, NodeManifest] = [node, node, node.manifest];
+        const question = { model: 'my/model', text: 'Where is the river?', minTrust: 'verified' } as const;
+        await sync.pullModel('my/model');
+        let reply = null;
+        for (let tries = 0; reply === null; tries++) {
+          await new Promise((resolve) => setTimeout(resolve, 300));
+          reply = await client.ask(question).catch((error) => (tries < 100 ? null : Promise.reject(error)));
+        }
+        const seen = {
+          servedBy: reply.servedBy,
+          isEmbedding: 'embedding' in reply.answer,
+          members: (await client.members()).map(({ id }) => id),
+          clusters: (await client.discoverClusters()).map(({ name }) => name),
+          manifest: [manifest.type, manifest.trustLevel, manifest.capabilities.compute.gpuMemory],
+          version: (await sync.checkVersion('my/model')).installedVersion,
+          isRefused: await discovery.announceCapabilities(['bridge']).catch((error) => error instanceof DiscoveryRefused),
+          isAbsent: await connectNode('.').catch((error) => error instanceof NodeNotRunning),
+        };
+        await discovery.leaveCluster('france');
+        const whileOut = await discovery.announceCapabilities(['compute']).catch(({ code }) => code);
+        await discovery.joinCluster('france', manifest);
+        await discovery.announceCapabilities(['compute']);
+        console.log(JSON.stringify({ ...seen, whileOut }));
+      `;
+      writeFileSync(join(project, 'live.ts'), program);
+      const types = ['--typeRoots', join(HOME, 'node_modules/@types'), '--types', 'node', '--skipLibCheck'];
+      const tsc = [...types, '--strict', '--module', 'nodenext', '--target', 'es2023', 'live.ts'];
+      const compiled = spawnSync(join(HOME, 'node_modules/.bin/tsc'), tsc, {
+        cwd: project,
+        encoding: 'utf8',
+      });
+      expect(compiled.status, compiled.stdout).to.equal(0);
+      const words = ['live.js', front.url, front.ca, key, worker.folder];
+      const { stdout } = await promisify(execFile)(process.execPath, words, { cwd: project });
+      expect(JSON.parse(stdout)).to.deep.equal({
+        servedBy: 'france/worker',
+        isEmbedding: true,
+        members: [front.id, worker.id],
+        clusters: ['france'],
+        manifest: [['compute'], 'verified', 4],
+        version: 1,
+        isRefused: true,
+        isAbsent: true,
+        whileOut: 'NOT_ADMITTED',
+      });
+    } finally {
+      await hosts.close();
+    }
   });
 
   it('can be imported', () => {

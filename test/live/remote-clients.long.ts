@@ -1,12 +1,15 @@
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { AGENTS, LEAVE, LEFT } from '../../core/schema/kinds.ts';
 import { clientFetch } from '../../live/base/client-fetch.ts';
-import { readIdentity, type Identity } from '../../live/base/identity.ts';
+import { ephemeralIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { authorizeAt } from '../../live/base/signed-request.ts';
 import { Caller } from '../../live/client/caller.ts';
+import { PeerAgent } from '../../live/net/peer-tls.ts';
 import { readMetric } from './pilot.ts';
 import { cli, eventually, Hosts, must, type Host } from './hosts.ts';
 import { writeModel } from './model-town.ts';
@@ -159,6 +162,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
   });
 
   it('decides', async () => {
+    await asOperator('charter', path('charter.json'));
     await asOperator('charter', path('charter.json'), '--sign');
     await asOperator('propose', 'More retries', '--set', 'retries=5');
     await eventually('a vote', () => asOperator('vote', 'More retries', 'yes'));
@@ -189,6 +193,24 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
 
   it("has dialled only the gateway's user port", () =>
     expect([...dialled]).to.deep.equal([front.ports.users]));
+
+  it("limits an unknown key's requests on the peer port", async () => {
+    const agent = Object.assign(new PeerAgent(ephemeralIdentity(), store.id), {
+      keepAlive: true,
+      maxSockets: 1,
+    });
+    let [count, status] = [0, 0];
+    for (; status !== 429 && count < 5_000; count++) {
+      const [response] = await once(
+        get(`https://127.0.0.1:${store.ports.peers}/v1/decisions`, { agent }),
+        'response',
+      );
+      status = response.resume().statusCode;
+      expect(status).to.be.oneOf([401, 403, 429]);
+    }
+    agent.destroy();
+    expect(status).to.equal(429);
+  });
 
   it('reaches the outbound-only node again after the gateway restarts, and says when it is gone', async () => {
     await front.stop();

@@ -7,7 +7,7 @@ import { nameOfKind } from '../../core/node/protocol.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { CLUSTER_UNREACHABLE, ERROR_CODES, NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
-import type { Certificate } from '../../core/schema/admission-documents.ts';
+import { NO_ADDRESS, type Certificate } from '../../core/schema/admission-documents.ts';
 import { manifestFor, NodeDiscovery, type ClusterDiscovery } from '../../sim/conform/cluster-discovery.ts';
 import { consoleOf } from '../../sim/conform/node-console.ts';
 import { Simulation } from '../../sim/explore/simulate.ts';
@@ -177,6 +177,18 @@ describe('joining a cluster', () => {
     const rig = france();
     rig.unreachable.add('newcomer');
     expect(refusalIn(order(rig))).to.match(/NOT_ADMITTED: not reached at the address that it gives/);
+  });
+
+  it('R5.1-2: admits an outbound-only compute node without dialling it, and no other role', () => {
+    const rig = france({ address: NO_ADDRESS });
+    rig.unreachable.add('newcomer');
+    approve(rig, (order(rig)[0].body as Pending).ticket);
+    rig.advance(5 * SECOND_US);
+    expect(membersOf(rig, 'front')).to.deep.equal(ALL);
+    const gateway = france({ address: NO_ADDRESS, types: ['compute', 'gateway'] });
+    expect(refusalIn(order(gateway))).to.match(
+      /NOT_ADMITTED: only a compute node may join without an address/,
+    );
   });
 
   it('R5.1-2: somebody else’s address is found out, and a manifest that it did not sign', () => {
