@@ -98,7 +98,7 @@ class AccountAnswers {
     const peers = [...new Set([node.self, ...gatewaysOf({ node })])];
     return peers.map((peer) => ({
       name: nameOf(this.live, peer),
-      url: memberUrlOf(live, peer),
+      url: memberUrlOf(this.live, peer),
     }));
   }
 
