@@ -1,0 +1,117 @@
+import { once } from 'node:events';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { clientFetch } from '../../../live/base/client-fetch.ts';
+import { readIdentity } from '../../../live/base/identity.ts';
+import type { NodeStatus } from '../../../live/host/status.ts';
+import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
+import { answer, ScriptedServer } from '../upstream/scripted-server.ts';
+
+describe('nodes that run from their own folders', function () {
+  this.timeout(180_000);
+  const hosts = new Hosts();
+  const user = hosts.key('user');
+  let paris: Host, lyon: Host, upstream: ScriptedServer;
+
+  before(async () => {
+    upstream = await ScriptedServer.start();
+    paris = await hosts.init('paris', 'gateway,index', '--model', 'acme/chat=remote');
+    lyon = await hosts.init('lyon', 'compute');
+    appendFileSync(settingsOf(lyon), `upstreams:\n  - { model: acme/chat, url: "${upstream.url}" }\n`);
+  });
+  after(async () => {
+    await hosts.close();
+    await upstream.stop();
+  });
+
+  const settingsOf = ({ folder }: Host) => join(folder, 'node.yaml');
+  const ask = () => cli('ask', 'river', '--model', 'acme/chat', '--json', ...paris.gateway, '--owner', user);
+  const logs = (host: Host, text: string) =>
+    eventually(`the log says ${text}`, () => host.log.includes(text));
+  const health = () => clientFetch(`${paris.url}/v1/health`, {});
+  async function status({ folder }: Host): Promise<NodeStatus & { code: number; areas: string[] }> {
+    const { code, out } = await cli('node', 'status', folder, '--json');
+    const found = JSON.parse(out) as NodeStatus;
+    // The free space of the test machine is not under test.
+    const areas = found.problems.map(({ area }) => area).filter((area) => area !== 'disk');
+    return { ...found, code, areas };
+  }
+
+  it('report an occupied port, and wait for a cluster', async () => {
+    const squatter = createServer().listen(paris.ports.peers, '127.0.0.1');
+    await once(squatter, 'listening');
+    expect(await status(paris)).to.deep.include({
+      code: 3,
+      state: 'down',
+      areas: ['process', 'membership', 'port'],
+    });
+    squatter.close();
+    await logs(paris.start(), 'belongs to no cluster yet');
+    expect(await status(paris)).to.deep.include({ code: 2, state: 'waiting', areas: ['membership'] });
+  });
+
+  it('list the members, their releases and the expiry dates', async () => {
+    const { keys } = await hosts.form('france', [paris, lyon]);
+    const found = await eventually('both are known by name', async () => {
+      const one = await status(paris);
+      expect(one.members[0]).to.include({ name: 'france/lyon', state: 'alive', release: one.release });
+      return one;
+    });
+    expect(found).to.deep.include({ state: 'ready', cluster: 'france', areas: [] });
+    expect(found.members[0]!.probe).to.deep.equal({ failure: null, clockOffsetMs: 0 });
+    expect(found.expiries.map(({ what }) => what)).to.include.members([
+      'the admission',
+      'the certificate of the user port',
+    ]);
+    await must('ledger', 'subscribe', readIdentity(user).id, ...paris.gateway, '--key', keys[0]!);
+    await eventually('an answer', async () => (await ask()).code === 0);
+  });
+
+  it('reload on SIGHUP, name what needs a restart, and survive an invalid file', async () => {
+    const text = readFileSync(settingsOf(lyon), 'utf8');
+    writeFileSync(settingsOf(lyon), `${text}drainTimeout: 60\n`);
+    lyon.process!.kill('SIGHUP');
+    await logs(lyon, 'node.yaml is invalid');
+    expect(await status(lyon)).to.deep.include({ code: 2, state: 'ready', areas: ['settings'] });
+    writeFileSync(settingsOf(lyon), `${text.replace('slots: 1', 'slots: 2')}drainTimeout: 60s\n`);
+    lyon.process!.kill('SIGHUP');
+    await logs(lyon, '"keys":["compute"]');
+  });
+
+  it('finish an open request after SIGTERM, fail their health check meanwhile, and exit with 0', async () => {
+    const finish = new Promise<() => void>((resolve) => {
+      upstream.script = (response, request) => resolve(() => answer('slow')(response, request));
+    });
+    const open = ask();
+    const release = await finish;
+    const exited = Promise.all([paris, lyon].map((host) => once(host.process!, 'exit')));
+    for (const host of [paris, lyon]) host.process!.kill('SIGTERM');
+    await logs(lyon, '"withinMs":60000');
+    await logs(paris, 'draining');
+    const draining = await health();
+    expect([draining.status, await draining.json()]).to.deep.equal([
+      503,
+      { name: 'paris', phase: 'draining' },
+    ]);
+    release();
+    expect(await open)
+      .to.include({ code: 0 })
+      .and.property('out')
+      .contains('slow');
+    expect((await exited).map(([code]) => code)).to.deep.equal([0, 0]);
+  });
+
+  it('are not ready while they reach no known member, and say where they tried', async () => {
+    const reason = `1 of 2 known members; not reached at https://127.0.0.1:${lyon.ports.peers}`;
+    expect((await status(paris)).members[0]!.probe).to.include({ failure: 'refused' });
+    await logs(paris.start(), reason);
+    expect((await health()).status).to.equal(503);
+    const found = await status(paris);
+    expect(found).to.deep.include({ code: 2, state: 'isolated', areas: ['membership', 'reachability'] });
+    expect(found.problems[0]!.message).to.contain(reason);
+    lyon.start();
+    await eventually('paris is ready', async () => (await health()).status === 200);
+  });
+});
