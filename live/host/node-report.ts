@@ -30,6 +30,8 @@ export interface MemberReport {
 }
 
 export interface NodeReport {
+  /** Null unless the core is running. */
+  readonly name: string | null;
   readonly release: string;
   /** Null while the node is down. */
   readonly pid: number | null;
@@ -50,7 +52,7 @@ export interface NodeReport {
 
 const NO_CLUSTER: NodeReport = {
   ...{ release: VERSION, pid: null, cluster: null, readiness: null, admittedMs: null, standing: null },
-  ...{ members: [], expiries: [], isDiskFull: false, staleSettings: [] },
+  ...{ name: null, members: [], expiries: [], isDiskFull: false, staleSettings: [] },
 };
 
 export function reportRunning(host: AdminHost): NodeReport {
@@ -80,6 +82,7 @@ export function reportRunning(host: AdminHost): NodeReport {
     add(table.peerAt(row), table.addressAt(row), MEMBER_STATES[table.stateAt(row)]!, table.typesAt(row));
   const hasLeft = (node.affiliation?.leaving ?? null) !== null;
   return {
+    name: live.config.name,
     release: VERSION,
     cluster: config.genesis.cluster,
     readiness: readinessOf(live),

@@ -89,7 +89,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     damagedLogs,
   };
   return {
-    name: settings?.name ?? null,
+    name: report?.name ?? settings?.name ?? null,
     id: identity.id,
     release: report?.release ?? null,
     cluster: report?.cluster ?? null,
