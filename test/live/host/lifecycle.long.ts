@@ -4,15 +4,14 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { clientFetch } from '../../../live/base/client-fetch.ts';
-import { readIdentity } from '../../../live/base/identity.ts';
 import type { NodeStatus } from '../../../live/host/status.ts';
-import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
+import { cli, eventually, Hosts, type Host } from '../hosts.ts';
 import { answer, ScriptedServer } from '../upstream/scripted-server.ts';
 
 describe('nodes that run from their own folders', function () {
   this.timeout(180_000);
   const hosts = new Hosts();
-  const user = hosts.key('user');
+  const operator = hosts.key('france-1');
   let paris: Host, lyon: Host, upstream: ScriptedServer;
 
   before(async () => {
@@ -27,7 +26,8 @@ describe('nodes that run from their own folders', function () {
   });
 
   const settingsOf = ({ folder }: Host) => join(folder, 'node.yaml');
-  const ask = () => cli('ask', 'river', '--model', 'acme/chat', '--json', ...paris.gateway, '--owner', user);
+  const ask = () =>
+    cli('ask', 'river', '--model', 'acme/chat', '--json', ...paris.gateway, '--owner', operator);
   const logs = (host: Host, text: string) =>
     eventually(`the log says ${text}`, () => host.log.includes(text));
   const health = () => clientFetch(`${paris.url}/v1/health`, {});
@@ -53,7 +53,7 @@ describe('nodes that run from their own folders', function () {
   });
 
   it('list the members, their releases and the expiry dates', async () => {
-    const { keys } = await hosts.form('france', [paris, lyon]);
+    await hosts.form('france', [paris, lyon]);
     const found = await eventually('both are known by name', async () => {
       const one = await status(paris);
       expect(one.members[0]).to.include({ name: 'france/lyon', state: 'alive', release: one.release });
@@ -65,8 +65,14 @@ describe('nodes that run from their own folders', function () {
       'the admission',
       'the certificate of the user port',
     ]);
-    await must('ledger', 'subscribe', readIdentity(user).id, ...paris.gateway, '--key', keys[0]!);
-    await eventually('an answer', async () => (await ask()).code === 0);
+    await eventually(
+      'an answer',
+      async () => {
+        const { code, said } = await ask();
+        expect(code, said).to.equal(0);
+      },
+      20_000,
+    );
   });
 
   it('reload on SIGHUP, name what needs a restart, and survive an invalid file', async () => {
@@ -85,7 +91,14 @@ describe('nodes that run from their own folders', function () {
       upstream.script = (response, request) => resolve(() => answer('slow')(response, request));
     });
     const open = ask();
-    const release = await finish;
+    const release = await Promise.race([
+      finish,
+      open.then(
+        ({ said }) =>
+          () =>
+            expect.fail(said),
+      ),
+    ]);
     const exited = Promise.all([paris, lyon].map((host) => once(host.process!, 'exit')));
     for (const host of [paris, lyon]) host.process!.kill('SIGTERM');
     await logs(lyon, '"withinMs":60000');
