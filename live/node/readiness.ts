@@ -47,7 +47,7 @@ export function describeReach({ members, unreached }: Pick<Readiness, 'members' 
 }
 
 /** Returns the addresses of dead members. A node that is alone also counts its seeds and the members of its last boot. */
-function findUnreached({ membership, config, known }: Node): Map<Peer, string> {
+function findUnreached({ membership, config, given, known }: Node): Map<Peer, string> {
   const unreached = new Map<Peer, string>();
   if (membership === null) return unreached;
   const { table } = membership;
@@ -56,7 +56,8 @@ function findUnreached({ membership, config, known }: Node): Map<Peer, string> {
     if (!isLiveState(state) && state !== LEFT) unreached.set(table.peerAt(row), table.addressAt(row));
   }
   if (table.liveCount > 1) return unreached;
-  for (const { peer, address } of [...known, ...config.seeds]) {
+  // A seed that was added since the boot may be a newly admitted node that has not started yet.
+  for (const { peer, address } of [...known, ...given.seeds]) {
     if (peer === null || table.find(peer) >= 0 || isRemoved(config.genesis, peer)) continue;
     if (!unreached.has(peer)) unreached.set(peer, address);
   }

@@ -119,6 +119,7 @@ describe('nodes that run from their own folders', function () {
   it('are not ready while they reach no known member, and say where they tried', async () => {
     const reason = `1 of 2 known members; not reached at https://127.0.0.1:${lyon.ports.peers}`;
     expect((await status(paris)).members[0]!.probe).to.include({ failure: 'refused' });
+    expect(paris.log, 'while it waited for the admitted node to start').not.to.contain(reason);
     await logs(paris.start(), reason);
     expect((await health()).status).to.equal(503);
     const found = await status(paris);
