@@ -1,7 +1,7 @@
 /** `watershed cluster dashboard` and `watershed cluster export`. */
 import { isLoopback } from '../../live/base/host-check.ts';
 import { KeyError, readIdentity, type Identity } from '../../live/base/identity.ts';
-import { CallFailed } from '../../live/client/caller.ts';
+import { CallFailed, readCard } from '../../live/client/caller.ts';
 import { urlOf } from '../../live/net/link.ts';
 import { createLogin, endLogins, fetchSurvey } from '../../live/ops/operator-calls.ts';
 import { exportScenario } from '../../live/ops/scenario-export.ts';
@@ -13,6 +13,7 @@ import { counted, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 export interface ObserveOptions extends ClusterOptions {
+  readonly gateway?: string;
   readonly logout?: boolean;
   readonly force?: boolean;
 }
@@ -60,9 +61,14 @@ async function asOperator(
   options: ClusterOptions,
   act: (url: string, operator: Identity) => Promise<void>,
 ): Promise<number> {
+  if (options.gateway !== undefined && options.node !== undefined)
+    throw new UsageError(
+      "--node cannot be combined with --gateway here; give that node's own user port with --gateway",
+    );
   try {
-    const { url, card } = await new ClusterClient(options).first();
-    await act(url, readIdentity(keyFolder(options, card.cluster)));
+    // Neither command goes through a gateway's relay: the node at the address does the work itself.
+    const url = urlOf(options.gateway ?? (await new ClusterClient(options).first()).url).origin;
+    await act(url, readIdentity(keyFolder(options, (await readCard(url)).cluster)));
     return 0;
   } catch (error) {
     if (error instanceof KeyError) throw new UsageError(error.message);

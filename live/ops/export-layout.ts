@@ -33,10 +33,10 @@ interface RoundTrip {
   readonly basis: 'measured' | 'estimated' | 'assumed';
 }
 
-/** Returns a scenario name. Names come from other nodes, so they may contain anything. */
+/** Returns a scenario name. Names come from other nodes, so they may contain anything, or be keywords. */
 export function toName(text: string): string {
   const name = text.toLowerCase().replace(/[^a-z0-9-]+/g, '-');
-  return /^[a-z]/.test(name) ? name : `n${name}`;
+  return /^(?!(true|false|null|all|others)$)[a-z]/.test(name) ? name : `n${name}`;
 }
 
 export class ExportLayout {
@@ -58,10 +58,9 @@ export class ExportLayout {
     for (const cluster of [survey.cluster, ...survey.partners.map((partner) => partner.cluster)]) {
       const regions = this.nodesOf(cluster).map(({ region }) => region);
       if (regions.length === 0) continue;
-      const name = unique(
-        toName(cluster),
-        [...this.clusters.values()].map((one) => one.name),
-      );
+      // A selector could not tell a cluster from a region of the same name.
+      const taken = ['world', ...this.nodes.map(({ region }) => region.split('/')[0]!)];
+      const name = unique(toName(cluster), [...taken, ...[...this.clusters.values()].map((one) => one.name)]);
       this.clusters.set(cluster, { name, region: commonRegion(regions) });
     }
     for (const node of this.nodes) this.place(node);
@@ -78,7 +77,7 @@ export class ExportLayout {
 
   /** Returns the scenario's path for a real region. */
   pathOf(region: string): string {
-    return [this.root, ...cleanRegion(region).split('/')].filter((step) => step !== '').join('/');
+    return [this.root, region === '' ? '' : cleanRegion(region)].filter((step) => step !== '').join('/');
   }
 
   nodesOf(cluster: string): PlacedNode[] {
@@ -211,7 +210,7 @@ function cleanRegion(region: string): string {
     .toLowerCase()
     .replace(/[^a-z0-9/-]+/g, '-')
     .split('/');
-  return steps.filter((step) => step !== '').join('/');
+  return steps.filter((step) => step !== '').join('/') || 'unknown';
 }
 
 function unique(name: string, taken: readonly string[]): string {

@@ -14,7 +14,7 @@ import { MIN_ANSWERS, type Server } from './traffic-log.ts';
 const MEDIAN_SHARE = 0.93;
 /** The run is long enough for about this many requests, within the two bounds. */
 const REQUESTS = 2_000;
-const [MIN_MINUTES, MAX_MINUTES] = [3, 60];
+const [MIN_MINUTES, MAX_MINUTES] = [3, 15];
 const ASSUMED_SLOTS = 4;
 const ASSUMED_MODEL_BYTES = 1e6;
 const ASSUMED_TIME: ServiceTime = { fixedUs: 0, contextTokenUs: 1_000, generatedTokenUs: 50_000 };
@@ -106,7 +106,7 @@ class ScenarioExport {
               'A peered cluster. It discloses only its bridges, its exports and the nodes that answered.',
             ),
           )),
-      `  region: ${this.layout.pathOf(region)}`,
+      `  region: ${quote(this.layout.pathOf(region))}`,
       ...indent(
         section(
           'nodes',
@@ -124,7 +124,7 @@ class ScenarioExport {
     const neededBytes = sumOf(node.models.map((model) => this.bytesOf(model) ?? ASSUMED_MODEL_BYTES));
     const lines = [
       `types: ${list(node.types)}${member === undefined && node.types.includes('index') ? ' # index is assumed' : ''}`,
-      `region: ${node.site}${member?.source === 'none' ? assumed : ''}`,
+      `region: ${quote(node.site)}${member?.source === 'none' ? assumed : ''}`,
       `trust: ${TRUST_LEVELS[member?.trust ?? 4]}${assumed}`,
     ];
     if (node.types.includes('compute')) {
@@ -201,7 +201,7 @@ class ScenarioExport {
       const perHour = clamp(3_600e6 / demand.meanGapUs, 1, 3_600 * 100_000);
       const streamedPpm = Math.round(100 * demand.streamedShare) * 10_000;
       const asks = demand.asks.map(({ minTrust, regions, count }) => {
-        const paths = list(regions.map((region) => this.layout.pathOf(region)));
+        const paths = list(regions.map((region) => quote(this.layout.pathOf(region))));
         return `- { model: ${writeModel(demand.model)}, weight: ${clamp(count, 1, 1e6)}, minTrust: ${TRUST_LEVELS[minTrust]}, regions: ${paths} }`;
       });
       return [

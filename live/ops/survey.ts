@@ -82,6 +82,11 @@ export async function surveyCluster(live: LiveNode, traffic: TrafficLog, grant: 
 function keepKnownRegions<T extends Demand>(demand: T, { members, partners }: Topology): T {
   const places = [...members, ...partners.flatMap(({ bridges }) => bridges), ...demand.servers];
   const isKnown = (selector: string): boolean => places.some(({ region }) => coversRegion(selector, region));
-  const asks = demand.asks.map((ask) => ({ ...ask, regions: ask.regions.filter(isKnown) }));
-  return { ...demand, asks: asks.filter(({ regions }) => regions.length > 0) };
+  const asks = new Map<string, Demand['asks'][number]>();
+  for (const { minTrust, regions: typed, count } of demand.asks) {
+    const regions = [...new Set(typed.filter(isKnown))].sort();
+    const key = JSON.stringify([minTrust, regions]);
+    if (regions.length > 0) asks.set(key, { minTrust, regions, count: count + (asks.get(key)?.count ?? 0) });
+  }
+  return { ...demand, asks: [...asks.values()] };
 }

@@ -1,0 +1,159 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { OK } from '../../../core/schema/outcomes.ts';
+import { exportScenario } from '../../../live/ops/scenario-export.ts';
+import { fitServiceTime, median, quantileTable, sumOf } from '../../../live/ops/statistics.ts';
+import type { Survey } from '../../../live/ops/survey.ts';
+import type { Member } from '../../../live/ops/topology.ts';
+import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+
+const flat = (value: number) => new Array<number>(21).fill(value);
+
+function member(id: string, types: Member['types'], models: string[] = []): Member {
+  const sizes = { memoryBytes: 4e9, podBytes: 0, slots: 2, queue: 16 };
+  return { id, name: `france/${id}`, region: 'eu/fr', types, trust: 4, models, source: 'self', ...sizes };
+}
+
+/** Requests take 20 ms in the model and 5 ms in the nodes, and there are 40 ms between any two nodes. */
+function demand(model: string, server: string, cluster: string, hops: number): Survey['demands'][number] {
+  const time = { fixedUs: 10_000, contextTokenUs: 0, generatedTokenUs: 1_000 };
+  const typical = { contextTokens: 50, generatedTokens: 10 };
+  const transitUs = hops * 40_000 + 5_000;
+  return {
+    ...{ gateway: 'paris', model, count: 100, answered: 100, people: 8, deadlineUs: 30e6, streamedShare: 0 },
+    ...{ meanGapUs: 1e6, gapsUs: flat(1e6), contextTokens: flat(50), generatedTokens: flat(10) },
+    ...{ medianUs: transitUs + 20_000, p95Us: transitUs + 25_000 },
+    asks: [{ minTrust: 1, regions: ['eu'], count: 100 }],
+    servers: [
+      { id: server, cluster, region: 'eu/fr', count: 100, time, typical, transitsUs: flat(transitUs) },
+    ],
+  };
+}
+
+const SURVEY: Survey = {
+  cluster: 'france',
+  region: 'eu/fr',
+  members: [
+    member('paris', ['gateway', 'bridge']),
+    member('lyon', ['gateway', 'index', 'compute'], ['a/near']),
+  ],
+  partners: [
+    {
+      ...{
+        cluster: 'germany',
+        region: 'eu/de',
+        imports: ['a/far', 'a/unused'],
+        exports: ['*'],
+        maxInFlight: 8,
+      },
+      bridges: [{ id: 'bonn', region: 'eu/de', address: '', isUp: true, rttUs: 0 }],
+    },
+  ],
+  names: { bonn: 'germany/bonn' },
+  roundTrips: [
+    ['paris', 'lyon', 40_000],
+    ['lyon', 'paris', 90_000],
+    ['paris', 'bonn', 40_000],
+  ],
+  demands: [demand('a/near', 'lyon', 'france', 2), demand('a/far', 'hidden', 'germany', 3)],
+  modelBytes: [['a/near', 1e9]],
+  parameters: { retries: 3 },
+};
+
+const write = (survey: Survey) => exportScenario(survey, 'pilot.yaml', new Date(0));
+const load = (text: string) => loadScenarioText(text, 'pilot.yaml');
+
+describe('an exported scenario', function () {
+  this.timeout(60_000);
+
+  it("reproduces each model's latency from round trips and service times", () => {
+    const scenario = load(write(SURVEY).replace(/duration: .*/, 'duration: 80s'));
+    const { requests } = simulate(scenario).world.users;
+    for (const { model, medianUs } of SURVEY.demands) {
+      const own = requests.filter(({ want, code }) => want.model === model && code === OK);
+      expect(own.length).to.be.above(25);
+      expect(median(own.map(({ askedUs, endedUs }) => endedUs - askedUs))).to.be.closeTo(
+        medianUs,
+        medianUs / 20,
+      );
+    }
+    expect(scenario.parameters.retries).to.equal(3);
+  });
+
+  it('marks what is not measured, and has a what-if that is valid once uncommented', () => {
+    const text = write(SURVEY);
+    expect(text).to.match(/a\/unused: # speed assumed/);
+    expect(text).to.match(/\/compute: \S+ # estimated/);
+    expect(text).to.match(/eu\/fr\/lyon: 43ms\n/);
+    const { faults } = load(text.replace(/^# (faults:\n)# /m, '$1'));
+    expect(faults).to.have.length(1);
+    expect(faults[0]).to.deep.include({ kind: 'crash', nodes: ['france/lyon-1'] });
+  });
+
+  it('is valid whatever other nodes call themselves, their regions and their models', () => {
+    const name = fc.oneof(
+      fc.string({ minLength: 1, unit: 'binary', maxLength: 8 }),
+      fc.constantFrom(
+        'france',
+        'null',
+        'true',
+        '1',
+        '1e3',
+        'others',
+        'all',
+        'eu',
+        'a: b\n# c',
+        'compute',
+        'x/y',
+      ),
+    );
+    const region = fc.constantFrom('eu', 'eu/fr', 'eu/fr/paris', 'americas/us-east', 'Mars Base', '7', '/');
+    fc.assert(
+      fc.property(name, name, name, region, region, (cluster, node, model, near, far) => {
+        fc.pre(cluster !== 'france');
+        const [partner] = SURVEY.partners;
+        const bridges = [{ ...partner!.bridges[0]!, region: far }];
+        const scenario = load(
+          write({
+            ...SURVEY,
+            members: [
+              ...SURVEY.members,
+              { ...member('third', ['compute'], [model]), name: node, region: near },
+            ],
+            partners: [{ ...partner!, cluster, region: far, imports: [model], bridges }],
+            names: { bonn: node },
+          }),
+        );
+        expect(scenario.nodes).to.have.length(5);
+      }),
+      { seed: 1, numRuns: 80 },
+    );
+  });
+
+  it('refuses a preferred gateway that is none', () => {
+    const text = write(SURVEY).replace('gateway: france/paris', 'gateway: germany/bonn');
+    expect(() => load(text)).to.throw(/not a gateway of france[^]*france\/paris-1/);
+  });
+});
+
+describe('the statistics of an export', () => {
+  it('fit token times in spite of a slow first request', () => {
+    const jobs = Array.from({ length: 60 }, (_, i) => {
+      const [contextTokens, generatedTokens] = [20 + ((i * 37) % 400), 5 + ((i * 11) % 90)];
+      const computedUs = 30_000 + 500 * contextTokens + 20_000 * generatedTokens + (i === 0 ? 9e6 : 0);
+      return { contextTokens, generatedTokens, computedUs };
+    });
+    const { fixedUs, contextTokenUs, generatedTokenUs } = fitServiceTime(jobs);
+    expect(fixedUs).to.be.closeTo(30_000, 1_500);
+    expect(contextTokenUs).to.be.closeTo(500, 25);
+    expect(generatedTokenUs).to.be.closeTo(20_000, 200);
+  });
+
+  it('keep the mean of gaps with one long pause', () => {
+    const gaps = [...new Array<number>(199).fill(1), 1_000];
+    const table = quantileTable(gaps, 20);
+    expect((sumOf(table) - (table[0]! + table[20]!) / 2) / 20).to.be.closeTo(sumOf(gaps) / 200, 1e-9);
+    expect(table[10]).to.equal(1);
+  });
+});

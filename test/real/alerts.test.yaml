@@ -1,0 +1,76 @@
+# Unit tests of deploy/alerts.yaml, for `promtool test rules`. Node `good` must never raise an alert.
+rule_files: [../../deploy/alerts.yaml]
+evaluation_interval: 1m
+
+tests:
+  - name: every alert fires for the node that has the problem
+    interval: 1m
+    input_series:
+      - { series: 'up{job="watershed",instance="bad"}', values: 0x400 }
+      - { series: 'up{job="watershed",instance="good"}', values: 1x398 0 1 }
+      - { series: 'up{job="other",instance="good"}', values: 0x400 }
+      - { series: 'watershed_ready{instance="bad"}', values: 0x400 }
+      - { series: 'watershed_ready{instance="good"}', values: 1x397 0 0 0 }
+      - { series: 'process_start_time_seconds{job="watershed",instance="bad"}', values: 1x390 2 3 4x7 }
+      - { series: 'process_start_time_seconds{job="watershed",instance="good"}', values: 1x390 2x9 }
+      - { series: 'watershed_members_known{instance="bad"}', values: 3x400 }
+      - { series: 'watershed_members_reachable{instance="bad"}', values: 2x400 }
+      - { series: 'watershed_members_known{instance="good"}', values: 3x400 }
+      - { series: 'watershed_members_reachable{instance="good"}', values: 3x400 }
+      - { series: 'watershed_peering_up{instance="bad",partner="brazil"}', values: 0x400 }
+      - { series: 'watershed_peering_up{instance="good",partner="brazil"}', values: 1x400 }
+      - { series: 'watershed_clock_offset_seconds{instance="bad"}', values: -12x400 }
+      - { series: 'watershed_clock_offset_seconds{instance="good"}', values: 0.5x400 }
+      # These dates are in 20 days, in the past, and in 100 days.
+      - {
+          series: 'watershed_expiry_timestamp_seconds{instance="bad",document="admission"}',
+          values: 1752000x400,
+        }
+      - {
+          series: 'watershed_expiry_timestamp_seconds{instance="bad",document="trust attestation"}',
+          values: 1x400,
+        }
+      - {
+          series: 'watershed_expiry_timestamp_seconds{instance="good",document="admission"}',
+          values: 8664000x400,
+        }
+      - { series: 'watershed_disk_free_bytes{instance="bad"}', values: 5x400 }
+      - { series: 'watershed_disk_size_bytes{instance="bad"}', values: 100x400 }
+      - { series: 'watershed_disk_free_bytes{instance="good"}', values: 20x400 }
+      - { series: 'watershed_disk_size_bytes{instance="good"}', values: 100x400 }
+      - { series: 'watershed_disk_full{instance="bad"}', values: 1x400 }
+      - { series: 'watershed_disk_full{instance="good"}', values: 0x400 }
+      - { series: 'watershed_questions_total{instance="bad",outcome="OK"}', values: 0+8x400 }
+      - { series: 'watershed_questions_total{instance="bad",outcome="OVERLOADED"}', values: 0+2x400 }
+      - { series: 'watershed_questions_total{instance="good",outcome="OK"}', values: 0+50x400 }
+      - { series: 'watershed_questions_total{instance="good",outcome="OVERLOADED"}', values: 0+1x400 }
+      - { series: 'watershed_questions_total{instance="good",outcome="CANCELLED"}', values: 0+50x400 }
+      - { series: 'watershed_pods_short{instance="bad"}', values: 2x400 }
+      - { series: 'watershed_pods_short{instance="good"}', values: 0x390 2x9 }
+      - { series: 'watershed_pods_missing{instance="bad",node="lyon"}', values: 1x400 }
+      - { series: 'watershed_pods_missing{instance="good",node="lyon"}', values: _x300 1x100 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 400m
+        exp_samples:
+          - { labels: '{alertname="WatershedNodeDown",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedNodeNotReady",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedNodeRestarting",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedMembersUnreachable",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedPeeringDown",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedClockWrong",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedExpiresSoon",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedExpiresThisWeek",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedDiskLow",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedDiskFull",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedRequestsFailing",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedPodsUnderReplicated",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedDeletionStuck",instance="bad"}', value: 1 }
+    alert_rule_test:
+      - alertname: WatershedExpiresSoon
+        eval_time: 400m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad, document: admission }
+            exp_annotations:
+              summary: On bad, the admission has 20 days left.
+              remedy: Operators renew documents with `watershed cluster sign`. The node's owner replaces a certificate.

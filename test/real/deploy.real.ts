@@ -1,0 +1,106 @@
+/** The files in deploy/, checked by the tools that read them and against a running node. No image is built. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { parse } from 'yaml';
+import { readSettings } from '../../live/host/settings.ts';
+import { eventually, Hosts, must } from '../live/hosts.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const read = (name: string) => readFileSync(join(ROOT, 'deploy', name), 'utf8');
+
+/** Runs a tool in the repository, expects success, and returns both streams. */
+function run([command, ...words]: string[], input = ''): string {
+  const { status, stdout, stderr } = spawnSync(command!, words, { cwd: ROOT, input, encoding: 'utf8' });
+  expect(status, stdout + stderr).to.equal(0);
+  return stdout + stderr;
+}
+
+const has = (command: string, ...words: string[]) => spawnSync(command, words).status === 0;
+
+describe('the deployment files', function () {
+  this.timeout(100_000);
+  let hosts: Hosts;
+  before(() => (hosts = new Hosts()));
+  after(() => hosts.close());
+
+  /** Runs the `node init` line of a file's opening comment in another folder, and returns the node's settings. */
+  async function initAsIn(name: string) {
+    const [, folder, options] = /^#.* node init (\S+) (.*)$/m.exec(read(name))!;
+    const own = join(hosts.root, `node-of-${name}`);
+    await must('node', 'init', own, ...options!.split(' '));
+    return { folder: folder!, ...readSettings(own) };
+  }
+
+  it('have alert rules that pass their unit tests in promtool', function () {
+    if (!has('promtool', '--version')) this.skip();
+    expect(run(['promtool', 'check', 'config', 'deploy/prometheus.yaml'])).to.match(/\d+ rules found/);
+    run(['promtool', 'check', 'rules', 'deploy/alerts.yaml']);
+    const files = ['test/real/alerts.test.yaml', 'test/real/slow-alerts.test.yaml'];
+    run(['promtool', 'test', 'rules', ...files]);
+    const tests = files.map((file) => readFileSync(join(ROOT, file), 'utf8')).join();
+    for (const [, alert] of read('alerts.yaml').matchAll(/alert: (\w+)/g))
+      expect(tests).to.contain(`"${alert}"`);
+  });
+
+  it('use only metrics that a node exports, in a format that promtool accepts', async function () {
+    if (!has('promtool', '--version')) this.skip();
+    const host = await hosts.init('all', 'gateway,index,bridge,compute,pod-host');
+    await hosts.form('france', [host]);
+    const text = await eventually('metrics', async () => {
+      const scraped = await (await fetch(`http://127.0.0.1:${host.ports.metrics}/metrics`)).text();
+      expect(scraped).to.contain('watershed_ready 1');
+      return scraped;
+    });
+    run(['promtool', 'check', 'metrics'], text);
+    const { groups } = parse(read('alerts.yaml')) as { groups: { rules: { expr: string }[] }[] };
+    const expressions = groups.flatMap(({ rules }) => rules.map(({ expr }) => expr.replace(/\{.*?\}/g, '')));
+    // Prometheus itself provides `up`. All other metric names, and no keywords, contain an underscore.
+    const used = new Set(expressions.join(' ').match(/\b[a-z]+_\w+\b(?!\()/g));
+    expect(used.size).to.be.above(10);
+    for (const name of used) expect(text).to.contain(`# TYPE ${name} `);
+  });
+
+  it('have a unit that systemd accepts and rates as hardened', async function () {
+    if (!has('systemd-analyze', '--version')) this.skip();
+    const { folder, drainTimeout } = await initAsIn('watershed.service');
+    const unit = read('watershed.service');
+    expect(unit).to.contain(`\nExecStart=watershed node start ${folder}\n`);
+    expect(Number(/TimeoutStopSec=(\d+)/.exec(unit)![1])).to.be.above(drainTimeout / 1e6 + 5);
+    // systemd checks that the program exists, and the package is not installed globally here.
+    const file = join(hosts.root, 'watershed.service');
+    writeFileSync(file, unit.replace('ExecStart=watershed', `ExecStart=${join(ROOT, 'cli/watershed.js')}`));
+    expect(run(['systemd-analyze', 'verify', file])).not.to.contain('watershed.service');
+    run(['systemd-analyze', 'security', '--offline=true', '--threshold=20', file]);
+  });
+
+  it('have a Compose file that publishes the ports on which the node listens', async function () {
+    const compose = [['docker', 'compose'], ['docker-compose']].find(([command, ...words]) =>
+      // Version 1 calls itself `docker-compose version`.
+      /^Docker Compose version/.test(
+        spawnSync(command!, [...words, 'version'], { encoding: 'utf8' }).stdout ?? '',
+      ),
+    );
+    if (compose === undefined) this.skip();
+    const { services } = parse(
+      run([...compose, '-f', 'deploy/compose.yaml', '--profile', 'monitoring', 'config']),
+    );
+    const { folder, address, users, metrics, drainTimeout } = await initAsIn('compose.yaml');
+    const { ports, build, stop_grace_period: grace } = services.watershed;
+    expect(ports.map(({ target }: { target: number }) => target)).to.deep.equal([
+      address!.port,
+      users!.port,
+      metrics!.port,
+    ]);
+    expect([ports[2].host_ip, metrics!.host]).to.deep.equal(['127.0.0.1', '0.0.0.0']);
+    expect(parseInt(grace)).to.be.above(drainTimeout / 1e6 + 5);
+    expect(readFileSync(join(build.context, build.dockerfile), 'utf8')).to.contain(
+      `CMD ["node", "start", "${folder}"]`,
+    );
+    expect(read('prometheus.yaml')).to.contain(`watershed:${metrics!.port}`);
+    for (const [, path] of read('Dockerfile').matchAll(/ \/opt\/watershed\/([\w/.]+)(?= )/g))
+      expect(existsSync(join(ROOT, path!)), path).to.equal(true);
+  });
+});
