@@ -18,8 +18,6 @@ import { findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
 import { hostOf } from './agent-state.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
 
-/** The checks that a host applies to a whole plan before it accepts an agent. */
-
 /** Returns the reason to reject an agent, or null. The whole plan is checked before any step runs (R4-6, R5.3-4). */
 export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
   const { manifest, parameters } = node.config;

@@ -61,7 +61,7 @@ import { findAdmissionFault, type PlanFault } from './agent-admission.ts';
 /** Retry delay after a step or a checkpoint write fails. */
 const RETRY_US = 1_000_000;
 
-/** Accepts or rejects a new agent. The host replies and starts the agent only after it is on disk. */
+/** Accepts or rejects a new agent. The host replies and starts the agent only once its checkpoint is on disk. */
 export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const plan = envelope.body as Plan;
   const { agents } = hostOf(node);
@@ -87,14 +87,13 @@ export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): 
   save(node, agent, now, out);
 }
 
-/** Handles an owner's request to stop an agent, list agents or fetch a step result. */
 export function onAgentQuery(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   if (envelope.kind === kinds.AGENT_STOP) onStop(node, now, out, envelope);
   else if (envelope.kind === kinds.AGENTS) onList(node, now, out, envelope);
   else onStep(node, now, out, envelope);
 }
 
-/** The owner stops an agent or withdraws the consent: no further step begins, and a running step is stopped. */
+/** Stops an agent or revokes its consent at the owner's request. A running step is aborted. */
 function onStop(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const agent = findAgent(node, envelope);
   if (agent === undefined) {
@@ -133,7 +132,7 @@ export function termsOfStep(node: Node, envelope: Envelope): StepTerms | null {
   const agent = isStep(node, envelope.from, envelope.attempt) ? findAgent(node, envelope) : undefined;
   if (agent === undefined) return null;
   const { budgetTokens, resultKey = null } = agent.plan.plan;
-  // An atomic job uses exactly the tokens that its plan names, so it needs no budget.
+  // An atomic job uses exactly the token count in the agent's plan, so it needs no budget.
   if (node.config.hasAtomicJobs === true && resultKey === null) return null;
   return { budgetTokens: Math.max(0, budgetTokens - agent.spentTokens), resultKey };
 }
@@ -239,7 +238,7 @@ function startNextStep(node: Node, agent: Agent, now: Now, out: Outbox): void {
     end(node, agent, now, out, AGENT_REVOKED, CONSENT_REQUIRED, shut);
     return;
   }
-  // The node may have been restarted with other upstream servers since it took the agent on.
+  // The node may have been restarted with different upstream servers since it accepted the agent.
   const upstream = findPlanUpstreamFault(node.config, plan);
   if (upstream !== null) {
     end(node, agent, now, out, AGENT_FAILED, NO_ELIGIBLE_NODE, upstream);
@@ -282,7 +281,7 @@ function end(
 ): void {
   // A queued step would otherwise still receive data that the agent may no longer read.
   if (agent.attempt !== 0) discardStep(node, agent, out);
-  // Compute the remaining time before changing the state, because `timeLeftOf` stops counting once an agent has ended.
+  // `timeLeftOf` stops counting once an agent has ended, so call it before changing the state.
   agent.leftUs = timeLeftOf(agent, now);
   agent.detail = detail;
   agent.state = state;
@@ -371,7 +370,7 @@ function replyWhenStored(node: Node, out: Outbox, agent: Agent, asker: Peer, att
   out.send(kinds.AGENT_STATE, node.self, asker, origin, originBoot, n, attempt, state);
 }
 
-/** Returns when to remove a finished agent: not while a retry of its request could start it again (R5.3-3). */
+/** Returns when to remove a finished agent. It is kept while a retried request could start it again (R5.3-3). */
 function forgetAtUs(node: Node, { plan }: Agent, now: Now): number {
   const mayBeAskedUs = plan.beginByWallUs + 2 * WALL_SKEW_BOUND_US - now.wallUs;
   return now.monoUs + Math.max(node.config.parameters.rememberUs, mayBeAskedUs);

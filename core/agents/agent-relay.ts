@@ -7,10 +7,7 @@ import { reply } from '../base/send.ts';
 import { NO_ELIGIBLE_NODE } from '../schema/outcomes.ts';
 import { MAX_ASKED } from '../schema/agent-plan.ts';
 
-/**
- * The gateway relays messages between owners and agent hosts (R4-6). It keeps no state about a running agent, so an
- * owner can switch gateways at any time.
- */
+/** Relays messages between owners and agent hosts (R4-6). The relay is stateless, so owners can switch gateways. */
 
 export function relayFromOwner(node: Node, out: Outbox, envelope: Envelope): void {
   if (envelope.kind === AGENTS) askAll(node, out, envelope);

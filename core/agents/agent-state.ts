@@ -59,7 +59,7 @@ const entryShape = record({
   released: integer,
   /** Callers that get the agent's state after the next checkpoint. */
   waiting: list(record({ asker: peer, attempt: integer }), 4),
-  /** As in the agent's record. The list is replaced, never changed. */
+  /** The prompt token count of each finished step. The list is immutable. */
   promptTokens: added(shared(list(integer, MAX_STEPS))),
 });
 export type Agent = Of<typeof entryShape>;
@@ -169,7 +169,7 @@ export function stateOf(node: Node, agent: Agent, now: Now | null): AgentState {
   return { ...told, steps: steps.length };
 }
 
-/** The state reported while a checkpoint is pending. Finished agents never change, so the agent was running. */
+/** The state reported while a checkpoint is pending. Only a running agent can have unsaved changes. */
 const RUNNING_STATE: Pick<Agent, 'state' | 'code' | 'detail'> = { state: AGENT_BEGUN, code: OK, detail: '' };
 
 export function resultOf(node: Node, { plan, results }: Agent, step: number): StepResult {

@@ -32,7 +32,7 @@ function recordDeviceCaller(node: Node, asker: DeviceCaller, n: number): number 
   return n;
 }
 
-/** Removes and returns the subsystem that awaits this device reply, or null if none from this boot does. */
+/** Removes and returns the subsystem that awaits this device reply. Null if the call is unknown or predates this boot. */
 export function takeDeviceCaller(node: Node, { n, originBoot }: Envelope): DeviceCaller | null {
   const asker = node.askers?.get(n);
   if (asker === undefined || originBoot !== node.bootCount) return null;

@@ -10,7 +10,7 @@ export const presenceShape = record({
   said: derived<Beat | null>(),
   /** A bit mask of the node's own attestations that are valid in its cluster. */
   valid: upTo(255),
-  /** The number of its vouches and audits that the node has reported. */
+  /** The number of its own vouches and audits that the node has reported to the index nodes. */
   vouched: integer,
   /** The trust level that an index node last reported for this node, and its expiry on the monotonic clock. */
   toldLevel: upTo(4),

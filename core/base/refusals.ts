@@ -4,7 +4,6 @@ import type { Node } from './node.ts';
 export const REFUSALS = [
   /** A non-member sent a message that only members may send. */
   'of no member',
-  /** The receiving node belongs to no cluster. */
   'this node is no member',
   /** The sender's admission is invalid, or the sender is not authorised to give this command. */
   'not admitted',

@@ -31,7 +31,7 @@ export function locksOf(pure: Pure, plan: ProposedPlan, owner: Peer) {
   };
 }
 
-/** Returns why an agent may not run, or null. It needs both of the owner's signatures, unexpired, on this plan. */
+/** Returns why an agent may not run, or null. The plan needs both of the owner's consent signatures, unexpired. */
 export function findPlanFault(pure: Pure, now: Now, asked: Plan, owner: Peer): string | null {
   const { plan, consent } = asked;
   const hash = proposalHash(pure, plan);
@@ -57,7 +57,6 @@ function permissionFor(
   return found?.permission ?? null;
 }
 
-/** Returns the pods that a step passes to its model, with their permissions. */
 export function podsOfStep(pure: Pure, asked: Plan, step: number): PodOfRequest[] {
   const hash = proposalHash(pure, asked.plan);
   return asked.plan.steps[step].pods.map(({ owner, number }) => {

@@ -36,13 +36,13 @@ export interface PodUse {
   readonly region: string;
 }
 
-/** The known number of uses under one counter key. */
+/** How many times an authorisation is known to have been used. */
 export interface UseCount {
   readonly under: string;
   readonly uses: number;
 }
 
-/** The maximum number of uses under one counter key. */
+/** The maximum number of times that an authorisation may be used. */
 export interface Limit {
   readonly under: string;
   readonly most: number;
@@ -62,7 +62,7 @@ interface DeniedUse {
   readonly reason: string;
 }
 
-/** The grounds for allowing a use, or the lock that denies it and the reason. */
+/** The grounds for allowing a use of a pod, or else the consent lock that denies the use and why. */
 export type UseVerdict = UseGrounds | DeniedUse;
 
 export interface ConsentClock {
@@ -80,9 +80,8 @@ function second(reason: string): UseVerdict {
 }
 
 /**
- * Decides whether someone other than the owner may use a pod's data (R6.2-4). Both locks must be open for exactly this
- * use at the current time. Late, duplicate or reordered documents never reopen a lock; only a later decision by the
- * owner does.
+ * Decides whether someone other than the owner may use a pod's data (R6.2-4). Both consent locks must be open now for
+ * exactly this use. Late, duplicate or reordered documents never reopen a lock; only the owner's later decision does.
  */
 export function decideUse(
   pure: Pure,
@@ -166,7 +165,7 @@ function findSupersession({ proposal }: Permission, { matters }: ConsentLog): st
   return last.proposal.signature === proposal.signature ? null : 'something else has been proposed since';
 }
 
-/** Returns the winning decision for each lock, merging the validly signed ones in the permission with the log. */
+/** Returns the winning decision for each consent lock, from the log and the permission's validly signed decisions. */
 function lockDecisionsOf(
   pure: Pure,
   { pod, owner }: PodUse,

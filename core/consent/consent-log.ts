@@ -31,7 +31,7 @@ export function isEmptyLog({ matters, patterns, withdrawals, all }: ConsentLog):
   return matters.length + patterns.length + withdrawals.length === 0 && all === null;
 }
 
-/** CRDT merge of two decisions on one lock. The owner beats a delegate, then the newer wins, then the stricter. */
+/** CRDT merge of two decisions on one lock. The owner's beats a delegate's; then the newer wins, then the stricter. */
 export function mergeLockDecisions(owner: Peer, left: Word | null, right: Word | null): Word | null {
   if (left === null || right === null) return left ?? right;
   const difference =
@@ -139,7 +139,7 @@ export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
   return isSame ? log : { ...log, matters, patterns, withdrawals };
 }
 
-/** Returns the sequence number (stored in `wallUs`) of the latest withdrawal of EVERYTHING, or 0. */
+/** Returns the sequence number (stored in `wallUs`) of the owner's latest withdrawal of all consent, or 0. */
 export function lastRevocation({ withdrawals }: Pick<ConsentLog, 'withdrawals'>): number {
   return withdrawals.find(({ target }) => target === EVERYTHING)?.wallUs ?? 0;
 }
@@ -230,7 +230,7 @@ export function visibleLog(pure: Pure, owner: Peer, log: ConsentLog, asker: Peer
   return { matters, patterns, withdrawals, all: log.all };
 }
 
-/** Returns the size limit that a merge would exceed, or null. Repeating a known entry is always accepted. */
+/** Returns the size limit that merging two logs would exceed, or null. Entries already in the log never exceed one. */
 export function findLogFault(log: ConsentLog, told: ConsentLog, joined: ConsentLog): string | null {
   const grew = (what: 'matters' | 'patterns' | 'withdrawals'): boolean =>
     joined[what].length > log[what].length;

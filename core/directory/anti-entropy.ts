@@ -128,7 +128,7 @@ function compareHeld(
 /** The versions are equal but the announcements differ, so each side needs the other's entry. */
 const DIFFERENT = 0.5;
 
-/** Returns a negative number if the remote entry is newer, a positive one if ours is, 0 if equal, or `DIFFERENT`. */
+/** Compares versions: negative if the remote entry is newer, positive if the local one is, else 0 or `DIFFERENT`. */
 function orderOf(directory: Directory, slot: number, theirs: Held): number {
   const order = compareVersions(directory.at(slot).version, theirs.version);
   if (order !== 0) return order;

@@ -9,7 +9,6 @@ import { loadShape, hasType, type Load, type Manifest, type ManifestVersion } fr
 import { PeerSlots } from './peer-slots.ts';
 import { grown, RankedSlots } from './ranked-slots.ts';
 
-/** Slot flags. */
 const QUARANTINED = 1;
 /** The load has changed since its hash in `loadWords` was computed. */
 const STALE = 2;
@@ -53,7 +52,7 @@ export class Directory implements Own {
   private firstFree = -1;
   private used = 0;
   private places = new PeerSlots();
-  /** Compute nodes by model: `offering` nodes have it installed, and `fitting` nodes only declare support for it. */
+  /** Compute nodes by model. `offering` nodes have the model installed; `fitting` nodes only declare support for it. */
   private offering = new Map<string, RankedSlots>();
   private fitting = new Map<string, RankedSlots>();
   private bridges = new RankedSlots();
@@ -206,7 +205,6 @@ export class Directory implements Own {
     this.size--;
   }
 
-  /** Returns the nodes that have the model installed. */
   offeringOf(model: string): RankedSlots {
     return this.offering.get(model) ?? NONE;
   }
@@ -220,7 +218,6 @@ export class Directory implements Own {
     return this.bridges;
   }
 
-  /** Returns the sorted names of all models that are installed in the cluster. */
   modelsOffered(): string[] {
     return [...this.offering.keys()].sort((left, right) => (left < right ? -1 : 1));
   }
@@ -353,12 +350,12 @@ export function partOf(rank: number): number {
   return Math.floor(rank / RANKS_PER_PART);
 }
 
-/** Returns the half-open range of ranks in a part. */
+/** Returns the half-open range of ranks that anti-entropy checksum number `part` covers. */
 export function ranksOfPart(part: number): { fromRank: number; untilRank: number } {
   return { fromRank: part * RANKS_PER_PART, untilRank: (part + 1) * RANKS_PER_PART };
 }
 
-/** Returns a fingerprint of an announcement and its attestations. It only locates differences; proofs use full hashes. */
+/** Fingerprints an announcement and its attestations for anti-entropy. Proofs of equivocation use full hashes instead. */
 export function fingerprintOf(
   ids: Ranks,
   { manifest, version, attestations }: Announcement,

@@ -52,7 +52,7 @@ export const indexNodeShape = record({
   nextPassUs: integer,
   /** The end of the warm-up period. Until then, lookups get NOT_READY instead of a misleading empty result. */
   warmAtUs: integer,
-  /** True once this node has reported the node types of which the cluster has only one. */
+  /** True once this node has reported the cluster's single points of failure (node types with only one node). */
   isSurveyed: flag,
   /** The known vouches and audits; null until there are any (R8.1-3). */
   book: optional(standingLogShape),
@@ -197,7 +197,7 @@ export function onIndexAlarm(node: Node, index: IndexNode, now: Now, out: Outbox
   if (!index.isSurveyed && now.monoUs >= index.warmAtUs + SURVEY_AFTER_US) surveyTypes(node, index, out);
 }
 
-/** The delay after warm-up by which all nodes that started with this one have sent a heartbeat. */
+/** The delay after warm-up by which all nodes that started with this index node have sent a heartbeat. */
 const SURVEY_AFTER_US = 5_000_000;
 
 /** Reports each node type of which the cluster has exactly one node (R3-1). */

@@ -13,7 +13,6 @@ export class RankedSlots {
     return this.slots[i];
   }
 
-  /** Inserts a slot, unless it is already present. */
   add(slot: number, rankOf: RankOfSlot): void {
     const place = this.placeOf(rankOf(slot), rankOf);
     if (place < this.size && this.slots[place] === slot) return;

@@ -33,12 +33,11 @@ export function otherIndexNodes(node: Node): Peer[] {
   return indexNodesOf(node).filter((peer) => peer !== node.self);
 }
 
-/** Returns true if a node that has been silent for `ageUs` should be dropped from the directory. */
 export function isGone(node: Node, ageUs: number): boolean {
   return ageUs >= node.config.parameters.silentAfterUs;
 }
 
-/** The result of merging an announcement. It is refused if it is forged, invalid, foreign, or the directory is full. */
+/** An announcement is 'refused' if it is forged, invalid or from another cluster, or if the directory is full. */
 export type MergeResult = 'new' | 'old' | 'refused';
 
 /**
@@ -228,7 +227,7 @@ export function sendRows(node: Node, out: Outbox, to: Peer, rows: readonly Row[]
   }
 }
 
-/** Merges entries from another index node. They supply manifests and an initial load, but never refresh a liveness timer. */
+/** Merges entries from another index node. A relayed entry supplies a manifest and load, but is no proof of liveness. */
 export function onRows(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const { directory } = index;
   const { rows } = envelope.body as Rows;

@@ -2,7 +2,7 @@ import { NEVER_US } from '../kernel/time.ts';
 import { validMask } from '../trust/attestation.ts';
 import type { Node } from './node.ts';
 
-/** Verifies the node's own attestations and those in its directory again, after the attestors may have changed. */
+/** Reverifies the attestations of this node and of its directory's members. Call it when the attestors may have changed. */
 export function revalidateAttestations(node: Node): void {
   const { config, presence, index } = node;
   if (presence.nextBeatUs < NEVER_US) presence.valid = validMask(node, config.manifest, config.attestations);

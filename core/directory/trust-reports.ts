@@ -62,7 +62,7 @@ export function sendOwnTestimony(node: Node, now: Now, out: Outbox, index: Peer)
   if (testimony !== null) sendTestimony(node, out, index, testimony, node.config.parameters.maxHops);
 }
 
-/** Sends the testimony when a document takes effect. It is unacknowledged, so it is also resent every `exchangeUs`. */
+/** Sends this node's vouches and audits when one takes effect, and every `exchangeUs` since they are unacknowledged. */
 export function sendDueTestimony(node: Node, now: Now, out: Outbox): void {
   const { vouches, audits } = node.config;
   if (vouches.length === 0 && audits.length === 0) return;
@@ -182,7 +182,7 @@ function push(node: Node, book: StandingLog, out: Outbox, to: Peer, speaker: Pee
 /** A sentinel expiry time: the node was not in the directory when its level was last computed. */
 const UNLISTED = 0;
 
-/** Recomputes the earned trust level of each node in the log, and notifies nodes whose level differs from the attested one. */
+/** Recomputes each node's earned trust level, and notifies the node if that differs from its attested level. */
 function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: Now, out: Outbox): void {
   const { directory } = index;
   const { parameters } = node.config;
@@ -197,7 +197,7 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
     const slot = directory.slotOf(subject);
     const before = book.earned.get(subject);
     if (slot < 0) {
-      // A returning node is capped at its previous level until the next sweep, or at the lowest if it misbehaved.
+      // Until the next sweep, cap a returning node at its previous trust level, or at the lowest if it misbehaved.
       const isProved = isGuilty(subject) || hasVouchedTooOften(book, subject, now.wallUs, parameters);
       const level = isProved ? EXPERIMENTAL : before?.level;
       if (level !== undefined) book.earned.set(subject, { level, untilWallUs: UNLISTED });

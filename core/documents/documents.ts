@@ -30,11 +30,11 @@ export const MAX_PARTNERS = 64;
 export const MAX_KNOWN_MODELS = 1_024;
 
 export const knownModelShape = record({ name, requiredMemoryBytes: integer });
-/** The admissions that the owner saw signed while their signers were in office. */
+/** The node admissions that this node's owner verified while the signing operators were still in office. */
 const admitted = list(record({ subject: peer, untilWallUs: integer }), MAX_ADMITTED);
 const savedShape = record({ admitted });
 
-/** These replace the configuration's fields of the same names. */
+/** Values that override the configuration fields of the same names. */
 const overridesShape = record({
   attestations: list(attestationShape, MAX_ATTESTATIONS),
   record: optional(clusterRecordShape),
@@ -72,7 +72,7 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
       on: (step, body: SuppliedDocuments) => onDocuments(step, body),
     },
   ],
-  // The list is stored, so that a restart opens no window for backdated certificates.
+  // The admission list is persisted, so that the node rejects backdated certificates even just after a restart.
   onRestored: (step, _, saved) => void (step.state = { admitted: saved.admitted, overrides: null }),
   configure: (state, { genesis }) => ({
     ...state.overrides,

@@ -42,7 +42,7 @@ import {
 /** Submits a grant or a revocation. The owner repeats it until the reply says that a majority has stored it. */
 export const KEY_SUBMIT = kindOf('REQUEST', 30);
 export const KEY_SUBMITTED = kindOf('ANNOUNCE', 31);
-/** Counts the tokens of an answer. The gateway's HTTP layer sends it in the owner's name. */
+/** Charges an answer's tokens to an API key. The gateway's HTTP layer sends this message on the key owner's behalf. */
 export const KEY_SPEND = kindOf('REQUEST', 31);
 
 export const MAX_KEY_LIFETIME_US = 366 * 24 * 3_600 * SECOND_US;
@@ -93,7 +93,7 @@ export const apiKeys: Feature<ApiKeys, Saved> = {
   onReady(step) {
     const { state: keys, node } = step;
     if (keys === null) return;
-    // Without its list of hosts, the node would take itself for a majority.
+    // A node that has lost its list of key hosts would count itself alone as a majority.
     if (keys.hosts.length === 0) keys.horizonWallUs = step.now.wallUs;
     else if (keys.epoch !== node.epoch) keys.horizonWallUs = horizonOfEpoch(node.epoch);
     keys.epoch = node.epoch;
@@ -123,12 +123,12 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
     (host) => (keys.links.get(host)?.acknowledged ?? 0) >= signedPosition,
   );
   const [stored, needed] = [holders.length + Number(!keys.storing.has(id)), majorityOf(node, keys)];
-  // The other hosts pull in return, which first fetches the document and then acknowledges it.
+  // The other key hosts pull in return: the first pull fetches the document, and the second acknowledges it.
   if (stored < needed) runRound(step, keys, true);
   return { fault: '', stored, needed };
 }
 
-/** These checks depend on the time and on the node, so replication does not repeat them. */
+/** Checks a newly submitted key. The checks depend on the clock and the node, so replication does not repeat them. */
 function findNewKeyFault({ node, now, state }: KeysStep, { grant, revocation }: SignedKey): string | null {
   if (!mayOwnKeys(node, grant.owner, now.wallUs)) return 'you have no account; ask an operator to open one';
   if (grant.issuedWallUs > now.wallUs) return "the key is dated after the gateway's time; check the clocks";

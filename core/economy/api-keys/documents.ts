@@ -22,13 +22,12 @@ const grantTerms = {
   /** The SHA-256 of the secret. */
   secretHash: text(64),
   label: text(MAX_LABEL_BYTES),
-  /** The regions to which requests may be sent. */
   regions: list(name, MAX_KEY_REGIONS),
   /** The lowest trust level of a node that may compute a request. */
   minTrust: upTo(4),
   /** The tokens that the key may use in its lifetime. Null means no limit. */
   quotaTokens: optional(integer),
-  /** The limit at each gateway. */
+  /** Each gateway enforces this limit separately. */
   requestsPerMinute: upTo(MAX_REQUESTS_PER_MINUTE),
   issuedWallUs: integer,
   untilWallUs: integer,

@@ -1,4 +1,3 @@
-/** Decides whether a gateway may accept an API key now. */
 import { subscriptionOf } from '../ledger/accounts.ts';
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
@@ -48,7 +47,7 @@ export function keyStatusOf(node: Node, now: Now, id: string): KeyStatus {
 /**
  * Returns true if a majority of key hosts, counting this node, have sent it all their changes within the lease time. A
  * revocation is confirmed once a majority has stored it. Majorities overlap, so the node then knows every revocation
- * that was confirmed before the lease began. A host does not count for keys that are older than its horizon.
+ * confirmed before the lease began. A host does not count if the key predates the host's `horizonWallUs`.
  */
 function hasLease(node: Node, now: Now, keys: ApiKeys, { grant: { issuedWallUs } }: Entry): boolean {
   if (!isStarted(node)) return false;

@@ -30,12 +30,12 @@ export const KEYS_PULL = kindOf('REPLICATE', 30);
 export const KEYS_PAGE = kindOf('REPLICATE', 31);
 
 const ROUND_US = 5 * SECOND_US;
-/** Rounds are more frequent for this long after a boot, because the gateway refuses keys until one succeeds. */
+/** Replication rounds are more frequent for this long after boot, since the gateway refuses keys until one succeeds. */
 const STARTING_US = 10 * SECOND_US;
 const MAX_PAGE = 16;
 
 export const pullShape = record({
-  /** The receiver's boot to which the two cursors refer. If it has restarted since, they count as 0. */
+  /** The receiver's boot number when the two cursors were taken. If the receiver has restarted since, both count as 0. */
   boot: integer,
   received: integer,
   stored: integer,
@@ -104,7 +104,7 @@ export function onPage(step: KeysStep, page: Page, { from, origin, originBoot }:
   const isOwnPull = origin === node.self && originBoot === node.bootCount && page.askedUs <= now.monoUs;
   if (keys === null || link === undefined || !isOwnPull) return;
   if (page.after > (page.boot === link.boot ? link.received : 0)) return;
-  // A page with a forged key proves nothing about the others.
+  // Stop at a forged key, because the rest of such a page cannot be trusted to be complete.
   if (!page.keys.every((key) => acceptKey(step, keys, key))) return;
   if (page.boot !== link.boot) Object.assign(link, { boot: page.boot, received: 0, complete: 0, stored: 0 });
   const isProgress = page.through > link.received;
@@ -133,7 +133,7 @@ export function onKeyStored({ state }: KeysStep, n: number, isKept: boolean): vo
   if (isKept) for (const [id, write] of storing) if (write === n) storing.delete(id);
 }
 
-/** A node that has stored everything from all other hosts knows as much as the best of them. */
+/** Once this node has stored all changes of all other hosts, it adopts the earliest `horizonWallUs` among them. */
 function lowerHorizon(step: KeysStep, keys: ApiKeys): void {
   const synced = otherHostsOf(step.node, keys).map((host) => keys.links.get(host)?.synced ?? null);
   if (keys.storing.size > 0 || synced.includes(null)) return;

@@ -7,7 +7,6 @@ import { keyId, signedKeyFields } from './documents.ts';
 
 /** The limit on key hosts, including those that have left. A cluster that reaches it accepts no keys. */
 export const MAX_KEY_HOSTS = 256;
-/** How long a key is kept after it has expired. */
 const KEEP_EXPIRED_US = 7 * 24 * 3_600 * SECOND_US;
 
 const keyFields = {
@@ -22,7 +21,7 @@ export type KeyRecord = Readonly<Of<typeof keyRecordShape>>;
 export const hostListShape = list(record({ host: peer, changes: integer }), MAX_KEY_HOSTS);
 export type HostList = Of<typeof hostListShape>;
 
-/** One field is set. */
+/** A disk record. Exactly one field is set. */
 export const savedShape = record({
   key: optional(keyRecordShape),
   own: optional(record({ epoch: integer, horizonWallUs: integer, hosts: hostListShape })),
@@ -48,11 +47,11 @@ const linkShape = record({
   received: integer,
   /** The cursor after the last complete pull. A key that changes moves to the end, so a partial pull may skip it. */
   complete: integer,
-  /** The last value of `complete` that was covered by this node's disk. */
+  /** The latest value of `complete` for which all pulled changes are on this node's disk. */
   stored: integer,
   /** The position in this node's sequence up to which the other host has stored all changes. */
   acknowledged: integer,
-  /** When this node sent the last pull that left nothing missing, and the other host's horizon at that time. */
+  /** When this node sent its last complete pull, and the other host's `horizonWallUs` at that time. */
   synced: optional(record({ askedUs: integer, horizonWallUs: integer })),
 });
 export type Link = Of<typeof linkShape>;

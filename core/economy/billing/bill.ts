@@ -24,7 +24,6 @@ export interface Bill {
   readonly fixedMicros: number;
   /** Sorted by date, then id. */
   readonly lines: readonly BillLine[];
-  /** The total charge. */
   readonly micros: number;
   /** The part of the total that results from rounding up (R2-6). */
   readonly roundingMicros: number;
@@ -37,7 +36,7 @@ export function billOf(records: Records, billing: Billing, subscriber: Peer, mon
   return chargeMonth(records, billing, subscriber, month, uses);
 }
 
-/** Like `billOf`, given the month's usage records. */
+/** Like `billOf`, but takes the month's usage records as an argument. */
 function chargeMonth(
   records: Records,
   billing: Billing,
@@ -123,10 +122,7 @@ export function billsOf(
   return bills;
 }
 
-/**
- * Returns payments plus rebates minus charges (R2-8), or null on overflow. Charges count up to `untilWallUs`, and
- * credits up to `paidUntilWallUs`.
- */
+/** Returns payments plus rebates minus charges (R2-8), or null on overflow. Credits count up to `paidUntilWallUs`. */
 export function balanceOf(
   records: Records,
   billing: Billing,

@@ -75,7 +75,7 @@ function spend(pure: Pure, spending: Spending): Transaction {
   return move(spending.wallUs, nameOf(pure, 'spending', spending), spending.micros, from, to);
 }
 
-/** Each reversed payment or spending with its counter-entry, for a journal. Both have the entry's date, so no balance ever includes it. */
+/** Returns each reversed payment or spending and its counter-entry. They share a date, so no balance is affected. */
 export function reversedTransactions(pure: Pure, { reversed }: Records): Transaction[] {
   return [...(reversed?.values() ?? [])].flatMap(({ document: { payment, spending } }) => {
     const entry = payment !== null ? receive(pure, payment) : spending && spend(pure, spending);

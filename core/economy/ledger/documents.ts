@@ -27,7 +27,7 @@ const useTerms = {
   /** Hash of the subscriber, request id, content and deadline. A retry through any gateway has the same id (R2-7). */
   id: documentId,
   subscriber: peer,
-  /** R2-8: when the gateway accepted the request, by its own clock. Records of earlier releases have the request's deadline here. */
+  /** When the gateway accepted the request, by its own clock (R2-8). Earlier releases stored the deadline here. */
   wallUs: integer,
   contextTokens: integer,
   generatedTokens: integer,
@@ -37,10 +37,7 @@ const useTerms = {
 /** Pod storage on the day that ends at `wallUs`. Null for an inference record. */
 const mibHours = added(integer);
 export const useTermsShape = record({ ...useTerms, mibHours });
-/**
- * A usage record for one answer or for one day of pod storage, signed by the gateway or pod host. A gateway stores the
- * record before it sends the answer.
- */
+/** A usage record for one answer or one day of pod storage, signed by the gateway or the pod host. */
 export const useShape = record({ ...useTerms, gateway: peer, signature: text(256), mibHours });
 export type Use = Readonly<Of<typeof useShape>>;
 
@@ -127,7 +124,7 @@ export const ENTRY_KINDS = ['tariff', 'subscription', 'payment', 'spending'] as 
 
 const reversalTerms = {
   genesis: documentId,
-  /** The name of the entry that is reversed. */
+  /** The hash of the reversed entry. */
   entry: documentId,
   /**
    * The entry's kind and subscriber, so that a node can check the signatures and decide who may read the reversal before it has the entry.
@@ -139,7 +136,7 @@ const reversalTerms = {
   reason: text(128),
 };
 export const reversalTermsShape = record(reversalTerms);
-/** A counter-entry. Both documents stay in the ledger, and the entry no longer counts. It needs as many signatures as the entry did. */
+/** A counter-entry that cancels a ledger entry. Both stay in the ledger. It needs as many signatures as the entry. */
 const reversalShape = record({ ...reversalTerms, signatures });
 export type Reversal = Readonly<Of<typeof reversalShape>>;
 

@@ -61,7 +61,6 @@ export function startLedgerSync(step: LedgerStep, ledger: Ledger, to: Peer): voi
   step.send(LEDGER_SYNC, to, { step: SUM, sums: [namesOf(ledger).sum], parts: [], names: [] });
 }
 
-/** Handles one step of an anti-entropy exchange. */
 export function onLedgerSync(step: LedgerStep, from: Peer, held: LedgerSync): void {
   const own = namesOf(step.state);
   const say = (at: number, sums: readonly number[], parts: readonly number[]): void => {

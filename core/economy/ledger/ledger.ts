@@ -105,7 +105,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
   onRestored(step, name, document) {
     const state = ledgerOf(step);
     state.documents.set(name, document);
-    // A query between two pages of the restore may have filled these caches.
+    // A query that arrived during the paged restore may have filled these caches from partial data.
     state.names = null;
     state.reversedNames = null;
     state.records = null;

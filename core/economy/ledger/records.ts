@@ -22,22 +22,20 @@ export interface Records {
   readonly spendings: readonly Spending[];
   /** Usage records per subscriber, sorted by date, then id. */
   readonly uses: ReadonlyMap<Peer, readonly Use[]>;
-  /** Reversed entries by name. The lists above omit them. */
+  /** Reversed entries by hash. The lists above omit them. */
   readonly reversed?: ReadonlyMap<string, Reversed>;
 }
 
-/** An entry that no longer counts, and the earliest of its reversals. */
+/** A cancelled ledger entry, and the earliest reversal that cancelled it. */
 interface Reversed {
   readonly document: LedgerDocument;
   readonly reversal: Reversal;
 }
 
-/** Returns true if exactly one field of the document is set. */
 export function hasOneField({ tariff, subscription, payment, spending, reversal }: LedgerDocument): boolean {
   return [tariff, subscription, payment, spending, reversal].filter((one) => one !== null).length === 1;
 }
 
-/** Returns the subscriber that a document concerns, or null. */
 export function subscriberOf({ subscription, payment, spending, reversal }: LedgerDocument): Peer | null {
   return (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
 }

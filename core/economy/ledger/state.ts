@@ -8,7 +8,6 @@ import type { DecidedTariffs } from '../../schema/config.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import { withDocument, type Records } from './records.ts';
 
-/** Maximum documents per message. */
 export const MAX_PER_MESSAGE = 32;
 /** Maximum submissions waiting for a disk write. */
 export const MAX_WAITING = 64;
@@ -31,7 +30,7 @@ export const ledgerShape = record({
   nextPassUs: integer,
   nextRoundUs: integer,
   names: derived<NameSet | null>(),
-  /** The entries that reversals name, including those that have not arrived yet. */
+  /** The hashes of all reversed entries, including entries that have not arrived yet. */
   reversedNames: derived<Set<string> | null>(),
   records: derived<{ readonly decided: DecidedTariffs | null; readonly records: Records } | null>(),
 });

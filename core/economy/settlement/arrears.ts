@@ -5,8 +5,6 @@ import { minorUnitOf } from '../billing/currencies.ts';
 import type { Arrears, Remittance, Statement } from './documents.ts';
 import { unsettledOf, type AccountState } from './state.ts';
 
-/** Decides whether a peer cluster is overdue with its payments (R2-9). */
-
 /** Number of recent statements whose volume determines the tolerated debt. */
 const MEMORY = 12;
 
@@ -15,7 +13,7 @@ export function debtOf({ leftMicros, rightMicros }: Statement): number {
   return leftMicros - rightMicros;
 }
 
-/** Returns the unpaid part of that debt, with the same sign. */
+/** Returns the unpaid part of a statement's debt, with the same sign as `debtOf`. */
 function unpaidOf(statement: Statement, remittance: Remittance | undefined): number {
   const debt = debtOf(statement);
   return debt - Math.sign(debt) * (remittance?.micros ?? 0);

@@ -42,7 +42,7 @@ const MAX_NAMES = 2_048;
 export const entriesSyncShape = record({ account: accountShape, kept: list(countedShape, MAX_NAMES) });
 export type EntriesSync = Readonly<Of<typeof entriesSyncShape>>;
 
-/** Write delay for entries. A crash loses at most this much. */
+/** How long entries are buffered before a write. A crash loses at most the entries of this interval. */
 const WRITE_US = SECOND_US;
 /** Maximum batches sent at once. Unacknowledged batches are resent after AGAIN_US. */
 const MAX_SENT = 16;
@@ -50,7 +50,6 @@ const RETRY_US = 5 * SECOND_US;
 /** Maximum batches per account. Further crossings are not recorded. */
 const MAX_BATCHES = 1_024;
 
-/** Returns the state of an account, creating it on first use. */
 export function openAccount(step: SettlementStep, account: Account): AccountState {
   const { now } = step;
   step.state ??= {
@@ -223,10 +222,7 @@ export function onEntriesSync(
   for (const name of lacks.map(([one]) => one).sort(compareTexts)) planCopy(held, name, from);
 }
 
-/**
- * Deletes batches whose entries have all expired or been settled. The last statement may still be replaced, so it does
- * not count.
- */
+/** Deletes batches whose entries have all expired or been settled, except by the last statement, which may be replaced. */
 export function dropBatches(step: SettlementStep, held: AccountState): void {
   const { account, statements, batches, settled } = held;
   const sinceUs = expiredBeforeUs(held);

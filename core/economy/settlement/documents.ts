@@ -61,7 +61,7 @@ const remittanceTerms = {
   wallUs: integer,
   reference: text(128),
 };
-/** How often the total has been lowered to correct a mistake; null: never. A higher revision replaces any total of a lower one. */
+/** The number of times that a correction has lowered the total, or null if none. A higher revision always wins. */
 const revision = added(integer);
 export const remittanceTermsShape = record({ ...remittanceTerms, revision });
 export const remittanceShape = record({ ...remittanceTerms, operator: peer, signature: text(256), revision });

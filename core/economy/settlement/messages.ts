@@ -38,7 +38,7 @@ export const settlementStatusShape = record({
   /** The sender's latest statement or its offer. Null if it has neither. */
   statement: optional(statementShape),
   remittances: list(remittanceShape, MAX_PAID),
-  /** The arrears of the sender's peer cluster. */
+  /** The other cluster's overdue debt to the sender's cluster. */
   arrears: optional(arrearsShape),
 });
 export type SettlementStatus = Readonly<Of<typeof settlementStatusShape>>;
@@ -59,7 +59,6 @@ export const settlementPageShape = record({
   after: crossingId,
   /** Null if no statement has that number. */
   statement: optional(statementShape),
-  /** The payment for that statement. */
   remittance: optional(remittanceShape),
   items: itemsShape,
   isLast: flag,
@@ -151,7 +150,7 @@ function findPart(
     offer.untilUs = Math.max(offer.untilUs, step.now.monoUs + READ_US);
   return { statement: offer.statement, ...findPage(offer.pages, after) };
 }
-/** Each page that the other signer reads keeps the offer alive for this long. */
+/** Each time the other signer reads a page of an offered statement, the offer stays valid for this long. */
 const READ_US = 30_000_000;
 
 type Found = Pick<SettlementPage, 'items' | 'isLast'>;

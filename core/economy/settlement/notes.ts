@@ -2,7 +2,6 @@ import { noteWhy } from '../../base/send.ts';
 import { nameOfOther } from './parties.ts';
 import type { AccountState, SettlementStep } from './state.ts';
 
-/** Reports a settlement event to the observer. */
 export function noteMoney(
   step: SettlementStep,
   held: AccountState,

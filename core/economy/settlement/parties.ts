@@ -36,7 +36,7 @@ export function isParty({ node }: SettlementStep, { left, right }: Account, peer
   return isBridgeOf(node, left, peer) || isBridgeOf(node, right, peer);
 }
 
-/** Returns true for a current operator. Another cluster's decisions are unknown here, so its founders count. */
+/** Returns true for a current operator. For another cluster, whose votes are unknown here, the founders are used. */
 function isInOfficeAt(node: Node, cluster: string, peer: Peer): boolean {
   const genesis = genesisOf(node, cluster);
   return genesis !== undefined && isOperatorInOffice({ genesis }, peer);
@@ -88,7 +88,6 @@ export function findRemittanceFault(
   return isSigned ? null : 'the operator has not signed it';
 }
 
-/** Returns the display name of the other cluster in an account. */
 export function nameOfOther(node: Node, { left, right }: Account): string {
   const other = node.bridge!.agreements.own === left ? right : left;
   return recordOf(node, other)?.genesis.cluster ?? other.slice(0, 8);

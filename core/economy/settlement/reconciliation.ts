@@ -55,7 +55,7 @@ export function reconcile(step: SettlementStep, held: AccountState): void {
   if (untilWallUs !== null) read(step, held, other, { untilWallUs });
 }
 
-/** Retries a timed-out read, and returns true after abandoning it. The next announcement restarts it. */
+/** Retries a timed-out read. Returns true if the read is abandoned instead; the next status message restarts it. */
 function retryOrAbandonRead(step: SettlementStep, held: AccountState): boolean {
   const reading = held.reading!;
   const { monoUs } = step.now;
@@ -109,7 +109,6 @@ function read(
   requestPage(step, held.account, held.reading);
 }
 
-/** Handles one page of the current read. */
 export function onPage(step: SettlementStep, held: AccountState, page: SettlementPage, from: Peer): void {
   const { reading } = held;
   const { number, after, items, isLast } = page;
@@ -147,7 +146,7 @@ function offer(
   { heard, untilWallUs }: { heard: number; untilWallUs: number },
 ): void {
   const isOld = ({ wallUs }: Entry): boolean => wallUs <= untilWallUs;
-  // Skip the period only if neither side has entries. Otherwise even an empty statement marks it as elapsed.
+  // Skip the period only if neither side has entries. Otherwise sign a statement, even an empty one, to close it.
   if (heard === 0 && ![...unsettledOf(held).entries.values()].some(isOld)) {
     held.idleWallUs = untilWallUs;
     return;
@@ -227,7 +226,7 @@ function verifyStatement(
     else held.refused = name;
     return;
   }
-  // Bridges discard the items of old statements, so those are accepted without items. Their entries have expired.
+  // Accept an old statement without its items: bridges discard those, and the matching entries have expired.
   const isTold =
     matchesItems(step, statement, pages) || (pages.length === 0 && number <= lastNumber - PERIODS);
   if (!isTold || !isSignedByBoth(step, statement, from)) return;

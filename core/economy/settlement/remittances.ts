@@ -42,7 +42,7 @@ export function acceptRemittance(
   return null;
 }
 
-/** Of two totals for a statement, every bridge keeps the later revision, then the larger amount. */
+/** Returns true if a remittance replaces the known one: the later revision wins, then the larger amount. */
 function supersedes({ node }: SettlementStep, remittance: Remittance, known: Remittance): boolean {
   const later = (remittance.revision ?? 0) - (known.revision ?? 0);
   if (later !== 0) return later > 0;

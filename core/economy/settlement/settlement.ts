@@ -232,7 +232,6 @@ function resume(step: SettlementStep): void {
   runDueWork(step);
 }
 
-/** Runs all due work and schedules the next wake-up. */
 function runDueWork(step: SettlementStep): void {
   const { node, now, state } = step;
   if (state === null || node.bridge === null) return;

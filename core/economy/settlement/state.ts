@@ -98,7 +98,7 @@ const accountStateShape = record({
   writing: integer,
   /** Wall time up to which the node found nothing to settle. Initially the time at which it opened the account. */
   idleWallUs: integer,
-  /** The other cluster's arrears. `isLimited`: it gets lifeline requests only. `notice`: the arrears it claims from us. */
+  /** `arrears` is the other cluster's overdue debt; `notice` is ours. If `isLimited`, it gets only lifeline requests. */
   arrears: optional(arrearsShape),
   isLimited: flag,
   notice: optional(arrearsShape),
@@ -152,7 +152,7 @@ export interface Unsettled {
 /** An entry that is still unsettled after this many periods expires and is no longer owed. */
 export const PERIODS = 3;
 
-/** Returns the time before which entries have expired. It covers statements that were fetched without items. */
+/** Returns the time before which entries count as expired, including those of statements fetched without items. */
 export function expiredBeforeUs({ statements, settled }: AccountState): number {
   const isForgotten = ({ number, count }: Statement): boolean => count > 0 && !settled.get(number)?.length;
   const forgottenUs = statements.findLast(isForgotten)?.wallUs ?? -1;

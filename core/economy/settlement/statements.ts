@@ -77,10 +77,7 @@ function forgetItems(step: SettlementStep, { account, settled }: AccountState, n
   settled.delete(number);
 }
 
-/**
- * After a restart, drops recent statements with missing items, so that they are fetched again. Without the items, their
- * entries would be settled twice.
- */
+/** After a restart, drops statements with missing items for refetching, or their entries would be settled twice. */
 export function dropIncomplete(step: SettlementStep, held: AccountState): void {
   const { settled, statements } = held;
   const isBroken = ({ number, items }: Statement): boolean =>

@@ -17,7 +17,6 @@ export interface AccountStatus {
   /** True if charges are overdue. The subscriber's requests then have lower priority, except for lifeline requests. */
   readonly isInArrears: boolean;
   readonly lifelinesLeft: number;
-  /** When the daily lifeline resets. */
   readonly nextDayWallUs: number;
 }
 

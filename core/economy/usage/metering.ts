@@ -122,7 +122,7 @@ export const usage: Feature<Usage, Use> = {
     if (write === undefined) return;
     const { use, from } = write;
     if (!isKept) {
-      // The write will be retried. Meanwhile, a keeper's acknowledgement can release the waiting answer.
+      // The write will be retried. Meanwhile, the answer can be released once another gateway has stored the record.
       if (pending.has(use.id)) queueForKeepers(step, use, [], 0);
     } else if (from === node.self) {
       writes.delete(n);
@@ -197,7 +197,7 @@ function releaseHeldAnswer(step: UsageStep, id: string, holder: Peer): void {
   } else if (isNew) cancelUse(step, use);
 }
 
-/** Cancels the charge for an answer that was never sent. If the record may be replicated, a zero-token one replaces it. */
+/** Cancels the charge for an unsent answer. If the usage record may have been replicated, a zero-token one replaces it. */
 function cancelUse(step: UsageStep, use: Use): void {
   if (usageOf(step).fresh.has(use.id)) {
     sign(step, { ...use, contextTokens: 0, generatedTokens: 0, signature: '' }, null);
