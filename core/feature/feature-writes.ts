@@ -5,12 +5,11 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { diskKey, featureDocument, featureName, recordOf } from '../schema/disk-records.ts';
 import type { Node } from './node.ts';
 
-/** Retry delay after a failed write. */
 const RETRY_US = 5_000_000;
 
 /** A feature's pending write. A null `document` deletes the key. */
 export const writeShape = record({
-  /** The write id that the feature was given. Retries have other ids. */
+  /** The write id returned to the feature. Each retry uses a new id internally. */
   n: integer,
   feature: featureName,
   key: diskKey,
@@ -19,7 +18,6 @@ export const writeShape = record({
 });
 type Write = Readonly<Of<typeof writeShape>>;
 
-/** Starts a write and returns its id. */
 export function write(
   node: Node,
   out: Outbox,
@@ -69,7 +67,6 @@ export function nextWriteUs({ features }: Node): number {
   return features.writeAgainUs ?? NEVER_US;
 }
 
-/** Retries all failed writes when they are due. */
 export function retryWrites(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < nextWriteUs(node)) return;
   const features = node.hooks.ownFeatures(node);

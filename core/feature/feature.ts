@@ -61,7 +61,7 @@ export interface Feature<State = unknown, Saved = unknown> {
   /** Returns the monotonic time at which to call `onWake`. */
   nextWakeUs?(state: State): number;
   onWake?(step: Step<State>): void;
-  /** Called when a member presents an admission, its own or this node's, signed by operators unknown to this node. */
+  /** Called when a member presents an admission certificate (its own or this node's) signed by unknown operators. */
   onUnknownOperators?(step: Step<State>, sponsor: Peer): void;
   /** Reports the result of `keep`. A failed write is retried automatically until it succeeds or is superseded. */
   onKept?(step: Step<State>, n: number, isKept: boolean): void;
@@ -107,8 +107,6 @@ export class Step<State> {
     node.hooks.ownFeatures(node)[feature.name] = state;
     if (feature.configure !== undefined) node.config = node.hooks.configInForce(node);
   }
-
-  // These getters return closures, so they can be destructured. They are lazy because most steps use few of them.
 
   /** Sends a message and returns its request number. */
   get send(): (kind: number, to: Peer, body: unknown) => number {

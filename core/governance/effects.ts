@@ -129,7 +129,6 @@ export function configure(
   };
 }
 
-/** Clamps a parameter value to a limit. */
 export function clampToLimit({ name, value }: DecidedSetting, of: number): number {
   return name.endsWith('.most') ? Math.min(of, value!) : Math.max(of, value!);
 }

@@ -63,7 +63,7 @@ import {
 import { onConsensusStored, onSigned, runValidator, UNSTORED } from './consensus/validator.ts';
 import { revalidateAttestations } from '../directory/revalidation.ts';
 
-/** Anyone may submit signed documents and get an error for each rejected one, or read all documents in pages. */
+/** Anyone may submit signed documents, and may read all documents in pages. Each rejected document gets an error. */
 export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
 export const GOVERNANCE_SUBMITTED = kindOf('RESPONSE', 8);
 export const GOVERNANCE_QUERY = kindOf('DISCOVER', 6);
@@ -196,13 +196,12 @@ function findChain(step: GovernanceStep, id: string): Governance | null {
   return allOf(step).find(({ archive }) => archive.chain.id === id) ?? null;
 }
 
-/** Returns true if the node wants an unknown log: one that it follows, or its cluster's, unless a peer bridge offers it. */
+/** Returns true if the node should fetch an unknown log: a followed log, or its cluster's if no foreign bridge offers it. */
 function isWanted({ state, node }: GovernanceStep, id: string, from: Peer): boolean {
   if (state?.scopes.has(CLUSTER) === true) return findFollowed(state).some(({ charter }) => charter === id);
   return node.bridge?.sessions.sessions.some(({ peer }) => peer === from) !== true;
 }
 
-/** Returns the log that a document belongs to. */
 function findLogFor(step: GovernanceStep, document: GovernanceDocument): Governance | null {
   const { proposal, ballot, delegation, appointment, poll, offer, vote, decision, resolution, position } =
     document;
@@ -297,7 +296,6 @@ function runDueWork(step: GovernanceStep): void {
   for (const state of allOf(step)) if (isOfCouncil(state.archive.charter)) declareReadiness(step, state);
 }
 
-/** Runs all due work for one log. */
 function runDueWorkFor(step: GovernanceStep, state: Governance): void {
   const { now } = step;
   const { chain } = state.archive;
@@ -313,7 +311,8 @@ function runDueWorkFor(step: GovernanceStep, state: Governance): void {
     if (!isOfRegion(chain.charter)) noteSettings(step, state, before);
     noteDivergences(step, divergences, findDivergences(step.state, region));
     if (state.inForce.removedNodes.includes(step.node.self)) {
-      // Gossip now: this node may be the first to know of its removal, and cannot tell anyone after it leaves.
+      // Gossip now, because this node may be the first to learn of its own removal and cannot tell anyone after it
+      // leaves.
       state.nextPassUs = Math.min(state.nextPassUs, now.monoUs);
       gossipDocuments(step, state);
     }

@@ -104,7 +104,6 @@ function formatValue(of: DecidedSetting, value: number): string {
   return value === 0 ? 'suspended' : 'in force';
 }
 
-/** Returns the default value, which applies without a decision. */
 function defaultOf(
   { node }: GovernanceStep,
   { archive }: Governance,

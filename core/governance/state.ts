@@ -39,7 +39,7 @@ const governanceShape = record({
   inForce: inForceShape,
   /** On a validator, the consensus state for the next height. */
   closing: optional(consensusShape),
-  /** The node epoch in which that state was stored; see `governanceRecordShape`. */
+  /** The node epoch in which the consensus state was stored; see `governanceRecordShape`. */
   epoch: integer,
   /** Write id of the consensus state, or null once it is on disk. */
   storing: optional(integer),
@@ -71,10 +71,7 @@ export const governanceRecordShape = record({
   /** When the node first saw the document. */
   wallUs: integer,
   closing: optional(consensusShape),
-  /**
-   * The node's epoch, for a charter or consensus state; otherwise 0. A restored backup starts a new epoch, so a
-   * mismatch reveals it.
-   */
+  /** The node's epoch, or 0 except in a charter or consensus state. A mismatch reveals that a backup was restored. */
   epoch: integer,
   /** For a charter, the boot in which the node first stored it. */
   boot: late(integer),

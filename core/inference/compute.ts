@@ -144,7 +144,7 @@ function accept(
   const want = envelope.body as Run;
   const { priority = null } = want;
   const place = findDisplaced(node, compute, now, want);
-  // The rate limiter has already counted the displaced job, so the new job takes over its turn.
+  // The rate limiter has already counted the evicted job, so the new job is not counted again.
   const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
   if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextArrivalUs(node, compute, now);
   if (place >= 0) displace(node, compute, out, place);
@@ -242,7 +242,7 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
       run: job.want.isStreamed === true ? runIdOf(node, job) : null,
     };
     out.send(ANSWER, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, answer);
-    // Requests to itself do not cross the network, so they are not duplicated.
+    // A node's requests to itself do not cross the network, so they are never duplicated and need no caching.
     if (job.asker !== node.self)
       cacheOutcome(compute.answered, now, node.config.parameters, job, job.asker, {
         answer,
@@ -391,7 +391,8 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
         continue;
       }
       if (!isReadyToRun(node, now, out, version)) {
-        // Skip the job while its model loads. If it has just fallen back to the previous version, retry it first.
+        // Skip the job while its model loads, unless the model has just fallen back to an earlier version: then recheck
+        // the job.
         if (findVersion(node, job.want.model, now) === version) i++;
         continue;
       }

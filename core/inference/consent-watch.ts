@@ -11,16 +11,15 @@ import type { Node } from './node.ts';
 import { discardJob } from './stopping.ts';
 
 /**
- * While a job runs on pod data, the compute node asks pod hosts twice a second whether the consent still holds (R6.2-4). The job
- * stops when one host says that it does not. It also stops when no host has confirmed it for the length of a policy lease, so a
- * network partition cannot hide a withdrawal. A check reads no data and leaves no receipt.
+ * While a job runs on pod data, the compute node asks pod hosts twice a second whether the consent still holds
+ * (R6.2-4). The job stops when a host reports the consent invalid, or when no host has confirmed it for one policy
+ * lease, so a network partition cannot hide a withdrawal. A check reads no data and leaves no receipt.
  */
 
 const CHECK_EVERY_US = 500_000;
 /** The number of pod hosts that receive each check, chosen round-robin. */
 const HOSTS_ASKED = 3;
 
-/** Starts watching a job that has just begun, if it has pods. */
 export function watchConsent(node: Node, now: Now, job: Job): void {
   if (job.fetches.length === 0 || node.config.hasAtomicJobs === true) return;
   for (const fetch of job.fetches) fetch.freshUntilUs = confirmedUntilUs(node, now);

@@ -35,7 +35,7 @@ export const jobShape = record({
   budgetTokens: added(integer),
   pieces: added(list(shared(pieceBody), MAX_KEPT_PIECES)),
   stop: added(upTo(STOP_AND_DISCARD)),
-  /** For an agent's step: the key for which its result is encrypted. */
+  /** For an agent's step: the public key with which the result is encrypted. */
   resultKey: added(agreementKey),
 });
 export type Job = Of<typeof jobShape>;

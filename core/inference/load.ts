@@ -32,7 +32,7 @@ export function loadOf(node: Node, now: Now): Load {
   };
 }
 
-/** Returns true if a previously reported load is still accurate. The fields that it skips are fixed by configuration. */
+/** Returns true if a previously reported load is still accurate. Fields fixed by configuration are not compared. */
 export function isLoadCurrent(node: Node, load: Load): boolean {
   const { compute } = node;
   if (load.draining !== (whyDraining(node) !== null)) return false;

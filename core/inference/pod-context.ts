@@ -19,7 +19,6 @@ import { send } from '../base/send.ts';
  * the current boot of this node, and the plaintext exists only in memory.
  */
 
-/** The state of fetching one pod for a job. */
 const fetchShape = record({
   /** The sequence number of the latest read, or 0 before the first. */
   n: integer,

@@ -20,7 +20,8 @@ export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Enve
   if (job === undefined) return false;
   if ((envelope.body as Cancel).isAbandoned === true) {
     discardJob(node, jobs, out, job);
-    // The CANCEL may have been delayed, and the caller may be waiting again under the same attempt.
+    // Reply, because this CANCEL may be a delayed one and the caller may be waiting again under the same attempt
+    // number.
     sendRefusal(
       node,
       out,

@@ -25,7 +25,7 @@ export const usesPageShape = record({
   uses: list(shared(useShape), MAX_PAGE),
   /** Null on the last page. */
   next: optional(cursorShape),
-  /** The subscriber's keepers, which may have records that this node lacks. */
+  /** The two gateways that store the subscriber's usage records. They may have records that this node lacks. */
   keepers: list(peer, 2),
 });
 export type UsesPage = Readonly<Of<typeof usesPageShape>>;
@@ -48,7 +48,7 @@ export function pageFrom(
     asked === null ? [...(state?.accounts.keys() ?? [])] : [asked],
     after,
   )) {
-    // Hide a record whose answer is still held. It may yet be cancelled, and operators keep what they read.
+    // Hide a usage record until its answer is sent. It may still be cancelled, and an operator's export would keep it.
     if (state?.pending.get(use.id)?.isNew === true) continue;
     if (uses.length === MAX_PAGE) return { uses, next, keepers };
     uses.push(use);

@@ -48,7 +48,7 @@ export function acceptedAt({ now }: UsageStep, { acceptedWallUs, want }: Answere
   return acceptedWallUs ?? Math.max(0, Math.min(now.wallUs, want.notAfterWallUs - want.timeLeftUs));
 }
 
-/** Returns a request's usage record id. A retry keeps the id that this gateway billed, whether or not it streams. */
+/** Returns a request's usage record id. A retry, streamed or not, reuses the id that this gateway already billed. */
 export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
   const { pure, self } = step.node;
   const plain = nameOfRequest(pure, request);
@@ -58,7 +58,7 @@ export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
   return [plain, streamed].find(isKnown) ?? (hasBegun(request) ? streamed : plain);
 }
 
-/** The day on which a request already counts, or null. A retry after a crash must not cost another lifeline. */
+/** Returns the day on which a request was already counted, or null, so that a retry uses no second lifeline request. */
 function dayCounted(step: UsageStep, request: AnsweredRequest): number | null {
   const use = findUse(step, { subscriber: request.origin, id: idOfUse(step, request) });
   return use !== undefined && requestsOf(use) > 0 ? dayOf(step.node.config.parameters, use.wallUs) : null;
@@ -79,10 +79,10 @@ function rankAnonymous(step: UsageStep): Ranking {
   return { priority: NO_ACCOUNT, refused: null };
 }
 
-/** How often per day a keeper recomputes a subscriber's arrears. */
+/** How many times a day a subscriber's arrears are recomputed. */
 const CHECKS_PER_DAY = 24;
 
-/** Returns true if a subscriber's debt is past the notice period. Keepers compute this; other nodes cache their answer. */
+/** Returns true if a subscriber's debt is overdue. The subscriber's keeper gateways compute this; other nodes cache it. */
 export function isInArrears(step: UsageStep, subscriber: Peer, account: Account): boolean {
   const { node, now } = step;
   const { parameters } = node.config;

@@ -40,7 +40,7 @@ export const USES_SYNC = kindOf('DISCOVER', 15);
 const BATCH_US = 1_000_000;
 const RETRY_US = 5_000_000;
 const ROUND_US = 60_000_000;
-/** Newer records may still be in transit: a request lasts up to 60 s, and clocks differ by up to 30 s. */
+/** Anti-entropy skips records newer than this: a request lasts up to 60 s, and clocks differ by up to 30 s. */
 const SETTLED_US = 120_000_000;
 
 const MAX_PUSHED = 16;
@@ -63,7 +63,7 @@ export type UsesAck = Readonly<Of<typeof usesAckShape>>;
 
 const monthShape = record({ subscriber: peer, month: integer, sum: text(16) });
 export const usesSyncShape = record({
-  /** The checksums exclude later records. */
+  /** The checksums exclude usage records dated after this time. */
   untilWallUs: integer,
   months: list(monthShape, MAX_COMPARED),
   /** 0 for the initial message, 1 for the reply, which ends the exchange. */
@@ -186,7 +186,7 @@ function sendAck(step: UsageStep, to: Peer, uses: readonly Use[]): void {
   }
 }
 
-/** Counts a member's unacknowledged records for a day. That member still counts them itself. */
+/** Counts a member's usage records for a day that are not acknowledged yet. The member adds those to its own count. */
 function countUnacked(step: UsageStep, subscriber: Peer, day: number, member: Peer): number {
   const { parameters } = step.node.config;
   let count = 0;
@@ -205,7 +205,7 @@ export function onUsesAck(step: UsageStep, { uses, accounts }: UsesAck, from: Pe
     // A keeper counts its own records. Adding the other keeper's count could count some twice.
     if (day < account.day || isKeeper(step, subscriber)) continue;
     account.day = day;
-    // Use the local count as a floor: records being written are not yet in `fresh`, and the keeper may have lost data.
+    // The local count is a lower bound, because `fresh` omits records being written and the keeper may have lost data.
     account.requests = Math.max(requests + countFresh(step, subscriber, day, from), countOwn(step, account));
     account.isInArrears = isInArrears;
   }
@@ -290,7 +290,7 @@ function sumOf(
   const uses = state?.accounts.get(subscriber)?.months.get(month);
   const { total, terms } = uses === undefined ? beginSum() : sumUp(uses, beginSum, addToSum);
   const sum = Object.assign(new Digest(), total);
-  // Records arrive roughly in date order, so the excluded ones are near the end.
+  // Records arrive roughly in date order, so those after `untilWallUs` are near the end.
   for (let i = terms.length - 1; i >= 0 && terms[i].latestWallUs > untilWallUs; i--)
     if (terms[i].wallUs > untilWallUs) sum.subtract(terms[i].high, terms[i].low);
   return { subscriber, month, sum: sum.hex() };

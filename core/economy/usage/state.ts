@@ -17,7 +17,7 @@ const accountShape = record({
   /** The latest day with usage. `requests` is the number of requests known for that day. */
   day: integer,
   requests: integer,
-  /** As computed by a keeper at `judgedWallUs`. */
+  /** Whether the subscriber's payments are overdue, as a keeper gateway computed at `judgedWallUs`. */
   isInArrears: flag,
   judgedWallUs: integer,
 });
@@ -44,7 +44,6 @@ const writeShape = record({ use: shared(useShape), from: peer, isKept: flag });
 
 export const usageShape = record({
   accounts: table(peer, accountShape),
-  /** Total number of usage records. */
   uses: integer,
   /** Keyed by signing request id. */
   signing: table(integer, signingShape),
@@ -152,7 +151,7 @@ export function writeUse(step: UsageStep, use: Use, from: Peer): void {
   writes.set(step.keep(use.id, use), { use, from, isKept: false });
 }
 
-/** A write that is superseded before it completes may never be reported. */
+/** Forgets the pending writes of a usage record, because a superseded write may never be reported as complete. */
 function forgetWrites(writes: Usage['writes'], id: string): void {
   for (const [n, { use, isKept }] of writes) if (use.id === id && !isKept) writes.delete(n);
 }
@@ -167,7 +166,7 @@ export function dropUse(step: UsageStep, use: Use): void {
   step.keep(use.id, null);
 }
 
-/** Returns a subscriber's keepers: two live gateways, chosen by rendezvous hashing. Without any, this node is the keeper. */
+/** Returns the keepers of a subscriber's usage records: two live gateways by rendezvous hashing, or else this node. */
 export function keepersOf(
   { node }: Pick<UsageStep, 'node'>,
   gateways: readonly Peer[],

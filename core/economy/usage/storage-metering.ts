@@ -25,10 +25,7 @@ const storageShape = record({
 type Storage = Of<typeof storageShape>;
 type StorageStep = Step<Storage>;
 
-/**
- * The storage feature bills a pod's end-of-day size for the whole day (R2-7). Every host with a replica reports it,
- * because any of them may be down. The reports share an id, so they are billed once.
- */
+/** Bills each pod's end-of-day size for the whole day (R2-7). All replica hosts report it under one id, billed once. */
 export const storage: Feature<Storage> = {
   name: 'storage',
   state: storageShape,

@@ -5,9 +5,8 @@ import { bytesOf } from '../../pods/state.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 
 /**
- * Explains why an owner may not add this many bytes and pods on this host, or returns null. While a tariff is in force,
- * all owners without an account share a fraction of the host's space and of its pod count, because keys cost nothing
- * (R2-5). A pod may always shrink.
+ * Returns why an owner may not add this many bytes and pods on this host, or null. Identities are free to create, so
+ * under a tariff all owners without an account share one quota of space and pods (R2-5). A pod may always shrink.
  */
 export function findAccountFault(
   node: Node,

@@ -13,18 +13,18 @@ import { NONE, VoteGroups, type OfferTerms } from './vote-groups.ts';
  *
  * Safety: suppose that a quorum precommits entry A in round r, and take the first later round in which a quorum
  * prevotes another entry B. The two quorums share a correct validator, which locked A when it precommitted. Only a
- * quorum of prevotes for another entry after round r releases that lock, and there is none yet. So that validator
- * cannot have prevoted B, which is a contradiction.
+ * quorum of prevotes for another entry after round r releases that lock, and no such quorum exists yet. So that
+ * validator cannot have prevoted B, which is a contradiction.
  *
- * Recovery: a validator that may have lost its lock signs only nil votes, which advance rounds but contradict nothing.
- * It first collects the state of a quorum, counting itself. If it ever voted for an entry in some round, one of them
- * has reached at least the round before. So it cannot have voted two rounds after the latest round that they show
- * (`entriesFrom`). It then collects the state of a quorum again, all in that round or later, so none of them will
- * precommit in an earlier round. If its old precommit could still help to decide A, one of them has precommitted A and
- * shows the prevotes, and the validator locks A again.
+ * Recovery: a validator V that may have lost its lock signs only nil votes, which advance rounds but contradict
+ * nothing. V first collects the state of a quorum, counting itself. If V ever voted for an entry in round r, some
+ * member of that quorum has reached at least round r - 1. So V cannot have voted in round `entriesFrom`, two after the
+ * latest round reported. V then collects the state of a quorum that has reached `entriesFrom`, whose members will never
+ * precommit in an earlier round. If V's old precommit could still help to decide A, one of those members has
+ * precommitted A and sends the prevotes, so V locks A again.
  *
- * This holds while Byzantine and recovering validators together are fewer than a third. With up to three operators, it
- * holds if none is Byzantine and only one at a time loses its state.
+ * Recovery is safe while Byzantine and recovering validators together are fewer than a third. With up to three
+ * operators, it is safe if no validator is Byzantine and only one at a time loses its state.
  *
  * Differences from the paper: votes name an entry by hash and count without the offer. The valid value is derived from
  * the votes, so late votes count. The proposer also times out, because it may have nothing to offer. To skip rounds,
@@ -41,9 +41,9 @@ const answerShape = record({ operator: peer, round: integer });
 export const consensusShape = record({
   height: integer,
   round: integer,
-  /** The last step that it took in this round. */
+  /** The last step that the validator took in this round. */
   step: upTo(PRECOMMIT),
-  /** The last entry that it precommitted, and the round. */
+  /** The last entry that the validator precommitted, and in which round. */
   locked: optional(record({ entry: documentId, round: integer })),
   /** Step and round timeouts, by the monotonic clock. */
   stepEndsUs: optional(integer),
@@ -53,7 +53,7 @@ export const consensusShape = record({
   votes: list(voteTermsShape, 4),
   /** True if the validator knows every lock from its earlier votes at this height. False during recovery. */
   isWhole: flag,
-  /** First round in which it may vote for entries, and first height at which it cannot have voted. Null if unknown. */
+  /** The first round in which the validator may vote for an entry after recovery. Null if not known yet. */
   entriesFrom: optional(integer),
   wholeFrom: optional(integer),
   /** During recovery: the operators that have sent all their documents since this boot, and their rounds. */
@@ -109,21 +109,20 @@ export function beginHeight(height: number, wholeFrom: number | null): Consensus
 }
 
 /**
- * Returns true if a restarted validator trusts its disk, which could be stale. With four or more operators it runs
- * recovery instead. With fewer, recovery would have to wait for every other validator.
+ * Returns true if a restarted validator trusts its possibly stale disk instead of running recovery. With fewer than
+ * four operators it does, because recovery would have to wait for every other validator.
  */
 export function trustsDisk(operators: number): boolean {
   return operators <= 3;
 }
 
-/** Prepares stored consensus state for use after a restart. */
 export function resumeHeight(closing: ConsensusState, operators: number): ConsensusState {
   const awake = { ...closing, stepEndsUs: null, roundEndsUs: null };
   if (trustsDisk(operators) && closing.isWhole) return awake;
   return { ...awake, isWhole: false, entriesFrom: null, wholeFrom: null, answers: [] };
 }
 
-/** Records a recovery answer whose documents have all arrived. `round` is the sender's stored round at this height, or 0. */
+/** Records a recovery answer once all its documents have arrived. `round` is the sender's stored round, or 0. */
 export function addRecoveryAnswer(closing: ConsensusState, operator: Peer, round: number): ConsensusState {
   if (closing.isWhole) return closing;
   const others = closing.answers.filter((answer) => answer.operator !== operator);
@@ -171,7 +170,8 @@ function recover(closing: Draft, sight: ConsensusInput, groups: VoteGroups): voi
     const shared = groups.sharedRound();
     const latest = groups.isQuorum(shared, true) ? shared + 1 : shared;
     closing.entriesFrom = Math.max(closing.round, latest) + 2;
-    // The others may be one height behind the height that this validator had reached.
+    // The other validators may be one height behind the height that this validator had reached before it lost its
+    // state.
     closing.wholeFrom ??= closing.height + 2;
   }
   const { entriesFrom } = closing;
@@ -246,7 +246,7 @@ function offer(closing: Draft, sight: ConsensusInput, groups: VoteGroups): void 
   closing.offers = [...closing.offers, terms];
 }
 
-/** Returns the entry to prevote, NONE if the offers are unacceptable, or null if it cannot tell yet. */
+/** Returns the entry to prevote, NONE if no offer is acceptable, or null if the validator must wait for more input. */
 function choose(closing: Draft, sight: ConsensusInput, groups: VoteGroups): string | null {
   const proposer = proposerOf(closing, sight);
   const offers = sight.offers.filter((one) => one.round === closing.round && one.operator === proposer);

@@ -4,10 +4,7 @@ import { addRecoveryAnswer } from './consensus.ts';
 import { MAX_LISTED_VOTES, type Position } from '../documents/documents.ts';
 import { sign, type Governance, type GovernanceStep } from '../state.ts';
 
-/**
- * Recovery questions and answers (positions) for a validator that may have lost state; see consensus.ts. They are
- * signed, gossiped documents, because validators in different clusters cannot message each other.
- */
+/** Recovery messages (positions; see consensus.ts). They are gossiped, as validators may be in different clusters. */
 
 /** Asks all other validators for their round and documents. */
 export function requestRecovery(step: GovernanceStep, state: Governance, operator: Peer): void {
@@ -31,7 +28,7 @@ export function exchangePositions(step: GovernanceStep, state: Governance, opera
 }
 
 function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
-  // The asker relies on the reported round, so it must be on disk first.
+  // The recovering validator relies on the round in this answer, so that round must be on disk first.
   if (state.storing !== null) return;
   const questions = openOf(state.archive, 'position').filter(
     (one) => one.isQuestion && one.operator !== operator,

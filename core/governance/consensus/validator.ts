@@ -43,7 +43,7 @@ const MAX_SLEEP_US = 30_000_000;
 const ASK_US = 2_000_000;
 /** Interval between recovery questions across clusters. */
 const ASK_REMOTE_US = 10_000_000;
-/** A ballot that a poll lists is presumed lost or invented if it has not arrived after this long. */
+/** A ballot listed in a validator's poll is presumed lost or fabricated if it has not arrived after this long. */
 const LOST_US = 20_000_000;
 /** Retry delay after a failed write. */
 const RETRY_US = 1_000_000;
@@ -61,8 +61,8 @@ export function runValidator(step: GovernanceStep, state: Governance): number {
 }
 
 /**
- * Returns true if this validator cannot have voted before: it was appointed in this boot, or it trusts its disk and the
- * disk dates from the appointment or earlier, so any vote would be on it.
+ * Returns true if this validator cannot have cast a forgotten vote: either it was appointed in this boot, or it trusts
+ * its disk and has had that disk since its appointment.
  */
 function hasNeverVoted({ node }: GovernanceStep, state: Governance, { boot }: Seat): boolean {
   if (boot === node.bootCount) return true;
@@ -90,10 +90,10 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const endsWallUs = endOf(archive, id, proposal, track);
     const isOver = now.wallUs >= endsWallUs || isCertainToPass(track, electorate, ballots);
     const isEarly = !isOver && earlyWallUs !== null && now.wallUs >= earlyWallUs;
-    // A poll signed when the outcome seemed certain may not have been enough, so sign again at the end.
+    // A poll signed early, when the outcome seemed certain, may not settle the vote. Sign another when voting ends.
     const hasEnded = now.wallUs >= endsWallUs;
     const lostWallUs = endsWallUs + LOST_US;
-    // Also sign again if a listed ballot was lost with the disk. The other validators may not form a quorum.
+    // Also sign a new poll if a ballot that the old one lists was lost with the disk, or a quorum may never form.
     const isLost = (poll: Poll): boolean =>
       now.wallUs >= lostWallUs &&
       now.wallUs > poll.wallUs &&
@@ -130,7 +130,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     : now.monoUs + Math.min(MAX_SLEEP_US, Math.max(0, nextWallUs - now.wallUs));
 }
 
-/** Returns when the vote ends for this node. */
+/** Returns the wall time at which this node considers the voting period over. */
 function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track: Track): number {
   const { discussionUs, ballotUs, extensionUs } = track;
   const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
@@ -221,7 +221,7 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
   return whom.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);
 }
 
-/** Questions are gossiped to all, so repeat one only for an operator that has reached `entriesFrom`. */
+/** Recovery questions are gossiped to all nodes, so ask again only once the operator has reached `entriesFrom`. */
 function isWorthAsking({ entriesFrom }: ConsensusState, votes: readonly Vote[], operator: Peer): boolean {
   if (entriesFrom === null) return true;
   return votes.some((vote) => vote.operator === operator && vote.round >= entriesFrom);
@@ -267,7 +267,7 @@ function storeConsensus(step: GovernanceStep, state: Governance, closing: Consen
     );
 }
 
-/** Ignores timeouts, which are valid for one boot only and so need no write. */
+/** Compares two consensus states, ignoring timeouts, which are valid for one boot only and so need no write. */
 function isEqual(left: ConsensusState, right: ConsensusState): boolean {
   const timeless = { stepEndsUs: null, roundEndsUs: null };
   return diffValues(consensusShape, { ...left, ...timeless }, { ...right, ...timeless }, 1).length === 0;

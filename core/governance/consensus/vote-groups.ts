@@ -16,8 +16,8 @@ interface StepVotes {
 type Rounds = Map<number, StepVotes>;
 
 /**
- * The votes of one height. An equivocating validator counts for each entry that it voted for, and once in the total. A
- * quorum therefore stays a quorum for every node that sees its votes, whatever else that node sees.
+ * The votes of one height. An equivocating validator counts for each entry that it voted for, and once in the total, so
+ * receiving more votes can never undo a quorum.
  */
 export class VoteGroups {
   private readonly prevotes: Rounds = new Map();

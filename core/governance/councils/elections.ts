@@ -84,7 +84,7 @@ export function fillSeats(
     (subject: Peer | null) =>
     (one: Change): boolean =>
       one.subject === subject;
-  // Add members from earlier elections, who are not on these ballots.
+  // Include the sitting members from earlier elections, who are not candidates on these ballots.
   const all = [...candidates, ...sitting.filter(({ subject }) => !candidates.some(isOf(subject)))];
   const controllers = all.map(({ what, name, subject }) => {
     const controller = CHANGES[what] === 'seat' ? controllerOfSeat(name) : name;
@@ -110,7 +110,6 @@ export function fillSeats(
   });
 }
 
-/** Returns the election results with one candidate withdrawn. */
 export function withdraw(returns: ElectionBallots, subject: Peer | null): ElectionBallots {
   const stands = returns.stands.map((one, place) => one && returns.candidates[place].subject !== subject);
   return { ...returns, stands };

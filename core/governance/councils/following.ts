@@ -4,8 +4,8 @@ import type { Governance, Scopes } from '../state.ts';
 import { isOfRegion, joinedBy, type Joined } from '../rules/scopes.ts';
 
 /**
- * Returns the other logs that a node follows, which only its cluster's operators can decide. Following a council
- * includes its current and former regions, whose logs a new node needs to verify the council's seats.
+ * Returns the other decision logs that the cluster's operators have chosen to follow. Following a council includes its
+ * current and former regions, whose logs a new node needs to verify the council's seats.
  */
 export function findFollowed({ scopes }: Scopes): Joined[] {
   const own = joinsOf(scopes.get(CLUSTER)?.inForce.settled ?? []);
@@ -27,7 +27,7 @@ function joinsOf(changes: readonly Pick<Change, 'what' | 'name' | 'value'>[]): J
   );
 }
 
-/** A cache, since every step needs this list. The state object is replaced whenever the list may change. */
+/** Caches the followed logs, which every step needs. The key object is replaced whenever the list may change. */
 const followed = new WeakMap<Scopes, readonly Governance[]>();
 
 /** Returns the state of each followed log, the cluster's first. Unfollowed logs stay stored in case of a rejoin. */

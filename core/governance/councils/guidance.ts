@@ -46,7 +46,7 @@ export function doesCouncilApply(state: Scopes, council: DecidedSetting): boolea
   return isActing(council) && findOwn(state, council).length === 0;
 }
 
-/** Returns the cluster's decisions on the same subject, or outside the council's limit. */
+/** Returns the cluster's decisions that concern the same subject as a council decision, or that exceed its limit. */
 function findOwn({ scopes }: Scopes, council: DecidedSetting): DecidedSetting[] {
   const settled = scopes.get(CLUSTER)?.inForce.settled ?? [];
   return settled.filter((one) => isActing(one) && (isSameThing(one, council) || isBeyond(one, council)));

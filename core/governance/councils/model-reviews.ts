@@ -12,7 +12,7 @@ export function isReview({ changes }: Proposal): boolean {
   return changes.some(({ what }) => CHANGES[what] === 'release');
 }
 
-/** Draws the reviewers, excluding the author. Everyone may vote, because any intervening entry changes the draw. */
+/** Draws the reviewers, excluding the author. All members may still vote, since each new log entry changes the draw. */
 export function drawReviewers(pure: Pure, chain: Chain, { author }: Pick<Proposal, 'author'>): Peer[] {
   const others = chain.electorate.map(({ operator }) => operator).filter((operator) => operator !== author);
   const order = drawOrder(

@@ -19,7 +19,7 @@ const READY_PPM = 800_000;
 interface Implementation {
   readonly maker: Peer;
   readonly program: string;
-  /** The operator that declared it. */
+  /** The operator that declared this implementation. */
   readonly namedBy: Peer;
 }
 
@@ -29,7 +29,7 @@ export interface Rfc {
   /** Hash of the sign-off entry. */
   readonly decision: string;
   readonly height: number;
-  /** Length of the final comment period. Its end is NEVER_US while an objection stands. */
+  /** Length of the final comment period. The period cannot end while an objection stands. */
   readonly commentUs: number;
   readonly commentEndsWallUs: number;
   /** For each objector, whether the objection still stands. */
@@ -134,7 +134,7 @@ export function declare({ rfcs }: Chain, { author, changes }: Proposal, wallUs: 
   }
 }
 
-/** Applies a council vote on protocol changes. The vote overrules earlier objections, which cannot be repeated. */
+/** Applies a council vote on protocol changes. It overrules earlier objections, and their authors cannot object again. */
 export function signOff(
   { rfcs }: Chain,
   proposal: string,

@@ -5,10 +5,7 @@ import { followedOf } from './following.ts';
 import type { Governance, Scopes } from '../state.ts';
 import { isOfCouncil, isOfRegion, placeOfSeat } from '../rules/scopes.ts';
 
-/**
- * Each region elects its council members in its own log (R8.2-9). An elected member submits that result to the council,
- * whose validators verify it without a vote.
- */
+/** Regions elect council members (R8.2-9). The council's validators verify each result in the region's log. */
 
 /** Returns true if a council proposal contains only seat and recall changes. */
 export function isSeating({ charter }: Chain, { changes }: Proposal): boolean {
@@ -16,7 +13,7 @@ export function isSeating({ charter }: Chain, { changes }: Proposal): boolean {
   return isOfCouncil(charter) && changes.length > 0 && changes.every(isOfSeat);
 }
 
-/** Rejects mixed proposals. Elections, seatings and reviews are counted differently, so other changes could slip through. */
+/** Rejects a proposal that mixes an election, seating or review with other changes, which would bypass a normal vote. */
 export function findSeatsFault({ charter }: Chain, { changes }: Proposal): string | null {
   const kinds = changes.map(({ what }) => {
     if (CHANGES[what] === 'stand' || CHANGES[what] === 'release') return CHANGES[what];
@@ -42,7 +39,7 @@ export function makeSeating(chain: Chain, proposal: Proposal): Entry {
   };
 }
 
-/** Returns false for a seating that this node cannot find in the region's log. */
+/** Returns false if a proposal seats a council member whose election this node cannot find in the region's log. */
 export function isProven(state: Scopes, chain: Chain, proposal: Proposal | null): boolean {
   if (proposal === null || !isSeating(chain, proposal)) return true;
   return proposal.changes.every((change) => {

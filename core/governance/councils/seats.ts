@@ -10,7 +10,7 @@ export const LOT = 2;
 const electionShape = record({
   method: upTo(METHODS.length - 1),
   seats: upTo(MAX_OPTIONS),
-  /** Maximum seats for candidates with the same controller. */
+  /** Maximum seats for candidates that one organisation controls. */
   seatsOfController: upTo(MAX_OPTIONS),
 });
 export type Election = Readonly<Of<typeof electionShape>>;
@@ -69,7 +69,7 @@ export class Seats {
     return this.contenders.length <= this.vacant && this.contenders.every((place) => !this.isCrowded(place));
   }
 
-  /** Returns true if excluding a candidate leaves as many seats fillable, given the limit per controller. */
+  /** Returns true if the candidate can be excluded without leaving more seats vacant, given the limit per organisation. */
   canSpare(place: number): boolean {
     if (this.isCrowded(place)) return true;
     const seatable = this.contenders.filter(
@@ -78,7 +78,7 @@ export class Seats {
     return seatable.length > this.vacant;
   }
 
-  /** Returns true if the candidate's controller has more candidates than available seats. */
+  /** Returns true if the candidate's organisation has more remaining candidates than seats that it may still win. */
   private isCrowded(place: number): boolean {
     return this.withSameController(place).length > this.roomOf(place);
   }

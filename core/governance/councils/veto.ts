@@ -9,10 +9,7 @@ import { weighBallots } from '../voting/delegation.ts';
 /** Changes that affect a cluster's sovereignty: its exports and its peers. */
 const SOVEREIGN: readonly ChangeName[] = ['export', 'peering'];
 
-/**
- * Returns true if most seats of any one region voted against a change to cluster sovereignty (R8.2-1). An emergency
- * decision cannot be vetoed, but its confirmation can.
- */
+/** Returns true if most seats of one region opposed a sovereignty change (R8.2-1). Emergencies are exempt until confirmed. */
 export function isVetoed(
   chain: Chain,
   { changes }: Proposal,

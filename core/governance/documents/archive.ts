@@ -32,11 +32,11 @@ export const archiveShape = record({
   decisions: list(shared(decisionShape), MAX_HEIGHT),
   /** Undecided documents by hash. This includes both branches of a fork until the operators resolve it. */
   open: table(documentId, shared(documentShape)),
-  /** Local wall time at which the node first saw each open proposal, or its extension. */
+  /** Local wall time at which the node first saw each open proposal, or saw its voting period extended. */
   heard: table(documentId, integer),
   /** The state derived from the charter and the decisions. */
   chain: derived<Chain>(),
-  /** Replaced on each change. */
+  /** Cached sort order of the open documents. It is replaced whenever they change. */
   order: derived<Order>(),
 });
 export type Archive = Of<typeof archiveShape>;
@@ -107,7 +107,6 @@ export function nameOfDocument(pure: Pure, document: GovernanceDocument): string
     : nameOf(pure, sort, document[sort as keyof GovernanceDocument] as never);
 }
 
-/** Adds an open document and writes it to disk. */
 export function storeDocument(
   { archive, keep, now }: ArchiveContext,
   name: string,

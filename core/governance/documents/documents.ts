@@ -22,14 +22,12 @@ export const documentId = text(128);
 const signature = text(256);
 
 export const MAX_TRACKS = 16;
-/** Maximum changes per proposal. */
 export const MAX_CHANGES = 8;
-/** Maximum options per ballot. */
 export const MAX_OPTIONS = 16;
 /** Two per operator, to leave room for contradictory documents. */
 const MAX_EVIDENCE = 2 * MAX_OPERATORS;
 
-/** An operator's validator. `boot` is the boot in which it was appointed, so it needs no recovery in that boot. */
+/** An operator's validator. It needs no consensus recovery during `boot`, the boot in which it was appointed. */
 const seatShape = record({ operator: peer, teller: peer, boot: integer });
 
 /** The scope in which a cluster's own operators decide. See scopes.ts for the others. */
@@ -44,7 +42,7 @@ const charterTerms = {
   tracks: list(trackShape, MAX_TRACKS),
 };
 export const charterTermsShape = record(charterTerms);
-/** Starts a decision log. All genesis operators must sign it, or for other scopes all the operators that it names. */
+/** Starts a decision log. A cluster's charter needs all genesis operators' signatures; others need all listed operators'. */
 export const charterShape = record({
   ...charterTerms,
   signatures: list(operatorSignatureShape, MAX_OPERATORS),
@@ -105,7 +103,7 @@ const pollTerms = {
   proposal: documentId,
   /** The operator that the validator represents. */
   operator: peer,
-  /** True for the poll signed before the end, which is used to detect a late swing. */
+  /** True for a poll signed shortly before voting ends. It is used to detect a last-minute change of the lead. */
   isEarly: flag,
   /** Signing time, by the validator's clock. */
   wallUs: integer,
@@ -191,7 +189,7 @@ export const resolutionTermsShape = record(resolutionTerms);
 const resolutionShape = record({ ...resolutionTerms, signature });
 export type Resolution = Readonly<Of<typeof resolutionShape>>;
 
-/** Maximum offers and votes that a position can list. */
+/** Maximum offers and votes that a recovery answer can list. */
 export const MAX_LISTED_VOTES = 1_024;
 const positionTerms = {
   chain: documentId,

@@ -15,7 +15,6 @@ export const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
 
 const GOSSIP_US = 200_000;
 const ROUND_US = 5_000_000;
-/** Maximum documents per message. */
 export const MAX_PER_MESSAGE = 32;
 const MAX_HELD = 4_096;
 
@@ -35,12 +34,12 @@ export const governanceSyncShape = record({
 });
 export type GovernanceSync = Readonly<Of<typeof governanceSyncShape>>;
 
-/** Anti-entropy steps: a checksum, then the peer's hashes on a mismatch, then the initiator's hashes if it lacks any. */
+/** Anti-entropy steps: send a checksum; on a mismatch the peer sends its hashes; if documents are missing, send ours. */
 const SUM = 0;
 const NAMES = 1;
 const NAMES_REPLY = 2;
 
-/** Returns the reply for an unknown log, which makes the peer send it from the start. */
+/** Returns the sync reply for a log that this node does not have, which makes the peer send the whole log. */
 export function emptySyncFor({ chain }: GovernanceSync): GovernanceSync {
   return { chain, entries: 0, sum: '', names: [], step: NAMES };
 }

@@ -11,7 +11,7 @@ import { dropObsolete, appendKnown, acceptDecision } from '../log/decisions.ts';
 import { findDocumentFault } from './validation.ts';
 import type { GovernanceDocument } from './documents.ts';
 
-/** Limits per operator: open proposals, and offers and votes at one height. */
+/** Each operator may have this many open proposals. The next limit caps its offers and votes at one height. */
 export const MAX_OPEN = 8;
 const MAX_OFFERS = 16;
 const MAX_VOTES = 128;
@@ -50,8 +50,8 @@ function compare([leftName, left]: Named, [rightName, right]: Named): number {
 }
 
 /**
- * A quota group. Every node keeps the same `most` documents of a group: those with the highest version, then the lowest
- * `place`. Two documents are enough to prove a contradiction.
+ * A group of documents that share a storage quota. Every node keeps the same `most` documents: those with the highest
+ * version, then the lowest `place`. Two documents are enough to prove a contradiction.
  */
 interface QuotaGroup {
   readonly of: string;
@@ -60,7 +60,7 @@ interface QuotaGroup {
   readonly place: number;
 }
 
-/** A cache. Documents are immutable, and each is compared with every later one. */
+/** Caches each document's quota group, because an immutable document is compared with every later one. */
 const groupCache = new WeakMap<GovernanceDocument, QuotaGroup>();
 
 function groupOf(document: GovernanceDocument): QuotaGroup {

@@ -92,7 +92,7 @@ function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly o
   );
 }
 
-/** Returns true if a poll was not signed too early, taking any extension of the vote into account. */
+/** Returns false if a poll was signed too early for the voting period, including any extension of that period. */
 export function isPollTimely(chain: Chain, proposal: Proposal, poll: Poll): boolean {
   const track = trackOf(chain, proposal);
   if (track === undefined) return false;
@@ -104,8 +104,8 @@ export function isPollTimely(chain: Chain, proposal: Proposal, poll: Poll): bool
 }
 
 /**
- * Returns the earliest end of an extended vote, or 0 without an extension (R8.2-9). If the first count is late, its
- * polls could otherwise also serve as the second count, leaving no time to respond.
+ * Returns the earliest end of an extended voting period, or 0 if it was not extended (R8.2-9). Without this bound, the
+ * polls of a late first count could also serve as the second count, leaving voters no time to respond.
  */
 export function extensionEndWallUs({ extended }: Chain, proposal: string, { extensionUs }: Track): number {
   const wallUs = extended.get(proposal);

@@ -194,7 +194,7 @@ function electTo(
   };
 }
 
-/** Applies recalls. The runner-up of the last election serves the rest of the term. */
+/** Removes recalled council members. The runner-up of the last election serves the rest of each term. */
 function recall(pure: Pure, chain: Chain, recalls: readonly Effect[]): Pick<Chain, 'effects' | 'returns'> {
   let { effects, returns } = chain;
   for (const one of recalls) {
@@ -216,10 +216,10 @@ export function trackOf(chain: Chain, proposal: Proposal): Track | undefined {
   return track !== undefined && isUnvoted ? { ...track, ...AT_ONCE } : track;
 }
 
-/** Track overrides for proposals without a vote. Validators sign their polls on receipt. */
+/** Overrides a track's timing for proposals that need no vote, so validators sign their polls on receipt. */
 const AT_ONCE: Partial<Track> = { discussionUs: 0, ballotUs: 0, swingUs: 0, endsEarly: false, timelockUs: 0 };
 
-/** A vote's schedule. `earlyWallUs` is the time of the early poll, or null if late swings are not checked. */
+/** A vote's schedule. `earlyWallUs` is when the early poll is due, or null if late changes of the lead are ignored. */
 export interface Times {
   readonly opensWallUs: number;
   readonly earlyWallUs: number | null;

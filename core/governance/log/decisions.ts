@@ -69,14 +69,15 @@ function append(keeper: ArchiveContext, decision: Decision): void {
   if (archive.open.has(archive.chain.head)) dropDocument(keeper, archive.chain.head);
   const { proposal, count } = decision.entry;
   if (count?.outcome === EXTENDED) {
-    // Reset the proposal's first-seen time, so that operators get the full extension even if the count was late.
+    // Reset the proposal's first-seen time, so that voters get the whole extended voting period even after a late
+    // count.
     const id = nameOf(pure, 'proposal', proposal!);
     if (archive.open.has(id)) storeDocument(keeper, id, documentOf({ proposal }));
   }
   dropObsolete(keeper);
 }
 
-/** Drops obsolete documents. Call it after the log changes, and at startup in case a crash interrupted it. */
+/** Drops obsolete documents. Call it after the log changes, and at startup in case a crash interrupted the cleanup. */
 export function dropObsolete(keeper: ArchiveContext): void {
   const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
   const all = openInOrder(keeper.archive);
@@ -132,8 +133,8 @@ export function appendKnown(keeper: ArchiveContext): void {
 }
 
 /**
- * Returns the entry that all operators have chosen, excluding proven equivocators. If all of them equivocated, e.g. a
- * sole operator that restored a backup, all must choose.
+ * Returns the forked entry that all operators have chosen, ignoring proven equivocators. If every operator equivocated,
+ * e.g. a sole operator that restored a backup, none is ignored.
  */
 function findChosen(
   { archive, pure }: ArchiveContext,

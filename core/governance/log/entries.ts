@@ -176,14 +176,12 @@ export function isValidEntry(pure: Pure, chain: Chain, entry: Entry): boolean {
   );
 }
 
-/** Returns true if the document's operator signed it. */
 export function isSignedByOperator<
   S extends 'ballot' | 'delegation' | 'appointment' | 'resolution' | 'comment',
 >(pure: Pure, sort: S, document: NonNullable<GovernanceDocument[S]>): boolean {
   return pure.verify(document.operator, nameOf(pure, sort, document as never), document.signature);
 }
 
-/** Returns true if the operator's validator signed the document. */
 export function isSignedByValidator<S extends 'poll' | 'offer' | 'vote' | 'position'>(
   pure: Pure,
   chain: Chain,

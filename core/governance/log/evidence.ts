@@ -14,7 +14,7 @@ interface Signed {
   readonly delegations: readonly Delegation[];
 }
 
-/** Returns the listed ballot, or two others by the same operator. Null if neither has arrived. */
+/** Returns the ballot that a poll lists, or else two conflicting ballots by the same operator, or null if neither exists. */
 function findBallots(all: readonly Ballot[], named: ListedBallot): readonly Ballot[] | null {
   const own = all.filter(({ operator }) => operator === named.operator);
   const same = own.find(({ choice }) => isSameChoice(choice, named.choice));
@@ -22,7 +22,7 @@ function findBallots(all: readonly Ballot[], named: ListedBallot): readonly Ball
   return own.length > 1 ? own : null;
 }
 
-/** Returns the listed delegation, a later one, or two others with the same version. */
+/** Returns the delegation that a poll lists, or else a later one, or else two conflicting ones with the same version. */
 function findDelegations(all: readonly Delegation[], named: ListedDelegation): readonly Delegation[] | null {
   const own = all.filter(({ operator, version }) => operator === named.operator && version >= named.version);
   const same = own.find((one) => isSameDelegation(one, named));
@@ -50,7 +50,7 @@ function hasNoNulls<T>(items: readonly (T | null)[]): items is T[] {
   return !items.includes(null);
 }
 
-/** Returns an entry's evidence that its polls do not list. It voids the votes of its signers. */
+/** Returns the ballots and delegations in an entry that its polls do not list. They void their signers' votes. */
 export function findConflicting(
   { polls, ballots, delegations }: Signed & { readonly polls: readonly Poll[] },
   operators: readonly Peer[],

@@ -27,7 +27,7 @@ export const CHANGES = [
   'node',
   /** In a region: `subject`, controlled by organisation `name`, stands for the council with validator `teller`. */
   'stand',
-  /** Seats `subject`. `name` is e.g. `eu.2@17 acme`: the seat, the region's decision number and the controller. */
+  /** Seats `subject`. `name` is e.g. `eu.2@17 acme`: the seat, the region's decision number and the member's organisation. */
   'seat',
   /** Vacates a seat such as `eu.2`. Once decided, the name includes the decision number: `eu.2@17`. */
   'recall',
@@ -37,7 +37,7 @@ export const CHANGES = [
   'release',
   /** In a council: signs off protocol capability `name` (1), or withdraws it (0). See rfcs.ts. */
   'protocol',
-  /** In a council: counts cluster `name`, represented by node `teller`, towards readiness (1), or stops (0). */
+  /** In a council: adds (1) or removes (0) cluster `name`, represented by node `teller`, in the count of ready clusters. */
   'cluster',
   /** The cluster is ready for capability `name` (1) or not (0). In a council's log, `name` is `CAPABILITY CLUSTER`. */
   'ready',

@@ -84,7 +84,7 @@ export function rulesAt(
   return rules;
 }
 
-/** Applies appointments. If two operators share a validator, the earlier one cannot vote until it appoints another. */
+/** Applies validator appointments. If two operators appoint the same node, the first loses its vote until it reappoints. */
 function withValidators(seats: readonly Seat[], appointed: Founding['appointed']): Seat[] {
   const latest = [...appointed.keys()];
   const counted = seats.map((seat) => {
@@ -102,7 +102,6 @@ function withValidators(seats: readonly Seat[], appointed: Founding['appointed']
   });
 }
 
-/** Sorts effects by the time at which they take effect. */
 export function inOrder(effects: readonly Effect[]): Effect[] {
   // The sort is stable, so the effects of one entry keep their order in the proposal.
   return [...effects].sort((left, right) => left.fromWallUs - right.fromWallUs || left.height - right.height);

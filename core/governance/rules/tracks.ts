@@ -7,7 +7,7 @@ const DAY_US = 24 * HOUR_US;
 /** The voting procedure for one kind of question (R8.2-1). Durations are wall-clock µs; shares are minimums in ppm. */
 export const trackShape = record({
   name: text(32),
-  /** The kinds of change that it may decide, as indices into CHANGES. */
+  /** The kinds of change that the track may decide, as indices into CHANGES. */
   decides: list(upTo(CHANGES.length - 1), CHANGES.length),
   /** Length of the discussion period. The voting period, `ballotUs`, follows it. */
   discussionUs: integer,
@@ -66,7 +66,7 @@ export const POLICY_TRACK = 'policy';
 /** Its decisions take effect immediately and expire unless they are confirmed. */
 export const EMERGENCY_TRACK = 'emergency';
 
-/** Returns true if a track may decide a change. Older charters predate `ready` and `tariff`, so `join` implies them. */
+/** Returns true if a track may decide a change. For older charters, deciding `join` also covers `ready` and `tariff`. */
 export function doesDecide({ decides }: Pick<Track, 'decides'>, what: number): boolean {
   // The tracks that can expel a node also decide who attests and publishes.
   if (['attestor', 'publisher'].includes(CHANGES[what]) && decides.includes(numberOfChange('node')))
@@ -75,7 +75,6 @@ export function doesDecide({ decides }: Pick<Track, 'decides'>, what: number): b
   return decides.includes(what) || (isLater && decides.includes(numberOfChange('join')));
 }
 
-/** A cluster's default tracks. */
 export const CLUSTER_TRACKS: readonly Track[] = [
   {
     ...PLAIN,
@@ -107,7 +106,6 @@ export const CLUSTER_TRACKS: readonly Track[] = [
 export const SEATS_TRACK = 'seats';
 const RECALL_TRACK = 'recall';
 
-/** A region's default tracks. */
 export const REGION_TRACKS: readonly Track[] = [
   { ...CLUSTER_TRACKS[0], decides: [...CLUSTER_TRACKS[0].decides, numberOfChange('election')] },
   { ...PLAIN, name: SEATS_TRACK, decides: numbersOf('stand'), swingUs: 0, lastsUs: 365 * DAY_US },
@@ -120,7 +118,6 @@ export const REGION_TRACKS: readonly Track[] = [
   },
 ];
 
-/** A council's default tracks. */
 export const COUNCIL_TRACKS: readonly Track[] = [
   // Records the regions' election results without a vote.
   { ...PLAIN, name: SEATS_TRACK, decides: numbersOf('seat', 'recall') },
@@ -163,7 +160,7 @@ export const COUNCIL_TRACKS: readonly Track[] = [
 export function findTrackFault({ name, ballotUs, passPpm, passUnheardPpm }: Track): string | null {
   if (name === '') return 'a track must have a name';
   if (ballotUs === 0) return `a ballot of the track ${name} must last for a while`;
-  // Otherwise an extra yes vote could raise the threshold, through turnout, by more than it adds.
+  // Without this bound, one more yes vote could raise the turnout-based threshold enough to make the proposal fail.
   const isFair = 2 * passPpm <= 1_000_000 + passUnheardPpm;
   return isFair ? null : `with these shares one more yes could fail a proposal on the track ${name}`;
 }

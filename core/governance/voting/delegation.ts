@@ -5,7 +5,6 @@ import type { Ballot, Delegation } from '../documents/documents.ts';
 export type ListedBallot = Pick<Ballot, 'operator' | 'choice'>;
 export type ListedDelegation = Pick<Delegation, 'operator' | 'to' | 'version'>;
 
-/** A ballot's choice with its weight in votes. */
 export interface WeightedBallot {
   readonly choice: readonly number[];
   readonly votes: number;
@@ -52,7 +51,6 @@ export function delegateLimit(electorate: number): number {
   return Math.max(1, Math.floor(electorate / 10));
 }
 
-/** Maps each delegating operator to its current delegate. */
 export function listDelegates(
   electorate: readonly Peer[],
   delegations: readonly ListedDelegation[],

@@ -15,7 +15,6 @@ import { isSameChoice, weighBallots, type ListedBallot, type ListedDelegation } 
 /** Shares are compared as products of integers, which are exact for up to 90,000 voters. */
 const MILLION = 1_000_000;
 
-/** The ballots and delegations that count. */
 export interface CountedBallots {
   readonly ballots: readonly ListedBallot[];
   readonly delegations: readonly ListedDelegation[];
@@ -77,7 +76,6 @@ export function isSameDelegation(one: ListedDelegation, other: ListedDelegation)
   return one.to === other.to && one.version === other.version;
 }
 
-/** Counts a yes/no vote. */
 export function countBallots(
   track: Track,
   electorate: readonly Peer[],
@@ -139,7 +137,7 @@ export function countPolls(
   };
   const tellers = new Set(polls.filter(({ isEarly }) => !isEarly).map(({ operator }) => operator));
   const own = polls.filter(({ operator }) => tellers.has(operator));
-  // Include early polls: after a clock jump, a validator's final poll may be the older one.
+  // Include early polls, because after a clock jump a validator's final poll may have the older date.
   const count = countHeard(own);
   if (wasExtended || track.swingUs === 0) return count;
   const before = countHeard(own.filter(({ isEarly }) => isEarly));
