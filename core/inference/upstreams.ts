@@ -29,7 +29,7 @@ export function findUpstreamFault(
   return null;
 }
 
-/** The same check for every step of an agent. A step that reads the previous step's output inherits its pod data. */
+/** Applies `findUpstreamFault` to each agent step. A step that reads the previous step's output inherits its pod data. */
 export function findPlanUpstreamFault(config: NodeConfig, plan: ProposedPlan): string | null {
   let hasPodData = false;
   for (const { model, prompt, pods } of plan.steps) {

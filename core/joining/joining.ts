@@ -90,7 +90,6 @@ function staysMember(node: Node, now: Now, out: Outbox): boolean {
   return true;
 }
 
-/** Cancels the departure and refuses the pending leave command. */
 function stopLeaving(node: Node, out: Outbox, affiliation: Affiliation): void {
   const order = affiliation.leaving?.order ?? null;
   affiliation.leaving = null;
@@ -144,7 +143,6 @@ function tryNext(node: Node, now: Now, out: Outbox, affiliation: Affiliation, jo
   apply(node, now, out, joining);
 }
 
-/** Sends the application to the current sponsor. */
 function apply(node: Node, now: Now, out: Outbox, joining: Joining): void {
   joining.dueUs = now.monoUs + node.config.parameters.joinWaitUs;
   const held = joining.certificate ?? certificateOf(node);

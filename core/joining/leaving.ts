@@ -60,9 +60,9 @@ export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Enve
   node.presence.nextBeatUs = now.monoUs;
 }
 
-/** Handles the command that precedes a shutdown. The node refuses new requests until it restarts, but stays a member and keeps its pods. */
+/** Handles the drain command before a shutdown. The node refuses new requests until restart, but stays a member. */
 export function onDrainCommand(node: Node, now: Now, { from }: Envelope): void {
-  // Only the owner's own keys count, because nothing but a restart undoes this.
+  // Accept this command only from the node's owner, because only a restart can undo a drain.
   if (!node.config.orderedBy.includes(from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
     return;
@@ -95,7 +95,6 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
   }
 }
 
-/** Returns true if the node has no open requests or jobs. */
 export function isDrained({ gateway, compute, bridge, podClient }: Node): boolean {
   if (gateway !== null && gateway.searcher.searches.size > 0) return false;
   if (podClient !== null && podClient.pending.size > 0) return false;
@@ -103,7 +102,7 @@ export function isDrained({ gateway, compute, bridge, podClient }: Node): boolea
   return compute === null || compute.jobs.length === 0;
 }
 
-/** A node whose admission has run out must not become a member again when its clock is corrected. */
+/** Persists the departure, so that a node whose admission expired does not rejoin when its clock is corrected. */
 function recordDeparture(node: Node, out: Outbox, affiliation: Affiliation): void {
   affiliation.leaving = { ...ALREADY_LEFT };
   storeAffiliation(node, out, affiliation);

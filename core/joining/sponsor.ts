@@ -135,7 +135,6 @@ export function onSponsorAlarm(affiliation: Affiliation, now: Now): void {
     if (candidacies[i].untilUs <= now.monoUs) candidacies.splice(i, 1);
 }
 
-/** The reason for rejecting an application: a refusal counter and a message. */
 interface Fault {
   readonly reason: number;
   readonly detail: string;
@@ -165,7 +164,7 @@ function findApplicationFault(
   return why === null ? null : { reason: REFUSAL_UNADMITTED, detail: why };
 }
 
-/** Sends JOINED or PENDING to an applicant that has been reached. */
+/** Sends JOINED or PENDING to an applicant after a successful dial-back. */
 function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, candidacy: Candidacy): void {
   const { parameters } = node.config;
   const certificate = candidacy.certificate ?? grantedOf(node, candidacy);
@@ -183,8 +182,8 @@ function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, can
     const terms: AdmissionTerms = {
       genesis: genesisHash(node.pure, node.config.genesis),
       subject: candidacy.owed.to,
-      // Backdate by the maximum clock skew, so that it is valid everywhere at once, but not into an earlier operator
-      // term.
+      // Backdate by the maximum clock skew so that all nodes accept it now, but not to before these operators took
+      // office.
       fromWallUs: Math.max(sinceWallUs, now.wallUs - WALL_SKEW_BOUND_US),
       untilWallUs: now.wallUs + parameters.admissionUs,
     };

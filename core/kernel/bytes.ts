@@ -153,7 +153,7 @@ export class ByteReader {
     return this.bytes[this.position++];
   }
 
-  /** Consumes the next byte if it is one of the `count` values from `first`. Returns its 1-based offset, or 0. */
+  /** Consumes the next byte if it is in [first, first + count). Returns its 1-based offset in that range, or 0. */
   skipFrom(first: number, count: number): number {
     const place = this.bytes[this.position] - first + 1;
     if (!(place >= 1 && place <= count)) return 0;

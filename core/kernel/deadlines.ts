@@ -4,10 +4,7 @@ import { NEVER_US } from './time.ts';
 
 const NONE: number[] = [];
 
-/**
- * An indexed binary min-heap over (dueUs, key), so that a deadline can be moved or removed. Keys are the node's own
- * counters, so tie-breaking does not depend on how the driver numbered the peers.
- */
+/** An indexed min-heap of (dueUs, key). Keys are the node's own counters, so ties do not depend on peer numbering. */
 export class Deadlines {
   /** Unused heaps share one empty array, because most nodes in a large run never set a deadline. */
   private keys: number[] = NONE;

@@ -59,7 +59,6 @@ export class Digest {
     return this;
   }
 
-  /** Reverses `add`. */
   subtract(high: number, low: number): this {
     const difference = (this.low >>> 0) - (low >>> 0);
     this.low = difference | 0;

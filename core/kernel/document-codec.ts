@@ -338,7 +338,7 @@ function countWritten(
 ): number {
   let count = names.length;
   for (; count > 0; count--) {
-    // Test the shape first, because that is faster than reading a field by name.
+    // Check the field's shape before its value, because reading a field by name is slower.
     const last = shapes[count - 1];
     if (last.tag !== 'optional' || !(last.isLate || last.isAdded)) break;
     if ((fields[names[count - 1]] ?? null) !== null) break;

@@ -34,7 +34,7 @@ export function copyEnvelope(from: Envelope, into: Envelope): Envelope {
   return into;
 }
 
-/** A bound that no correct step reaches. */
+/** The maximum number of envelopes that one step may send. Only a bug can reach it. */
 const MAX_OUTBOX = 4_096;
 
 /** The envelopes that a step sends, in order. Each driver has one outbox, and clears it after every step. */

@@ -1,7 +1,7 @@
 import { integer, list, record, text, type Of } from './shape.ts';
 
 const MAX_GOSSIP_NAMES = 4_096;
-/** The gossip rounds per new document. Two reach nearly all members, and anti-entropy covers the rest. */
+/** How many rounds each new document is gossiped. Two rounds reach nearly all members; anti-entropy covers the rest. */
 const PASSES = 2;
 
 /** A queue of document names to gossip, each with its remaining rounds. */

@@ -1,4 +1,4 @@
-/** One reader's position in a map, and its result so far. */
+/** The progress of one incremental aggregation: its position in the map and its result so far. */
 interface Reading {
   readonly by: object;
   readonly entries: Iterator<[unknown, unknown]>;
@@ -44,10 +44,7 @@ export class GrowingMap<K, V extends object> extends Map<K, V> {
   }
 }
 
-/**
- * Aggregates all entries of a map with `add`. For a GrowingMap, the result object is cached and later calls add only
- * the new entries to it. `by` is the cache key; a map should have only a few.
- */
+/** Aggregates a map with `add`. A GrowingMap caches the result under `by` and later adds only new entries; use few keys. */
 export function sumUp<K, V, R>(
   map: ReadonlyMap<K, V>,
   begin: () => R,

@@ -32,7 +32,6 @@ const LN_BILLIONTHS: readonly number[] = [
   0, 693147181, 1098612289, 1386294361, 1609437912, 1791759469, 1945910149, 2079441542, 2197224577,
   2302585093, 2397895273, 2484906650, 2564949357, 2639057330, 2708050201, 2772588722, 2833213344,
 ];
-/** The largest argument that `lnBillionths` accepts. */
 export const MAX_LN_ARGUMENT = LN_BILLIONTHS.length;
 
 /** 10^9 · ln n, rounded, for n in 1 … 17. */

@@ -56,7 +56,7 @@ export function namesAfter({ parts }: NameSet, name: string, most: number): stri
   return next;
 }
 
-/** Returns the longest prefix of the buckets `among` that holds at most `most` names, together with those names. */
+/** Returns as many leading buckets of `among` as fit in `most` hashes, together with those hashes. */
 export function namesIn(
   set: NameSet,
   among: readonly number[],

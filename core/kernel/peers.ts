@@ -1,9 +1,6 @@
 import type { Shape } from './shape.ts';
 
-/**
- * A small integer that a node's driver assigns to a node id. It is meaningful only within that node, so use it only as
- * a key or for equality. Use `rank` for ordering and hashing.
- */
+/** A node-local number for a node id. Use it only as a key or for equality; use `rank` for ordering and hashing. */
 export type Peer = number;
 
 /** A node's devices are peers with fixed negative numbers. Their envelopes never cross the network. */
@@ -13,7 +10,6 @@ export const OBSERVER: Peer = -3;
 export const KEYS: Peer = -4;
 export const NETWORK: Peer = -5;
 
-/** A sentinel for "no peer". */
 export const NOBODY: Peer = -9;
 
 /** Maps peer numbers to ids. An id is the SHA-256 of a root public key, as 64 lower-case hexadecimal digits (R4-3). */

@@ -74,7 +74,6 @@ export class RequestTable<E extends RequestEntry> implements Own {
     return this.byKey?.get(this.deadlines.firstKey);
   }
 
-  /** The entry with the earliest deadline, due or not. */
   first(): E | undefined {
     return this.deadlines.size === 0 ? undefined : this.byKey?.get(this.deadlines.firstKey);
   }

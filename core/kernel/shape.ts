@@ -112,8 +112,8 @@ export function late<T>(item: Shape<T>): Shape<T | null> {
 
 /**
  * An optional field appended to a record type that has already been stored or hashed. While it is null, the record's
- * bytes and digest are unchanged. In an encoded record these fields must come last. There may be up to seven if the
- * first field is optional, or one if it is a short string or list.
+ * bytes and digest are unchanged. Such fields must come last. A record may have up to seven of them if its first field
+ * is optional, or one if its first field is a short string or list.
  */
 export function added<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isAdded: true });
@@ -141,7 +141,7 @@ function markBefore(first: Shape): number {
     case 'ref':
     case 'text':
     case 'list':
-      // Only a value longer than 254 can start with this byte.
+      // The encoding of a string or list starts with byte 255 only if its length exceeds 254.
       return 255;
     default:
       return 2;
@@ -167,7 +167,6 @@ export function own<T extends Own>(make: () => T): Shape<T> {
   return createShape('own', { make });
 }
 
-/** Calls `visit` for each content reference inside a value. */
 export function visitRefs(shape: Shape, value: unknown, visit: (found: Ref) => void): void {
   switch (shape.tag) {
     case 'ref':

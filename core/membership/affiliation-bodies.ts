@@ -16,7 +16,7 @@ const applicationShape = record({
   signature: text(256),
   address,
 });
-/** With an `application`, a request to a sponsor. Without one, the operator's command to the node to join. */
+/** The body of JOIN: an applicant's request to a sponsor if `application` is set, else an operator's join command. */
 export const joinShape = record({
   application: optional(applicationShape),
   certificate: optional(certificateShape),

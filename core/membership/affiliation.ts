@@ -77,7 +77,7 @@ const leavingShape = record({
   order: optional(replyAddressShape),
   stage: upTo(GONE),
   untilUs: integer,
-  /** The deadline for the pod handover. `isLate` means that the node no longer waits for anything else. */
+  /** The deadline for handing over pods. `isLate` means that the node has stopped waiting for its open requests. */
   podsUntilUs: integer,
   isLate: flag,
   /** The pods that could not be handed over. */
@@ -95,7 +95,6 @@ const MAX_CANDIDACIES = 4_096;
 /** The maximum number of join commands that await a disk write. Older ones get no reply and must be repeated. */
 const MAX_UNANSWERED = 16;
 
-/** The state of joining, sponsoring and leaving. */
 export const affiliationShape = record({
   /** A certificate that the node obtained at run time, as opposed to the configured one. */
   certificate: optional(shared(certificateShape)),
@@ -107,12 +106,10 @@ export const affiliationShape = record({
   unanswered: list(replyAddressShape, MAX_UNANSWERED),
   candidacies: list(candidacyShape, MAX_CANDIDACIES),
   leaving: optional(leavingShape),
-  /** True if the node is about to shut down. */
   isStopping: added(flag),
 });
 export type Affiliation = Of<typeof affiliationShape>;
 
-/** Returns the node's affiliation state, creating it on first use. */
 export function affiliationOf(node: Node): Affiliation {
   return (node.affiliation ??= {
     certificate: null,
@@ -151,7 +148,6 @@ export function isDeparting(node: Node): boolean {
   return node.affiliation !== null && node.affiliation.leaving !== null;
 }
 
-/** Returns why the node accepts no new requests, or null if it accepts them. */
 export function whyDraining(node: Node): string | null {
   if (isDeparting(node)) return 'the node is leaving its cluster';
   return node.affiliation?.isStopping === true ? 'the node is shutting down' : null;
@@ -168,7 +164,6 @@ export function mayCommand(node: Node, from: Peer): boolean {
   );
 }
 
-/** The retry delay after a failed disk write. */
 const DISK_RETRY_US = SECOND_US;
 
 /** Writes the certificate and the departure flag to disk, so that both survive a restart. */
@@ -208,7 +203,6 @@ function sendJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
   if (certificate !== null) replyTo(node, out, replyAddress, JOINED, { certificate } satisfies Joined);
 }
 
-/** Retries a failed write when its delay has passed. */
 export function retryAffiliationStore(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
   if (now.monoUs >= affiliation.storeAtUs) storeAffiliation(node, out, affiliation);
 }

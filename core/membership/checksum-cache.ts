@@ -3,7 +3,7 @@ import type { Member } from './member.ts';
 
 const PLACES = 1 << 14;
 
-/** A direct-mapped cache of each update's term in the table checksums, because thousands of tables hold the same update. */
+/** A direct-mapped cache of each update's contribution (term) to the table checksum. Thousands of tables share updates. */
 const members: (Member | null)[] = new Array<null>(PLACES).fill(null);
 /** Each entry holds the member's rank (eight bytes), followed by the two words of the term. */
 const ranks = new Float64Array(2 * PLACES);

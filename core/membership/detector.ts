@@ -82,7 +82,7 @@ export function onDetectorAlarm(node: Node, now: Now, out: Outbox): void {
   else if (shouldResume(node, now)) begin(node, now, out);
 }
 
-/** Returns true if the certificate has become valid, such as after a clock correction. No join command is needed then. */
+/** Returns true if the node can resume without a join command because its certificate is valid again, e.g. after a clock fix. */
 function shouldResume(node: Node, now: Now): boolean {
   if (node.config.detector === 'heartbeat' || hasLeft(node)) return false;
   const certificate = certificateOf(node);
@@ -109,7 +109,7 @@ export function stopDetector(node: Node): void {
   node.membership = null;
 }
 
-/** Gives the driver the addresses of seeds and remembered members. It finds all others in the member table. */
+/** Gives the driver the addresses of seeds and remembered members. The driver finds other addresses in the member table. */
 function routeKnown(node: Node, out: Outbox): void {
   for (const { peer, address } of [...node.config.seeds, ...node.known]) {
     if (peer === null || address === '') continue;

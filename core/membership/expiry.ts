@@ -12,10 +12,7 @@ import { isLiveState, LEFT, memberShape, type Member } from './member.ts';
 import { notifyMemberChange, endSuspicion, forget, accuserOf, spread } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 
-/**
- * Removes members whose certificates have expired, before the node does anything else. If the node's own certificate
- * has expired, it stops being a member until it is admitted again (R5.1-2).
- */
+/** Removes members whose certificates have expired, including this node (R5.1-2). It runs before any other work. */
 export function expireMembers(node: Node, now: Now, out: Outbox): void {
   const { membership } = node;
   if (membership === null || now.wallUs < membership.table.nextExpiryWallUs) return;
@@ -31,7 +28,7 @@ export function expelRemoved(node: Node, now: Now, out: Outbox): void {
   expelWhere(node, membership, now, out, (row) => isRemoved(config.genesis, table.peerAt(row)));
 }
 
-/** Removes the other members whose certificates are of an earlier term and were not recorded during it. */
+/** Removes members whose certificates may be backdated: signed by former operators, but not recorded while in office. */
 export function expelBackdated(node: Node, now: Now, out: Outbox): void {
   const { membership, config } = node;
   if (membership === null) return;
@@ -69,7 +66,7 @@ function expel(node: Node, membership: Membership, now: Now, out: Outbox, row: n
   const place = departed.findIndex((one) => one.peer === peer);
   if (place >= 0) departed.splice(place, 1);
   forget(node, membership, peer);
-  // A node that has expelled a member is no longer new here, so it may treat unknown peers as non-members.
+  // After expelling a member, the node counts as having a full member table, so it treats unknown peers as non-members.
   membership.isTold = true;
   note(node, out, null, NOTE_EXPIRED, peer);
   // The node is alone again, so it soon contacts the members that it used to know.

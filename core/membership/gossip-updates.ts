@@ -37,7 +37,7 @@ export function takeUpdates(
   if (queue.size === 0 && aboutRow < 0) return NO_UPDATES;
   const isPiggyback = most === MAX_PIGGYBACK;
   const told = aboutRow < 0 ? 0 : 1;
-  // Allocated at its final size: when thousands of nodes start at once, these lists are most of the garbage.
+  // Preallocate the list: when thousands of nodes start at once, these lists are most of the garbage.
   const items = new Array<Member>(Math.min(most, queue.size + told));
   let sizeBytes = 0;
   if (told === 1) {

@@ -34,7 +34,6 @@ export class GossipQueue implements Own {
   /** The buffer offset of the first item. */
   private first = 0;
 
-  /** Reserves capacity for `size` items, so that a bulk insert allocates only once. */
   reserve(size: number): void {
     if (size * ITEM <= this.items.length) return;
     const items = new Int32Array(size * ITEM);
@@ -115,7 +114,7 @@ export class GossipQueue implements Own {
     }
   }
 
-  /** Inserts an item behind all with the same or a lower count. It skips the first `least` items, which are about to move. */
+  /** Inserts an item after those with the same or a lower transmission count, and never among the first `least` items. */
   private insert(peer: Peer, from: Peer, sent: number, least: number): void {
     const { items } = this;
     const times = sent >> 1;

@@ -10,10 +10,7 @@ export function changeScore(score: number, change: number, most: number): number
   return Math.min(most, Math.max(0, score + change));
 }
 
-/**
- * Returns the score penalty for a failed probe: one per missing NACK, since the prober is then probably slow, or 1 if
- * none was due.
- */
+/** Returns a failed probe's health penalty: 1 per missing NACK (the prober is probably slow), or 1 if no NACK was due. */
 export function scoreOfFailure(nacksExpected: number, nacks: number): number {
   return nacksExpected > 0 ? Math.max(0, nacksExpected - nacks) : 1;
 }
@@ -69,7 +66,6 @@ export function uptimePpm(outages: readonly Outage[], peer: Peer, sinceUs: numbe
 /** A member's observed condition. `one-way` means that it answers only indirect probes, or sends but does not answer. */
 type Sign = 'well' | 'slow' | 'one-way' | 'silent' | 'unknown';
 
-/** The speed of light in a vacuum. */
 const LIGHT_KM_PER_US = 0.299792458;
 
 /**
@@ -118,7 +114,7 @@ export function healthOf(node: Node, now: Now, peer: Peer): Health | null {
 }
 
 function signOf(node: Node, now: Now, state: number, probed: number, seenUs: number): Sign {
-  // In a large cluster a healthy member may not be heard this often, because probes take turns.
+  // Members are probed in turn, so in a large cluster even a healthy member may be silent for this long.
   const isHeard = seenUs > 0 && now.monoUs - seenUs < 3 * node.config.parameters.probeUs;
   switch (probed) {
     case PROBED_NEVER:

@@ -37,7 +37,7 @@ export function onUpdateAboutSelf(
   told: Member,
 ): void {
   const known = membership.table.incarnationAt(0);
-  // `MAX_INCARNATION_JUMP` does not apply here: forged updates may have raised the incarnation, and only a higher one refutes them.
+  // Skip `MAX_INCARNATION_JUMP`: the node must be able to outbid a forged update about itself, however high.
   if (membership.isLeaving || told.incarnation > MAX_INCARNATION) return;
   if (told.incarnation < known) {
     // The sender has missed this node's current state, so move that state to the front of the gossip queue.

@@ -71,7 +71,7 @@ export class MemberTable implements Own {
     return this.find(peer);
   }
 
-  /** Returns the row whose latest update is this very object, or −1. Such an update contains nothing new. */
+  /** Returns the row whose latest update is the same object as `member`, or −1. A match means that the update is known. */
   findHeard(member: Member): number {
     const { slots, said } = this;
     const mask = slots.length - 1;
@@ -158,7 +158,6 @@ export class MemberTable implements Own {
     return isLiveState(this.stateAt(row));
   }
 
-  /** Reserves capacity for `members` rows in total, so that a bulk insert allocates only once. */
   reserve(members: number): void {
     if (members <= this.capacity) return;
     this.capacity = Math.max(members, FIRST_CAPACITY);
@@ -198,7 +197,7 @@ export class MemberTable implements Own {
     return row;
   }
 
-  /** Replaces a member's certificate. `said` is its latest update with the new certificate. */
+  /** Replaces a member's certificate. `said` is the member's latest update, carrying the new certificate. */
   renew(row: number, rank: number, said: Member): void {
     this.exclude(row, rank);
     this.said[row] = said;
@@ -216,7 +215,6 @@ export class MemberTable implements Own {
     this.include(row, rank);
   }
 
-  /** Marks a member as suspect, dead or left. */
   setState(row: number, rank: number, incarnation: number, state: number): void {
     this.exclude(row, rank);
     this.wide[row * WIDE + INCARNATION] = incarnation;
@@ -267,7 +265,7 @@ export class MemberTable implements Own {
     this.observed = mixWord(mixWord(this.observed, this.narrow[at]), this.narrow[least]);
   }
 
-  /** Returns the i-th row to probe, by one Fisher-Yates step with `drawn` in [i, count − 2]. Each member comes once per round. */
+  /** Returns the i-th row to probe in this round, by one Fisher-Yates step. `drawn` is random in [i, count − 2]. */
   takeTurn(i: number, drawn: number): number {
     const row = this.narrow[drawn * NARROW + ORDER];
     this.narrow[drawn * NARROW + ORDER] = this.narrow[i * NARROW + ORDER];

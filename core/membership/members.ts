@@ -12,7 +12,6 @@ export function isStarted(node: Node): boolean {
   return node.config.detector === 'heartbeat' || node.membership !== null;
 }
 
-/** The certificate of a live member, or null. */
 export function knownCertificate({ membership }: Node, peer: Peer): Certificate | null {
   const row = membership?.table.find(peer) ?? -1;
   return row < 0 || !membership!.table.isLiveAt(row) ? null : membership!.table.certificateAt(row);

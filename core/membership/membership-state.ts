@@ -6,7 +6,6 @@ import { outagesShape } from './health.ts';
 import { MemberTable } from './member-table.ts';
 import { suspicionShape } from './suspicion.ts';
 
-/** The current probe. */
 const probeShape = record({
   /** The target, or NOBODY. */
   peer,

@@ -99,7 +99,7 @@ function endProbe(node: Node, membership: Membership, now: Now, out: Outbox): vo
   membership.score = changeScore(membership.score, change, node.config.parameters.healthMax);
   table.noteProbe(row, PROBED_NO_REPLY);
   accuse(node, membership, now, out, row, table.incarnationAt(row), node.self);
-  // Notify the suspect now instead of at its next probe. If the fault was local, its refutation then arrives early.
+  // Notify the suspect now, not at its next probe, so that it refutes early if the fault was on this node's side.
   notifySuspect(node, membership, out, target);
 }
 

@@ -27,9 +27,7 @@ export function pushPullScale(members: number): number {
 /** This long before a certificate expires, the node asks other members whether it was renewed. */
 const RENEWAL_CHECK_US = 5_000_000;
 
-/** The number of contacts that an isolated node asks at once. */
 const JOIN_ASKS = 3;
-/** The maximum number of times that the join backoff doubles. */
 const MAX_DOUBLINGS = 3;
 
 /** Asks a few seeds or remembered members for their member tables, with exponential backoff. */
@@ -90,7 +88,7 @@ function findLeftSeeds({ config }: Node, { table }: Membership): Peer[] {
   return rows.filter((row) => table.stateAt(row) === LEFT).map((row) => table.peerAt(row));
 }
 
-/** Returns a few live members whose certificates are about to expire. They are the best source for a renewal. */
+/** Returns a few live members whose certificates are about to expire. Each would be the first to know of its renewal. */
 function findExpiring({ table }: Membership, now: Now): Peer[] {
   const expiring: Peer[] = [];
   if (table.nextExpiryWallUs > now.wallUs + RENEWAL_CHECK_US) return expiring;
@@ -107,10 +105,7 @@ function sampleUnreachable(node: Node, { table, departed }: Membership): Peer | 
   return lost.length === 0 ? null : lost[drawBelow(node.random, lost.length)];
 }
 
-/**
- * Asks an unknown sender for its table, subject to a rate limit. This node may have missed the sender's join, and a
- * real member replies with its certificate.
- */
+/** Asks an unknown sender for its member table (rate-limited), in case this node missed the sender's join. */
 export function queryUnknownSender(
   node: Node,
   membership: Membership,

@@ -104,10 +104,7 @@ function resumeTimers(node: Node, membership: Membership, now: Now): void {
     membership.nextGossipUs = now.monoUs + gossipUs;
 }
 
-/**
- * Marks a member as suspect on the report of `from`, which may be this node. A report of death also counts only as a
- * suspicion. A further accuser confirms an existing suspicion.
- */
+/** Marks a member as suspect, or confirms the suspicion, on a report by `from`. A report of death counts only as suspicion. */
 export function accuse(
   node: Node,
   membership: Membership,
@@ -198,7 +195,6 @@ export function declareDead(node: Node, membership: Membership, now: Now, out: O
   depart(node, membership, now, out, row, membership.table.incarnationAt(row), DEAD);
 }
 
-/** Marks a member as dead or left, and gossips the change. */
 function depart(
   node: Node,
   membership: Membership,

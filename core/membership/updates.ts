@@ -49,7 +49,7 @@ export function spread(
     membership.nextGossipUs = now.monoUs + node.config.parameters.gossipUs;
 }
 
-/** Gossips a new member. If a mass start has filled the queue, it schedules early table syncs with backoff instead. */
+/** Gossips a new member. If a mass start has filled the gossip queue, schedules early table syncs instead. */
 export function spreadNewcomer(node: Node, membership: Membership, now: Now, peer: Peer): void {
   if (hasRoom(node, membership)) {
     spread(node, membership, now, peer, peer, true);

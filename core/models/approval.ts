@@ -4,19 +4,18 @@ import type { NodeConfig } from '../schema/config.ts';
 /** The version name of a pinned model, whether it is installed locally or served by an upstream server. */
 export const LOCAL_VERSION = 'local';
 
-/** Returns true if every model needs a decision before it may run. */
+/** Returns true if a model may run only after the operators have voted to approve it. */
 export function needsApproval({ parameters }: NodeConfig): boolean {
   return parameters.modelApproval > 0;
 }
 
-/** Returns true if the operators have approved any version of a model. */
 export function hasApprovedVersion({ decided }: NodeConfig, model: string): boolean {
   for (const [version, mayRun] of decided?.versions ?? [])
     if (mayRun && version.startsWith(`${model}@`)) return true;
   return false;
 }
 
-/** Returns false if a published version must not serve requests, even on a node that has no other. */
+/** Returns false if the operators' decisions forbid serving this version, even on a node that has no other version. */
 export function mayServeVersion(config: NodeConfig, model: string, id: string): boolean {
   return !needsApproval(config) || config.decided?.versions.get(`${model}@sha256:${id}`) === true;
 }

@@ -1,6 +1,6 @@
 /**
- * Elects the canary that tries a new version first (R7.2-1): the lowest-ranked node that runs the model and can host
- * the version. Nodes are polled explicitly, because holding a copy does not imply running it, or the reverse.
+ * Elects the canary that tries a new model version first (R7.2-1): the lowest-ranked node that runs the model and can
+ * host the version. Nodes are polled, because the list of nodes that store a model does not show which nodes run it.
  */
 import { reply, send } from '../base/send.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
@@ -20,7 +20,7 @@ const POLL_US = 2_000_000;
 /** The interval at which a waiting node repeats the poll, in case the canary has failed or dropped the model. */
 const POLL_AGAIN_US = 30_000_000;
 
-/** Returns true if this node should try the version now. If earlier candidates give no verdict in time, the next one tries. */
+/** Returns true if this node should try the version now: it is the first candidate, or the earlier ones timed out. */
 export function isOwnTurn(
   node: Node,
   now: Now,
@@ -53,7 +53,7 @@ export function onFindCanary(node: Node, host: ModelHost, out: Outbox, envelope:
   reply(node, out, envelope, CANARY, body);
 }
 
-/** Returns true if others should wait for this node. A node that does not know the version yet says yes, and is polled again. */
+/** Returns true if this node is a canary candidate. If it does not know the version yet, it says yes and is polled again. */
 function isWilling(node: Node, host: ModelHost, model: string, id: string): boolean {
   const current = host.currents.get(model);
   if (current === undefined || current.id === '') return false;
@@ -70,12 +70,12 @@ function isWilling(node: Node, host: ModelHost, model: string, id: string): bool
 export function onCanary(node: Node, host: ModelHost, { from, body }: Envelope): void {
   const { model, id, isWilling } = body as Canary;
   const current = host.currents.get(model);
-  // A node that has since received an update command does not wait.
+  // Do not wait for another canary if an update command has arrived since the poll began.
   if (!isWilling || current === undefined || current.pollFor !== id || current.waitUntilUs === 0) return;
   if (node.pure.rank(from) >= node.pure.rank(node.self)) return;
   current.isOvertaken = true;
   if (current.ahead.includes(from) || current.ahead.length >= MAX_POLLED) return;
-  // Wait once per earlier candidate, or all nodes would try at once when the first one times out.
+  // Add one wait period per earlier candidate, or all nodes would try at once when the first candidate times out.
   if (current.ahead.length > 0) current.waitUntilUs += node.config.parameters.canaryWaitUs;
   current.ahead.push(from);
 }

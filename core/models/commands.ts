@@ -49,7 +49,6 @@ export function onModelCommand(node: Node, host: ModelHost, now: Now, out: Outbo
   else installOrUpdate(node, host, now, out, envelope, model, order === ORDER_UPDATE);
 }
 
-/** Handles the pull and update commands. */
 function installOrUpdate(
   node: Node,
   host: ModelHost,
@@ -182,7 +181,7 @@ function stateOf(host: ModelHost, model: string): ModelState {
  */
 function remove(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope, model: string): void {
   const current = host.currents.get(model);
-  // A node that runs no version may still store one for its region.
+  // A node that runs no version may still store a copy to satisfy its region's guarantee.
   const id = current === undefined ? '' : current.id || current.previous;
   const entry = entryOf(host, id);
   if (current === undefined || entry === null) {

@@ -27,7 +27,7 @@ export function isInLoadBackoff({ setbacks }: ModelHost, id: string, now: Now): 
 
 const NONE: readonly string[] = [];
 
-/** Starts loading a version if needed. To make room it evicts idle versions that are not `spared`, least recently used first. */
+/** Starts loading a version if needed. To make room, evicts the least recently used idle versions not in `spared`. */
 export function ensureLoaded(
   node: Node,
   host: ModelHost,
@@ -52,12 +52,12 @@ export function ensureLoaded(
 }
 
 /**
- * Loads a version before any request needs it. Models that do not fit together would evict each other forever, so only
- * a version on trial may evict, and only a model that is neither on trial nor needed by a job.
+ * Loads a version before any request needs it. Only a version on trial may evict another model, and never one that is
+ * on trial or needed by a job. Otherwise models that do not fit together would evict each other forever.
  */
 export function preload(node: Node, host: ModelHost, now: Now, out: Outbox, { id, isTrial }: Current): void {
   const isTried = (other: Current): boolean => other.isTrial && !isLoaded(host, other.id);
-  // The free memory may have been cleared for a version on trial.
+  // Do not take the free memory, because it may have been freed for a version on trial.
   if (!isTrial && [...host.currents.values()].some(isTried)) return;
   const isAskedFor = (name: string): boolean =>
     node.compute?.jobs.some(({ want }) => want.model === name) === true;

@@ -8,8 +8,6 @@ import { entryOf, keysInOrder, type Held, type ModelHost } from './model-state.t
 import { heldKey, modelRecordOf, type HeldRecord, type ModelRecord } from '../schema/model-record.ts';
 import { storeModels } from './model-store.ts';
 
-/** Returns true if every chunk of a version is on the local disk. */
-
 export function hasCompleteCopy(host: ModelHost, id: string): boolean {
   return host.held.get(id)?.isWhole === true;
 }
@@ -109,7 +107,7 @@ export function deleteLocalCopy(node: Node, host: ModelHost, out: Outbox, id: st
     record: null,
   }));
   host.held.delete(id);
-  // A node that is both bridge and compute node may be relaying the version that it just dropped. That pull restarts.
+  // A node that is both bridge and compute node may be downloading this version to relay it. Restart that download.
   if (host.pull?.id === id) host.pull = null;
   storeModels(node, out, records);
 }

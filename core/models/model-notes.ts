@@ -72,7 +72,6 @@ export function noteProven(
   noteWhy(node, out, kinds.NOTE_MODEL_PROVEN, name, node.self, `${nameVersion(host, id)}: ${figures}`);
 }
 
-/** Describes the job statistics of the new and the previous version. */
 export function compareTallies(tried: ModelTally, before: ModelTally): string {
   const speak = ({ jobs, failures, us, readTokens, writtenTokens }: ModelTally): string => {
     const work = `${readTokens} tokens read and ${writtenTokens} written`;

@@ -50,7 +50,6 @@ const heldShape = record({
 });
 export type Held = Of<typeof heldShape>;
 
-/** The maximum number of nodes polled in a canary election. */
 export const MAX_POLLED = 64;
 
 const currentShape = record({
@@ -68,14 +67,13 @@ const currentShape = record({
   isOvertaken: flag,
   /** The time at which this node stops waiting for the verdict of earlier candidates. */
   waitUntilUs: integer,
-  /** The willing candidates with a lower rank. */
+  /** The canary candidates that precede this node, by rank. */
   ahead: list(peer, MAX_POLLED),
   /** The last version that was reported as too large for the accelerator. */
   unfit: versionId,
 });
 export type Current = Of<typeof currentShape>;
 
-/** The job statistics of one version on this node. */
 const tallyShape = record({
   jobs: integer,
   failures: integer,
@@ -141,7 +139,7 @@ export const MAX_ASKERS = 32;
 const relayedCopyShape = record({
   /** The copy is deleted if no request for it arrives by this time. */
   untilUs: integer,
-  /** True if the local cluster wants the version. Only then is it fetched from a peer cluster, so it crosses one border only. */
+  /** True if the local cluster wants the version. Only then may it come from a peered cluster, so no third cluster gets it. */
   isForOwn: flag,
   /** The nodes to notify when the copy is complete. */
   askers: list(peer, MAX_ASKERS),

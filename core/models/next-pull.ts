@@ -6,8 +6,8 @@ import { entryOf, keysInOrder, type Held, type ModelHost, type Pull } from './mo
 import { startPull, stopPull } from './pull.ts';
 
 /**
- * Chooses which of the `due` versions to pull, one at a time. A pull yields its turn if it finds no holders, and is
- * abandoned if its version is no longer due. `withinUs` is the time until the next call.
+ * Chooses which one of the `due` versions to download. A download that finds no source gives way to the next, and one
+ * whose version is no longer due is abandoned. `withinUs` is the time until the next call.
  */
 export function choosePull(
   node: Node,

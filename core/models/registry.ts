@@ -62,7 +62,7 @@ export function mergeChannel(node: Node, registry: Registry, channel: Channel): 
   return isSigned && put(node, registry.channels, channel.name, channel);
 }
 
-/** The higher sequence number wins. Ties are broken in the same way on all nodes. */
+/** Returns true if channel pointer `one` wins. The higher sequence number wins; ties break identically on all nodes. */
 function goesBefore(one: Channel, other: Channel): boolean {
   if (one.sequence !== other.sequence) return one.sequence > other.sequence;
   return one.id !== other.id ? one.id < other.id : one.signature < other.signature;
@@ -149,7 +149,6 @@ export function mergeModelDocuments(node: Node, host: ModelHost, out: Outbox, ne
   return { entries, channels, withdrawals, verdicts, asks: false };
 }
 
-/** Starts an anti-entropy round with a random member. */
 export function onRoundAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
   if (now.monoUs < host.nextRoundUs) return;
   host.nextRoundUs = now.monoUs + node.config.parameters.modelRoundUs;

@@ -26,7 +26,6 @@ import { send } from '../base/send.ts';
  * against the publisher's signed hashes.
  */
 
-/** The maximum number of versions that a bridge relays at once. */
 const MAX_RELAYED_VERSIONS = 64;
 
 /** Returns true if `to` may receive a copy: always within the cluster, and across a border only if the peering exports it. */
@@ -35,7 +34,7 @@ export function maySendCopy(node: Node, host: ModelHost, now: Now, to: Peer, id:
   return session === null || isVersionExported(node, host, now, session, id);
 }
 
-/** Returns the session with a foreign bridge. Null means that the peer is local, because unknown senders are rejected earlier. */
+/** Returns the session with a foreign bridge, or null for a local peer. Unknown senders were rejected earlier. */
 function sessionOver({ bridge, membership }: Node, peer: Peer): SessionState | null {
   if (bridge === null || (membership !== null && membership.table.find(peer) >= 0)) return null;
   return sessionWith(bridge.sessions, peer);
@@ -111,7 +110,7 @@ export function findForeignSources(node: Node, host: ModelHost, now: Now, id: st
   const { bridge } = node;
   const entry = entryOf(host, id);
   if (bridge === null || entry === null) return [];
-  // A version relayed for another cluster is fetched locally only, unless this node also runs the model itself.
+  // Fetch a version for another cluster only from local nodes, unless this node also runs the model itself.
   const isRun = host.currents.get(entry.name)?.isWanted === true;
   if (!isRun && host.passing.get(id)?.isForOwn === false) return [];
   return bridge.sessions.sessions

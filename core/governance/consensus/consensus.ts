@@ -53,7 +53,7 @@ export const consensusShape = record({
   votes: list(voteTermsShape, 4),
   /** True if the validator knows every lock from its earlier votes at this height. False during recovery. */
   isWhole: flag,
-  /** The first round in which the validator may vote for an entry after recovery. Null if not known yet. */
+  /** The first round in which the validator may vote for entries, and the first height that is new to it. Null if unknown. */
   entriesFrom: optional(integer),
   wholeFrom: optional(integer),
   /** During recovery: the operators that have sent all their documents since this boot, and their rounds. */
