@@ -139,7 +139,7 @@ export const MAX_ASKERS = 32;
 const relayedCopyShape = record({
   /** The copy is deleted if no request for it arrives by this time. */
   untilUs: integer,
-  /** True if the local cluster wants the version. Only then may it come from a peered cluster, so no third cluster gets it. */
+  /** True if the local cluster wants the version. Only then is it fetched from a peered cluster, limiting it to one hop. */
   isForOwn: flag,
   /** The nodes to notify when the copy is complete. */
   askers: list(peer, MAX_ASKERS),

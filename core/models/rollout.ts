@@ -49,7 +49,6 @@ import { mayServeVersion } from './approval.ts';
  * good verdict the others upgrade. After a bad one they keep their version, and the canary rolls back.
  */
 
-/** The interval between rollout checks. */
 const ROLLOUT_CHECK_US = 1_000_000;
 
 export function createCurrent(): Current {
@@ -102,7 +101,7 @@ function advanceRollout(
   const pointer = host.registry.channels.get(name);
   noteUnfit(node, host, out, name, current);
   const target = targetOf(node, host, name, current, now);
-  // Reset the poll. If the publisher pointed to that version again, all nodes would otherwise try it at once.
+  // Reset the canary poll. Otherwise all nodes would try the polled version at once if the publisher released it again.
   if (current.id !== '' && target !== current.pollFor) current.pollFor = '';
   if (pointer === undefined || target === null || target === current.id) {
     settle(node, host, now, out, current);
@@ -147,11 +146,11 @@ export function targetOf(
   if (pointer === undefined) return null;
   const { id, previous } = pointer;
   const hasPrevious = previous !== '' && isUsable(node, host, previous, now);
-  // A node without any version does not start with an untried one.
+  // A node that runs no version yet does not start with one that no canary has tried.
   const isTimely = current.id !== '' || isProven(host, pointer, id) || !hasPrevious;
   if (isTimely && isUsable(node, host, id, now)) return id;
   if (!hasPrevious) return null;
-  // A node that missed a good version still installs it when the next one is bad, so that all run the same in the end
+  // If the latest version is bad, a node that missed the previous good one installs that, so all nodes converge
   // (R7.2-2).
   const isGood = host.registry.verdicts.get(previous)?.isGood === true;
   return isGood || !isUsable(node, host, current.id, now) ? previous : null;
@@ -190,9 +189,9 @@ function isBad({ registry }: ModelHost, id: string): boolean {
   return registry.verdicts.get(id)?.isGood === false;
 }
 
-/** Returns true if a version needs no trial: it is the first, the channel's previous one, or has a good verdict. */
+/** Returns true if a version needs no trial: it is the model's first or previous release, or it has a good verdict. */
 function isProven({ registry }: ModelHost, { id: pointed, previous }: Channel, id: string): boolean {
-  // Pointing to the same version twice does not count as a trial.
+  // Releasing the same version twice in a row does not prove it.
   const wasBefore = id === previous && id !== pointed;
   return previous === '' || wasBefore || registry.verdicts.get(id)?.isGood === true;
 }
@@ -254,7 +253,7 @@ function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean 
   return isRegionAllowed(entryOf(host, id)?.keptIn ?? [], config.manifest.region);
 }
 
-/** Handles an unreadable current version: the previous one runs until it has been fetched again. */
+/** Handles an unreadable current version by running the previous version until the current one is downloaded again. */
 export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
   const left = hasCompleteCopy(host, current.previous) ? current.previous : '';
   noteRollback(node, host, out, name, current, left, 'its chunks cannot be read from the disk any more');
@@ -277,7 +276,6 @@ function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Cur
   current.previous = '';
 }
 
-/** Unloads the versions that are no longer used. */
 function sweepLoads(node: Node, host: ModelHost, out: Outbox): void {
   const running = new Set<string>();
   for (const { id, previous } of host.currents.values()) if (id !== '') running.add(id).add(previous);
@@ -320,7 +318,7 @@ function isWorseThan(node: Node, tried: ModelTally, before: ModelTally): boolean
   if (sharePpm(tried) > sharePpm(before) + trialWorsePpm) return true;
   // With too few requests, a single long answer could fail the speed comparison.
   if (2 * Math.min(tried.jobs, before.jobs) < trialJobs) return false;
-  // The separate costs of input and output tokens are unknown, so scale the allowance by the larger of the two ratios.
+  // Input and output tokens may differ in cost, so scale the allowed time by whichever count grew more.
   const more = Math.max(
     ratioOf(tried.readTokens, before.readTokens),
     ratioOf(tried.writtenTokens, before.writtenTokens),

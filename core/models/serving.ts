@@ -16,8 +16,7 @@ export function onFindHolders(node: Node, host: ModelHost, now: Now, out: Outbox
   const { id, isToKeep, isToPass } = envelope.body as FindHolders;
   if (isToPass) requestRelay(node, host, now, envelope.from, id);
   const has = maySeed(node, host, now, envelope.from, id);
-  // A node that is about to remove its own copy promises nothing. Otherwise two could rely on each other, and both
-  // remove theirs.
+  // Promise nothing while removing this copy. Otherwise two nodes could each rely on the other's copy and remove both.
   const keeps = isToKeep && has && host.removal?.id !== id;
   if (keeps) host.kept.set(id, now.monoUs + node.config.parameters.keepCopyUs);
   const { region } = node.config.manifest;

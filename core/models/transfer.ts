@@ -79,7 +79,7 @@ export function onChunk(node: Node, host: ModelHost, now: Now, out: Outbox, enve
   const held = host.held.get(id)!;
   const list = held.pages[page]!;
   const due = refOfChunk(entry, page, place, list.hashes.hashes[place]);
-  // The driver has checked the bytes against the reference. Check that this is the reference that was requested.
+  // The driver has verified the bytes against the chunk's own hash. Check that it is the chunk that was requested.
   if (chunk.hash !== due.hash || chunk.sizeBytes !== due.sizeBytes || chunk.keyId !== 0) {
     rejectHolder(node, host, pull, wanted, out);
   } else {
@@ -222,10 +222,7 @@ function chooseHolder(pull: Pull): Peer | null {
   return best.peer;
 }
 
-/**
- * Asks a sample of compute nodes for a complete copy, with exponential backoff. From the second attempt it also asks
- * the bridges, which fetch missing versions. A bridge also asks the bridges of peered clusters.
- */
+/** Searches for a complete copy with backoff: first on compute nodes, then also through local and peered bridges. */
 function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox): void {
   pull.restUntilUs = now.monoUs + backOffUs(node, pull);
   const isAskingBridges = pull.tries > 0;

@@ -1,7 +1,4 @@
-/**
- * A publisher uploads a version to its first holder, one page of chunks at a time (R7.1-1). The driver has already
- * received the bytes when the message arrives. The node replies once they are on disk.
- */
+/** A publisher uploads a version to its first holder in pages of chunks (R7.1-1). Each is acknowledged once on disk. */
 import type { Now } from '../kernel/time.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';

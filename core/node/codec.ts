@@ -28,10 +28,7 @@ export class Encoder extends DocumentEncoder {
   }
 }
 
-/**
- * Decodes an envelope into `into`. Returns null, or the reason for rejecting the bytes, in which case `into` is
- * invalid. `ids` allocates numbers for new peers only if the whole message is valid.
- */
+/** Decodes into `into`. Returns null, or an error, which leaves `into` invalid and allocates no peer numbers in `ids`. */
 export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: Envelope): Refusal | null {
   if (bytes.length > MAX_ENVELOPE_BYTES) return 'too-large';
   const decoder = new Decoder(bytes);
@@ -61,7 +58,7 @@ export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: Envelope): Ref
   return null;
 }
 
-/** Returns an envelope's wire size without encoding it. Every peer counts at full length, so identities do not affect it. */
+/** Returns an envelope's wire size without encoding it. Each peer counts as a full id, even if it is repeated. */
 export function sizeOfEnvelope(envelope: Envelope): number {
   return sizeOfHead(envelope) + sizeOfValue(KINDS[envelope.kind]!.body, envelope.body);
 }

@@ -10,10 +10,7 @@ export const INBOX_LIMITS: readonly number[] = [Infinity, 4_096, 2_048, 1_024, 5
 /** After this many envelopes, a due alarm runs even if more are waiting. */
 export const STEPS_PER_TURN = 64;
 
-/**
- * A busy node's priority queue, used by both drivers. Classes are served in this order: devices, membership, control,
- * requests, replication, telemetry. Each class is FIFO.
- */
+/** A busy node's queue: FIFO per class, served in the order devices, membership, control, requests, replication, telemetry. */
 export class Inbox<T> {
   size = 0;
   /** The number of items served since the inbox was empty or an alarm ran. */

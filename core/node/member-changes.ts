@@ -10,10 +10,7 @@ import { noteAbsentHost } from '../pods/metadata/lease.ts';
 import { witnessPodHost } from '../pods/metadata/witness.ts';
 import { indexNodesOf } from '../membership/members.ts';
 
-/**
- * Notifies the subsystems of a member's state change. The node announces itself to new index nodes, records pod hosts,
- * and drops dead or departed members from its directory.
- */
+/** Handles a member's state change: announces this node to new index nodes, records pod hosts, updates the directory. */
 export function onMemberChanged(
   node: Node,
   peer: Peer,
@@ -34,7 +31,7 @@ export function onAbsent(node: Node, peer: Peer, types: number): void {
   if (node.pods !== null && (types & bitOfType('pod-host')) !== 0) noteAbsentHost(node.pods, peer);
 }
 
-/** Announces this node to the first few index nodes, which forward it (R5.2-3). Others request it on a heartbeat. */
+/** Announces this node to the first few index nodes (R5.2-3). The others ask for its manifest when they get a heartbeat. */
 function meetIndexNode(node: Node, now: Now, out: Outbox, peer: Peer): void {
   const others = indexNodesOf(node).filter((one) => one !== node.self).length;
   if (peer === node.self || others <= node.config.parameters.announceTo) announceTo(node, out, peer);

@@ -36,7 +36,6 @@ export const READY = 4;
 export const nodeStateShape = record({
   phase: upTo(READY),
   bootCount: integer,
-  /** The next sequence number for a request that this node originates. */
   nextN: integer,
   epoch: integer,
   manifestVersion: integer,
@@ -74,9 +73,7 @@ export const nodeStateShape = record({
 export interface Node extends Of<typeof nodeStateShape> {
   features: Features;
   readonly self: Peer;
-  /** The configuration that the operator supplied at boot. */
   readonly given: NodeConfig;
-  /** The effective configuration: `given` plus the changes that features have made since boot. */
   config: NodeConfig;
   readonly pure: Pure;
   readonly hooks: FeatureHooks;
@@ -126,10 +123,7 @@ export function createNode(self: Peer, config: NodeConfig, pure: Pure): Node {
   };
 }
 
-/**
- * Prefetches a node into the CPU cache; the result is meaningless. A driver with very many nodes calls this and then
- * `readAhead` for the next few nodes, so that their cache misses overlap.
- */
+/** Prefetches a node into the CPU cache, to overlap cache misses across nodes. Call before `readAhead`; ignore the result. */
 export function touch({ phase, epoch, wakeAtUs, nextN }: Node): number {
   return phase + epoch + wakeAtUs + nextN;
 }

@@ -20,9 +20,7 @@ import { checkRunningUse } from '../pods/access/reads.ts';
 import type { PodCheck } from '../schema/pod-records.ts';
 import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/host.ts';
 
-/** Dispatches pod messages to a node's two pod roles: client and host. */
-
-/** Dispatches a pod message. Returns false if it does not apply to this node. */
+/** Dispatches a pod message to the node's pod client or pod host. Returns false if neither accepts it. */
 export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { pods, gateway, podClient } = node;
   const { kind, from, origin } = envelope;
@@ -34,7 +32,8 @@ export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelop
     if (checked !== null) reply(node, out, envelope, kinds.POD_CHECKED, checked);
     return true;
   }
-  // A compute node that reads for a model runs its own pod client, so its request is meant for the pod host role.
+  // A compute node reads model input through its own pod client, so its request is for this node's pod host, not its
+  // client.
   const isPodRequest =
     from === node.self ? isOwnReading(node, envelope) : gateway !== null && !kinds.isReadForModel(envelope);
   if (isPodRequest && from === origin && kinds.POD_REQUESTS.includes(kind)) {

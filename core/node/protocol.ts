@@ -155,7 +155,7 @@ export interface KindEntry {
   readonly costUs: number;
   /** The rule that requires this message, or ''. */
   readonly section: string;
-  /** Access control. A kind for members may also be allowed from users to gateways, or between peered bridges. */
+  /** True if only members may send this kind. Exceptions exist for users at gateways and for peered bridges. */
   readonly isForMembers: boolean;
   readonly isOfUsers: boolean;
   readonly isOfBridges: boolean;

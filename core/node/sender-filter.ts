@@ -76,7 +76,7 @@ function isUnderWay({ gateway, podClient }: Node, { origin, originBoot, n }: Env
   );
 }
 
-/** Returns true for a member. Gateways also accept users' own requests, and bridges accept cross-border traffic to check it. */
+/** Returns true for a member, for a user's own request at a gateway, or for foreign traffic that a bridge checks later. */
 function isFromMember(node: Node, envelope: Envelope): boolean {
   const { kind, from, origin, body } = envelope;
   const isOfUser = KINDS[kind]!.isOfUsers && from === origin && !isReadForModel(envelope);
@@ -94,7 +94,7 @@ function isFromMember(node: Node, envelope: Envelope): boolean {
 function mayLackMembers(node: Node, now: Now): boolean {
   const { startedUs, table, isTold } = node.membership!;
   if (isTold) return false;
-  // A restarted node may have heard from one member while its disk has lost the others.
+  // A restarted node may know only the one member that it has heard from, if its disk lost the list of the others.
   const mayLack = table.liveCount <= 1 || node.bootCount > 1;
   const isNew = now.monoUs < startedUs + node.config.parameters.warmUs && mayLack;
   return isNew || knownContactsOf(node).some((peer) => table.find(peer) < 0);

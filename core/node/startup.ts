@@ -54,7 +54,7 @@ export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, o
   if (node.phase === LOADING && envelope.kind === kinds.LOADED) {
     onLoaded(node, now, out, envelope.body as kinds.Loaded);
   } else if (node.phase === STORING && envelope.kind === kinds.STORED) {
-    // Sign only a stored version number. After a crash it could otherwise be reused for another manifest (R4-3).
+    // Sign a manifest only once its version number is stored, or a crash could reuse the number for another one (R4-3).
     if ((envelope.body as kinds.Stored).condition !== DISK_FINE) {
       retryLater(node, now, out);
       return;
@@ -152,7 +152,6 @@ function storeNode(node: Node, out: Outbox): void {
   });
 }
 
-/** The retry delay after a failed disk operation. */
 const DISK_RETRY_US = 1_000_000;
 
 function retryLater(node: Node, now: Now, out: Outbox): void {

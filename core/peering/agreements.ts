@@ -37,10 +37,7 @@ export function startAgreements(node: Node, agreements: Agreements): void {
   for (const agreed of node.config.peerings) mergePeering(node, agreements, agreed, null);
 }
 
-/**
- * Merges a peering that is newer than the stored one and signed by this cluster's operators. `other` is the other
- * side's genesis record, if known. Returns true if anything changed.
- */
+/** Merges a newer peering that this cluster's operators signed. Returns true on change. `other` is the other side's genesis. */
 export function mergePeering(
   node: Node,
   agreements: Agreements,

@@ -40,7 +40,6 @@ export type ClusterDirectory = Of<typeof clusterDirectoryShape>;
 
 /** The maximum number of records sent to each receiver in one round or batch. */
 const MAX_ROUND = 4 * MAX_NEWS;
-/** The cap on reported ages. */
 const OLD_US = 1e12;
 
 export function createClusterDirectory(): ClusterDirectory {
@@ -62,12 +61,11 @@ export function startClusterDirectory(node: Node, directory: ClusterDirectory, o
   directory.nextRoundUs = now.monoUs + parameters.clusterRoundUs;
 }
 
-/** The context that is needed to merge cluster records. */
 export interface MergeContext {
   readonly own: string;
   /** Returns true if the sender is one of this bridge's gossip targets, and so has its own rate limit. */
   isKnown(sender: Peer): boolean;
-  /** Returns true for a cluster with a peering. Its record may evict others from a full directory. */
+  /** Returns true for a peered cluster, whose record may evict other records from a full directory. */
   isPeered(key: string): boolean;
 }
 
@@ -265,7 +263,6 @@ export function ageOf({ heardUs, ageUs }: DiscoveredCluster, now: Now): number {
   return Math.min(OLD_US, ageUs + (now.monoUs - heardUs));
 }
 
-/** Returns the entries sorted by key, for determinism. */
 export function byKey(directory: ClusterDirectory): [string, DiscoveredCluster][] {
   return [...directory.entries].sort(([left], [right]) => (left < right ? -1 : 1));
 }

@@ -31,7 +31,6 @@ export function sideOf({ left, right }: Peering, genesis: string): PeeringSide |
   return left.genesis === genesis ? left : right.genesis === genesis ? right : null;
 }
 
-/** Returns the opposite side, or null if the cluster is not a party. */
 export function otherSideOf(peering: Peering, genesis: string): PeeringSide | null {
   if (sideOf(peering, genesis) === null) return null;
   return peering.left.genesis === genesis ? peering.right : peering.left;

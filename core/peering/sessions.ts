@@ -59,7 +59,6 @@ export const sessionsShape = record({
 });
 export type Sessions = Of<typeof sessionsShape>;
 
-/** A bridge's state about other clusters. */
 export interface Border {
   readonly sessions: Sessions;
   readonly agreements: Agreements;
@@ -231,7 +230,6 @@ export function setOffers(node: Node, border: Border, out: Outbox, offered: read
   broadcastExports(node, border, out);
 }
 
-/** Raises the export version and sends the exports to all peered bridges. */
 export function broadcastExports(node: Node, border: Border, out: Outbox): void {
   border.sessions.ownVersion++;
   for (const session of border.sessions.sessions) sendExports(node, border, out, session);
@@ -273,7 +271,6 @@ export function samplePeeredBridges(node: Node, now: Now): Peer[] {
   });
 }
 
-/** Returns true if the session has not timed out. */
 export function isSessionLive(node: Node, session: SessionState, now: Now): boolean {
   return session.lastHeardUs > 0 && now.monoUs - session.lastHeardUs < node.config.parameters.sessionSilentUs;
 }

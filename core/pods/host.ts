@@ -139,7 +139,8 @@ export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): voi
   const { podRepairUs, podLeaseUs } = node.config.parameters;
   watchClock(node, pods, now, out);
   for (const entry of pods.entries.values()) {
-    // A restarted host does not know what it served, even from replicas since dropped, so assume that all is in use.
+    // A restarted host does not know what data it served before, so assume that every pod is in use for one lease
+    // period.
     entry.inUseUntilUs = now.monoUs + podLeaseUs;
   }
   startKeys(node, out);
@@ -174,7 +175,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
     return true;
   }
   if (envelope.kind !== kinds.LEASE && isRequest(envelope.kind)) {
-    // Deletions and policies reveal no data, and an owner must be able to delete a pod or place a legal hold at any time.
+    // Deletions and policy changes are always allowed: they reveal no data, and an owner may need them at any time.
     const isMetadata = envelope.kind === kinds.POD_DELETE || envelope.kind === kinds.POD_RULE;
     if (pods.isQuarantined && !isMetadata) refuse(node, out, envelope, QUARANTINED);
     else if (now.monoUs >= pods.readyUs) onRequest(node, pods, now, out, envelope);
@@ -183,7 +184,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
   }
   if (envelope.kind === kinds.LEASE) {
     if (memberStateOf(node, envelope.from) === null) return false;
-    // An unknown host gets no metadata. Refuse it so that it retries, as an empty reply would look complete.
+    // Refuse a metadata request from an unknown host, so that it retries. An empty reply would look complete.
     if ((envelope.body as Lease).wantsLaws && !isPeerHost(node, envelope.from)) return false;
     onLease(node, pods, now, out, envelope);
     return true;
@@ -363,7 +364,7 @@ function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void
   const circle = { hosts: [...pods.circle], seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs };
   const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
   const { isQuarantined, unconfirmedUs } = pods;
-  // The same STORE replaces the old time, so a crash cannot lose the evidence of a gap.
+  // One STORE writes both the new time and the unconfirmed clock gap, so a crash cannot lose the evidence of the gap.
   if (unconfirmedUs !== null) {
     const isOpen = isQuarantined || unconfirmedUs > 0;
     const record = isOpen ? recordOf({ podAbsence: { isQuarantined, unconfirmedUs } }) : null;

@@ -66,7 +66,7 @@ export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, e
   continueWhenStored(node, pods, entry, operation, now, out);
 }
 
-/** Returns a hash that identifies retries of an update. A targeted withdrawal is permanent, so its date is ignored. */
+/** Returns a hash that identifies retries of a consent update. It omits the date of a targeted (permanent) withdrawal. */
 function hashOf({ pure }: Node, told: ConsentLog): string {
   const withdrawals = told.withdrawals.map((one) =>
     one.target === EVERYTHING ? one : { ...one, wallUs: 0, signature: '' },
@@ -104,7 +104,7 @@ function findFault(
   return full === null ? null : fault(OVERLOADED, full);
 }
 
-/** The reply to unrelated callers. It does not reveal whether the pod exists. */
+/** The reply to a caller that has nothing to do with the pod. It does not reveal whether the pod exists. */
 const NOT_INVOLVED = fault(CONSENT_REQUIRED, 'the owner was not asked');
 
 /** Returns true if the caller has made a proposal for the pod or is named in one of its patterns. */

@@ -73,10 +73,9 @@ import { replyTo, replyAddressOf, type ReplyAddress } from '../../base/reply-add
  * compute node gets it to decrypt consented model input. Pod hosts never decrypt.
  */
 
-/** Retry interval for sending a key to another host. */
 const RETRY_US = 1_000_000;
 
-/** Asks the KEYS device for its keys. It is the only authority on which keys this host has. */
+/** Asks the KEYS device to list its pod keys. Only the device knows for certain which keys this host has. */
 export function startKeys(node: Node, out: Outbox): void {
   if (node.config.manifest.podStorage?.encryption === true) askKeys(node, out, AGREE, {});
   askKeys(node, out, LIST_KEYS, { after: 0 });
@@ -88,7 +87,7 @@ export function askKeys(node: Node, out: Outbox, kind: number, body: unknown): n
 
 export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, next }: KeysListed): void {
   for (const { pod, keyId } of keys) {
-    // The pod's metadata may be lost or never stored. Other hosts will send it if it exists.
+    // This host may have a key for a pod whose metadata it lost or never stored. Other hosts will resend the metadata.
     const entry =
       pods.entries.get(pod) ?? createEntry(pods, { pod, policy: null, deletion: null, book: NO_CONSENT_LOG });
     addKey(entry, keyId);

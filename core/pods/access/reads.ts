@@ -99,7 +99,7 @@ function findOutsiderFault(
   return lockFault(checkUse(node, now, entry, read, origin, true));
 }
 
-/** Whether a running job may continue to use a pod. Returns null if this host cannot be sure, because it holds no lease. */
+/** Checks whether a running job may still use a pod. Returns null if this host has no policy lease and so cannot tell. */
 export function checkRunningUse(
   node: Node,
   pods: PodHost,
@@ -184,7 +184,7 @@ function authoriseKnownRead(
   return spent ?? verdict;
 }
 
-/** Checks that this host has room for another receipt and has not used up its share of a limited authorisation. */
+/** Checks that this host has room for another receipt, and has uses left in its share of the authorisation's limit. */
 function findCountFault(
   node: Node,
   pods: PodHost,

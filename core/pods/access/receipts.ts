@@ -101,10 +101,7 @@ export function addUse(
   return mergeReceipts(pure, accounts, { receipts: [receipt], taken: [], spent } as unknown as ReceiptState);
 }
 
-/**
- * Returns a host's share of a usage limit. The limit is split evenly without coordination, so losing a host can reduce
- * the available uses but never increase them.
- */
+/** Returns a host's even share of a usage limit. Hosts do not coordinate, so losing one can only reduce the total uses. */
 export function shareOf(most: number, holders: readonly Peer[], host: Peer): number {
   const place = holders.indexOf(host);
   if (place < 0) return 0;
@@ -118,7 +115,7 @@ export function spentAt(spent: readonly SpentAtHost[], of: string, at: Peer): nu
   );
 }
 
-/** Returns true if the reader's receipts are fewer than the free slots. This leaves room for other readers. */
+/** Returns true if the reader has fewer receipts than there are free slots, which leaves room for other readers. */
 export function hasRoom({ receipts }: ReceiptState, reader: Peer): boolean {
   const own = receipts.filter((receipt) => receipt.reader === reader).length;
   return own < MAX_OPEN_RECEIPTS - receipts.length;

@@ -62,5 +62,4 @@ export function explainNoHost(
   return fault(NO_ELIGIBLE_NODE, `${of} that is verified ${rule.isSealed ? 'can seal it' : 'stays'}`);
 }
 
-/** Error detail while some pod hosts have not reported their region. */
 export const HOSTS_UNKNOWN = 'not every pod host of this cluster has said yet where it lies';

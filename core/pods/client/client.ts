@@ -110,10 +110,7 @@ function bodyFor({ config, pods }: Node, client: PodClient, kind: number, body: 
   return body;
 }
 
-/**
- * Rejects a request that every host would reject, so that its data is sent nowhere. The request may have been delayed,
- * and a gateway that is also a pod host may know that its policy is obsolete.
- */
+/** Rejects a request that every host would reject, e.g. one with an obsolete policy, so that its data is sent nowhere. */
 function findFault(node: Node, now: Now, { kind, body, origin }: Envelope): Fault | null {
   if (kind === kinds.POD_RULE) {
     const refusal = findPodPolicyFault(node.pure, (body as PodRule).policy);
@@ -146,7 +143,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   if (request.stage === DECRYPTING) client.found.byKey.delete(request.key);
   request.stage = AT_HOST;
   request.asking = 0;
-  // Only stray replicas were found, so return those.
+  // Only stray replicas (plaintext under a policy that requires encryption) were found, so return those.
   if (next === undefined && client.found.byKey.has(request.key)) {
     request.opened = [];
     decryptNext(node, client, request, now, out);
@@ -197,7 +194,7 @@ function sendToHost(
 ): void {
   const timeLeftUs = Math.max(1, request.dueUs - now.monoUs - REPLY_MARGIN_US);
   request.tries++;
-  // A host that waits for other hosts also times out. Retrying the request at another host is safe.
+  // The timeout also fires if the host is merely waiting for other hosts. Retrying the request elsewhere is still safe.
   const silentAtUs = Math.min(request.dueUs, now.monoUs + node.config.parameters.podSilenceUs);
   client.pending.deadlines.set(request.key, silentAtUs);
   const { asked, origin, originBoot, n, tries } = request;
@@ -302,7 +299,7 @@ export function onPodClientKeys(
     wakeWaiting(client, now);
     return;
   }
-  // 0 would match every request that has no pending KEYS call.
+  // Ignore id 0, which would match every request that has no pending KEYS call.
   if (n === 0 || (kind !== kinds.SEALED && kind !== kinds.OPENED)) return;
   const request = client.pending.entries().find(({ asking }) => asking === n);
   if (request === undefined) return;

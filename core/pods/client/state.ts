@@ -53,7 +53,7 @@ export const podClientShape = record({
   agreement: agreementKey,
   isAgreeing: flag,
   nextRenewUs: integer,
-  /** Every pod host ever seen. `circleStoring` is the pending write's id or 0, and `circleFlying` its host count. */
+  /** Every pod host ever seen. `circleStoring` is the id of this list's pending write, or 0; `circleFlying` is its length. */
   circle: list(peer, MAX_KNOWN_HOSTS),
   circleStoring: integer,
   circleFlying: integer,

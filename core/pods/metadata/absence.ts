@@ -75,8 +75,8 @@ export function awaitedHosts({ self }: Node, { circle, absent, unheard, peerHost
 }
 
 /**
- * Ends the quarantine once the metadata of all other hosts is on disk here. Quarantined hosts send their metadata like any other, so
- * hosts that were all away release each other. The warm-up gives this host time to learn of hosts that joined during its absence.
+ * Ends the quarantine once all other hosts' metadata is on disk here. Quarantined hosts also send metadata, so they can
+ * release each other. This host first waits for a warm-up, to learn of hosts that joined during its absence.
  */
 export function reconcile(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   if (!pods.isQuarantined || now.monoUs < pods.readyUs || awaitedHosts(node, pods).length > 0) return;
@@ -110,7 +110,7 @@ export function onPeerClock(
   );
 }
 
-/** The host name in a URL. Any other address, such as the name of a simulated node, stands for a machine of its own. */
+/** Returns the host name in a URL. Any other address, such as a simulated node's name, counts as a separate machine. */
 function machineOf(address: string): string {
   return /^\w+:\/\/(\[[^\]]*\]|[^:/]*)/.exec(address)?.[1] ?? address;
 }
@@ -119,7 +119,7 @@ export function hasUnconfirmedClock({ unconfirmedUs }: PodHost): boolean {
   return (unconfirmedUs ?? 0) > 0;
 }
 
-/** The time without unconfirmed jumps. Every decision to discard expired data must use it. */
+/** Returns the current time minus unconfirmed clock jumps. Every decision to discard expired data must use it. */
 export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
   return unconfirmedUs === null ? now : { monoUs: now.monoUs, wallUs: now.wallUs - unconfirmedUs };
 }

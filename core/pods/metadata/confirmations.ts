@@ -45,7 +45,6 @@ export function spreadMetadata(
   }
 }
 
-/** Returns the hosts that have not confirmed a deletion. */
 export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
   const isDone = isClean(pods, entry) && entry.storedLawSeq === entry.lawSeq;
   return awaitedFor(pods, entry).filter((peer) =>
@@ -54,9 +53,9 @@ export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
 }
 
 /**
- * Completes a metadata operation if possible. A policy or consent update is in force once a majority has stored it, and
- * the other hosts have too or their leases have expired. A deletion is certified only when every pod host that has ever
- * existed has confirmed it (R6.2-2).
+ * Completes a metadata operation if possible. A policy or consent update is in force once a majority has stored it and
+ * every other host has either stored it or lost its lease. A deletion is certified only when every pod host that has
+ * ever existed has confirmed it (R6.2-2).
  */
 export function finishMetadata(
   node: Node,

@@ -103,10 +103,7 @@ function noteMetadata(node: Node, pods: PodHost, now: Now): void {
   pods.seenWallUs = 0;
 }
 
-/**
- * Returns true if this host's metadata is current enough to accept a replica or key.
- * @param isAsked true if the pod's owner is waiting for the transfer
- */
+/** Returns true if this host's metadata is current enough to accept a replica or key. `isAsked`: the owner is waiting. */
 export function mayAcceptReplica(node: Node, pods: PodHost, now: Now, isAsked: boolean): boolean {
   if (pods.isQuarantined) return false;
   return !lacksMetadata(node, pods, now) && (isAsked || hasLease(node, pods, now));
@@ -225,8 +222,7 @@ export function updatePeerHost(
   peerHost.heardUs = now.monoUs;
   peerHost.region = region;
   peerHost.trust = trust;
-  // A host sends its attestations until the caller knows its boot, and after a renewal. They are verified once.
-  // Their issuers are checked on each use, because a decision can change the attestors.
+  // Verify each new attestation once. Its issuer is checked on every use, because a decision can change the attestors.
   const isNew = attestations.some((one) =>
     peerHost.attestations.every(({ signature }) => signature !== one.signature),
   );

@@ -25,10 +25,7 @@ import {
 } from '../state.ts';
 import { send } from '../../base/send.ts';
 
-/**
- * Merges signed metadata from any source. It applies immediately and is stored asynchronously. Returns null if it is
- * invalid or there is no room for the pod.
- */
+/** Applies signed metadata from any source at once, and stores it later. Returns null if it is invalid or does not fit. */
 export function learnMetadata(
   node: Node,
   pods: PodHost,
@@ -109,12 +106,11 @@ export function isDeletedOrExpired({ law }: Pick<PodEntry, 'law'>, now: Now): bo
   return expiryWallUs !== null && now.wallUs >= expiryWallUs;
 }
 
-/** The refusal for a pod that `isDeletedOrExpired`. A pod that has expired only because of an unconfirmed clock jump is still there. */
+/** Returns the refusal for a deleted or expired pod. A pod that expired only by an unconfirmed clock jump still exists. */
 export function goneFault({ pods }: Node, entry: PodEntry, now: Now): Fault {
   return isDeletedOrExpired(entry, confirmedTime(pods!, now)) ? GONE : CLOCK_UNCONFIRMED;
 }
 
-/** Returns the policy version, or 0 if there is no policy. */
 export function versionOf({ policy }: PodMetadata): number {
   return policy?.terms.version ?? 0;
 }

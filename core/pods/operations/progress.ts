@@ -69,7 +69,7 @@ function finishOperation(
   finish(node, pods, operation, entry, now, out);
 }
 
-/** Acknowledges a write once two durable hosts have it and its key, or one if no other is available (R6.1-6). */
+/** Acknowledges a write once two durable hosts have its data and key, or one host if no other is available (R6.1-6). */
 function finishWrite(
   node: Node,
   pods: PodHost,

@@ -79,7 +79,8 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
   const known = findWritten(entry, envelope);
   const version = known ?? versionOf(node, entry, write, envelope, now);
   if (version === null) {
-    // A retry of a write that is already superseded. Return its own context, as the writer may not have seen the rest.
+    // This retried write is already superseded. Reply with its own version vector, as the writer may not know later
+    // versions.
     const vector = [...write.context];
     const isFragile = isAloneWith(node, pods, entry, now, write.content.keyId);
     reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
@@ -291,7 +292,7 @@ function findPlaintextFault(
   const held = findLegalHoldFault(policy, entry);
   if (held !== null) return held;
   const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
-  // This host's replica will be dropped and receives no encrypted writes, so it may be stale.
+  // The new policy excludes this host, so its replica gets no encrypted writes and may be stale.
   if (!isFullyEncrypted(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
     return fault(
       NO_CAPABLE_NODE,

@@ -12,8 +12,6 @@ import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '..
 import type { PodMetadata } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 
-/** Checks shared by writes and by key requests for writes. */
-
 /** Checks that the sender owns the pod, the request is unexpired, the policy is current and the pod is not deleted. */
 export function findWriterFault(
   node: Node,
@@ -44,7 +42,7 @@ export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undef
   );
 }
 
-/** Refuses a pod that this host does not know yet if its owner has no account and the shared quota is used up (R2-5). */
+/** Refuses a new pod if its owner has no account and the quota that such owners share is used up (R2-5). */
 export function findNewPodFault(node: Node, pods: PodHost, now: Now, pod: string, owner: Peer): Fault | null {
   const unpaid = pods.entries.has(pod) ? null : node.hooks.findAccountFault(node, now, owner, 0, 1);
   return unpaid === null ? null : noRoom(unpaid);

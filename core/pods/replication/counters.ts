@@ -14,7 +14,7 @@ import { nextDot, type Dot, type Vector } from '../../schema/pod-version.ts';
 const WRITES = 'writes';
 const RECEIPTS = 'receipts';
 
-/** Returns this host's latest counter. After a loss, its epoch is later than the node's. */
+/** Returns this host's latest counter. If the counters were lost and restarted, its epoch is later than the node's. */
 function lastCount({ self, epoch }: Node, { counted }: PodEntry, what: string): SpentAtHost {
   const none = { under: what, host: self, epoch, uses: 0 };
   return counted.reduce((last, one) => (one.under === what && one.epoch >= last.epoch ? one : last), none);

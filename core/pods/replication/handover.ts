@@ -5,10 +5,7 @@ import type { Node } from '../node.ts';
 import { noteWhy } from '../../base/send.ts';
 import { entriesInOrder, type PodEntry } from '../state.ts';
 
-/**
- * Restarts repair when this host starts or cancels a departure (R5.1-3). A departing host says so in its lease replies
- * and stops counting as a replica holder, so repair.ts moves its pods to other hosts.
- */
+/** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
 export function movePods({ pods }: Node, now: Now): void {
   if (pods === null) return;
   pods.nextRepairUs = now.monoUs;

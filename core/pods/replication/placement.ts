@@ -18,7 +18,6 @@ export interface Place {
   readonly region: string;
   /** Effective trust level. */
   readonly level: number;
-  /** True if the host supports encryption. */
   readonly seals: boolean;
   readonly isLeaving: boolean;
 }
@@ -120,8 +119,8 @@ export function eligiblePlaces(
 }
 
 /**
- * Returns the hosts that share a pod's usage limits (R6.2-4): its holders if every host were present. Absent, departing
- * and demoted hosts keep their shares, and unknown hosts are put in the first tier, so no share is assigned twice.
+ * Returns the hosts that share a pod's usage limits (R6.2-4): those that would hold it if every host were present.
+ * Absent, departing, demoted and unknown hosts all keep a share, so that no share is assigned twice.
  */
 export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule: PlaceRule): Peer[] {
   const heard = placesOf(node, pods.peerHosts, now).map((place) => beforeDemotion(node, pods, now, place));
@@ -149,7 +148,7 @@ export function isPresent(node: Node, peerHosts: PeerHosts, now: Now, host: Peer
   return now.monoUs - heardUs < node.config.parameters.podRepairAfterUs;
 }
 
-/** Returns the first `podCopies` present, eligible hosts, plus one per idle host. There may be fewer (R6.1-3). */
+/** Returns up to `podCopies` present, eligible hosts, plus a substitute for each that is not accepting the pod (R6.1-3). */
 export function desiredHolders(
   node: Node,
   peerHosts: PeerHosts,
@@ -189,7 +188,7 @@ export function receiptHoldersFor(node: Node, pods: PodHost, entry: PodEntry, no
   return next === undefined ? others : [...others, next];
 }
 
-/** Returns a host with the level that it would have without its ceiling. */
+/** Returns a host with the trust level that it would have if it had not been demoted. */
 function beforeDemotion({ config, self }: Node, { peerHosts }: PodHost, now: Now, place: Place): Place {
   if (config.ruled?.has(place.peer) !== true) return place;
   const attestations = place.peer === self ? config.attestations : peerHosts.get(place.peer)!.attestations;

@@ -12,7 +12,6 @@ import { entriesInOrder, holdersRuleOf, hasLegalHold, type PodEntry, type PodHos
 import { currentVersionsOf } from '../../schema/pod-version.ts';
 import { RESEND_US, mayDropReplica, pushEntry } from './replication.ts';
 
-/** Maximum pods repaired per step. */
 const MAX_PER_ROUND = 256;
 
 /** Repairs a batch of pods: replicates each to its intended holders, then erases it here if this host is not one. */
@@ -73,7 +72,8 @@ function reconfirmHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
     dropReplica(node, pods, entry, out);
     return;
   }
-  // Never move `toldUs` forward, or an idle host, which is asked rarely, would never be due.
+  // Never move the last-sent time forward, or the rare retry to a host that is not accepting the pod would never be
+  // due.
   const agoUs = Math.max(0, now.monoUs - RESEND_US);
   for (const [peer, other] of entry.others)
     entry.others.set(peer, { ...other, toldUs: Math.min(other.toldUs, agoUs) });

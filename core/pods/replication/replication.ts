@@ -73,7 +73,8 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
   const byWallUs = waitingUntil(pods, entry);
   const isAway = ({ peer }: Place): boolean =>
     peer !== node.self && memberStateOf(node, peer) !== DEAD && isPresent(node, pods.peerHosts, now, peer);
-  // Suspected hosts are often alive, so they get the replica too. They rank last, together with idle hosts.
+  // Suspected hosts are often alive, so they get the replica too. They rank last, with hosts that are not accepting the
+  // pod.
   const isTrusted = ({ peer }: Place): boolean => isAlive(node, peer) && !isIdle(node, entry, now, peer);
   // Hosts that can make a write durable come first, even if suspected, because only they can complete the write.
   const priorityOf = (place: Place): number =>
@@ -86,7 +87,8 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
           .filter(isAway)
           .sort((left, right) => priorityOf(right) - priorityOf(left))
           .slice(0, node.config.parameters.podCopies - 1);
-  // Idle hosts are retried rarely, unless a write is waiting or no other host can take a reader's receipt.
+  // Retry rarely to a host that is not accepting the pod, unless a write is waiting or no other host can take a
+  // receipt.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
   if (entry.copy !== null) pushReplica(node, pods, entry, now, out, targets, byWallUs, isUrgent);
   pushKeys(node, pods, entry, now, out, targets, byWallUs);
@@ -124,7 +126,7 @@ function pushReplica(
   }
 }
 
-/** @param isWhole false to send only receipts and counters, without the versions */
+/** Sends a replica. If `isWhole` is false, sends only the receipts and counters, without the versions. */
 function sendReplica(
   node: Node,
   entry: PodEntry,
@@ -304,8 +306,8 @@ function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): bool
 }
 
 /**
- * Returns true if this host may erase its replica: the intended holders have it and its keys. A replica that the policy
- * forbids here does not wait for idle holders.
+ * Returns true if this host may erase its replica: the intended holders have it and its keys. If the policy forbids a
+ * replica here, the host does not wait for holders that are not accepting the pod.
  */
 export function mayDropReplica(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
   const rule = holdersRuleOf(entry);

@@ -11,7 +11,6 @@ export function isStray({ policy, copy }: PodFound): boolean {
   return policy.terms.policy.encryptionRequired && !isFullyEncrypted(copy);
 }
 
-/** Merges a stray replica with the next host's reply. */
 export function mergeFound(node: Node, { plan }: PodRead, stray: PodFound, next: PodFound): PodFound {
   const isNew = ({ keyId }: PodFound['keys'][number]): boolean =>
     stray.keys.every((key) => key.keyId !== keyId);
