@@ -175,7 +175,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
     return true;
   }
   if (envelope.kind !== kinds.LEASE && isRequest(envelope.kind)) {
-    // Deletions and policy changes are always allowed: they reveal no data, and an owner may need them at any time.
+    // Quarantine allows deletions and policy changes: they reveal no data, and an owner may need them at any time.
     const isMetadata = envelope.kind === kinds.POD_DELETE || envelope.kind === kinds.POD_RULE;
     if (pods.isQuarantined && !isMetadata) refuse(node, out, envelope, QUARANTINED);
     else if (now.monoUs >= pods.readyUs) onRequest(node, pods, now, out, envelope);

@@ -59,9 +59,9 @@ export const MAX_CORRUPT = 1_024;
 const replicaPeerShape = record({
   revision: integer,
   toldUs: integer,
-  /** Start of the period in which it has accepted nothing. 0 once it has acknowledged the replica. */
+  /** The time since which the other host has accepted nothing, or 0 once it has acknowledged the replica. */
   idleUs: integer,
-  /** The pod's keys that it has. `keyToldUs` is the time at which one was last sent. */
+  /** The pod's keys that the other host has. `keyToldUs` is when a key was last sent to it. */
   keys: list(integer, MAX_POD_KEYS),
   keyToldUs: integer,
 });
@@ -114,7 +114,7 @@ const podEntryShape = record({
   inUseUntilUs: integer,
   /** Counters that outlive the replica; see counters.ts. */
   counted: list(spentShape, MAX_SPENT),
-  /** Updates that reached a majority but timed out. A retry waits only for the rest of the grace period. */
+  /** Metadata updates that reached a majority but timed out. A retry waits only for the rest of the lease expiry period. */
   spread: list(spreadShape, MAX_SPREAD),
   /** For a deletion: the hosts that confirmed it, and extra hosts that gateways named (see witness.ts). */
   confirmed: list(peer, MAX_KNOWN_HOSTS),
@@ -126,23 +126,23 @@ export type PodEntry = Of<typeof podEntryShape>;
 /** Another pod host's reported status and lease state. */
 const peerHostShape = record({
   region: name,
-  /** Its claimed trust level, and its verified attestations. */
+  /** The host's claimed trust level, and its verified attestations. */
   trust: upTo(4),
   attestations: list(shared(attestationShape), MAX_ATTESTATIONS),
-  /** The public key for wrapping pod keys for it, or '' if it does not support encryption. */
+  /** The host's public key, used to wrap pod keys for it; '' if the host does not support encryption. */
   agreement: agreementKey,
   isLeaving: flag,
   heardUs: integer,
-  /** Its boot count. `seen` is its last metadata sequence number known here. */
+  /** The host's boot count. `seen` is the last of its metadata sequence numbers that this node has received. */
   boot: integer,
   seen: integer,
-  /** Send time of the last lease request that it granted, or -1. */
+  /** Send time of the last lease request that the host granted, or -1. */
   grantedUs: integer,
-  /** True if it has sent all its metadata. It still grants no lease if it may have lost some. */
+  /** True if the host has sent all its metadata. That grants no lease if the host may have lost some metadata. */
   hasTold: flag,
   askedUs: integer,
   askedN: integer,
-  /** True while it reports that it is in quarantine, and null otherwise. */
+  /** True while the host reports that it is in quarantine, and null otherwise. */
   isQuarantined: added(flag),
 });
 export type PeerHost = Of<typeof peerHostShape>;
@@ -222,7 +222,7 @@ export const podHostShape = record({
   peerHosts: peerHostsShape,
   /** Every pod host that this host has ever known. The list is stored on disk (R6.2-2). */
   circle: list(peer, MAX_KNOWN_HOSTS),
-  /** On a host without history: configured seeds of unknown type. Each could be a forgotten pod host. */
+  /** On a host that started with an empty disk: the seeds of unknown type, each of which could be a forgotten pod host. */
   unheard: list(peer, MAX_SEEDS),
   /** Pod hosts that were dead or had left when this host first heard of them. */
   absent: list(peer, MAX_KNOWN_HOSTS),
@@ -345,7 +345,6 @@ export function holdersRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): Pl
   return rule === null || !needsKey ? rule : Object.assign({}, rule, { needsKey });
 }
 
-/** Returns true if a legal hold preserves the pod, including overwritten versions (R6.1-5). */
 export function hasLegalHold({ policy }: Pick<PodEntry['law'], 'policy'>): boolean {
   return policy?.terms.policy.retention.legalHold === true;
 }

@@ -44,7 +44,7 @@ export function recordAttempt(targets: Targets, asked: Peer, monoUs: number, par
   target.ejectedUntilUs = monoUs + parameters.silenceUs;
 }
 
-/** Records a failure, and returns true if it ejects the peer: after enough in a row, or one during a trial (R5.3-3). */
+/** Records a failure. Returns true if that ejects the peer: after enough failures in a row, or a failed trial (R5.3-3). */
 export function noteFailure(targets: Targets, failed: Peer, monoUs: number, parameters: Parameters): boolean {
   const target = targets.get(failed);
   if (target === undefined) return false;
@@ -87,10 +87,7 @@ export function isEjected(target: Target | undefined, monoUs: number): boolean {
 
 const NONE: readonly never[] = [];
 
-/**
- * Returns the peers to skip (R5.3-3). If all are ejected, none is skipped. In a small pool only a limited share is
- * skipped, namely those whose ejections end last.
- */
+/** Returns the ejected peers to skip (R5.3-3): never all, and in a small pool only those whose ejections end last. */
 export function findEjected<T extends { readonly peer: Peer }>(
   pool: readonly T[],
   targets: Targets,

@@ -54,7 +54,7 @@ export function abandonAsked(node: Node, search: Search, out: Outbox): void {
   if (node.config.hasAtomicJobs !== true) sendToAsked(node, out, search, CANCEL, ABANDONED);
 }
 
-/** Replies to a WORKING or a PIECE that no search is waiting for, for example after a restart or a retry elsewhere. */
+/** Tells the sender of a WORKING or PIECE to discard its work, when no search awaits it, e.g. after a retry elsewhere. */
 export function abandonSender(node: Node, out: Outbox, envelope: Envelope): void {
   if (node.config.hasAtomicJobs !== true) reply(node, out, envelope, CANCEL, ABANDONED);
 }

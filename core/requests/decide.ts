@@ -129,7 +129,7 @@ export function expectedWaitUs(candidate: Candidate, ownInFlight: number, rttUs:
 /** Reasons for which another cluster refuses a request even though its region is allowed. */
 const BORDER_REASONS = [REJECTED_DEBT, REJECTED_UNPEERED, REJECTED_UNEXPORTED, REJECTED_CROSSED];
 
-/** The detail of a refusal, for clients that do not show the list of rejections; empty if no other cluster refused. */
+/** Describes other clusters' refusals, for clients that do not show the list of rejections. Empty if there were none. */
 export function describeBorderRefusal(struck: readonly RejectedCandidate[]): string {
   const found = struck.find(({ reason }) => BORDER_REASONS.includes(reason));
   return found === undefined ? '' : `another cluster refused the request: ${REJECTION_REASONS[found.reason]}`;

@@ -109,7 +109,7 @@ function acceptRequest(
   }
   const { origin, originBoot, n } = envelope;
   const fault = findFault(node, gateway, now, envelope, spec, plan);
-  // A duplicate of an open request is not ranked again.
+  // A duplicate of an open request is not assigned a priority again.
   const isNew = fault === null && !gateway.searcher.searches.holds(origin, originBoot, n);
   const ranked = isNew ? node.hooks.rank(node, now, out, { origin, originBoot, n, want: spec }) : null;
   const priority = ranked?.priority ?? null;
@@ -147,8 +147,7 @@ export function onUserCancel(node: Node, gateway: Gateway, now: Now, out: Outbox
   }
   const isOpen = searcher.searches.holds(envelope.origin, envelope.originBoot, envelope.n);
   if (isOpen || findCachedOutcome(remembered, now, envelope) !== undefined) return;
-  // If the CANCEL has overtaken its ASK, the ASK gets this outcome. Nothing is sent now, because the gateway may instead have
-  // answered the request and forgotten it.
+  // Cache the outcome in case the CANCEL overtook its ASK. Send no reply: the request may already have been answered.
   keep(node, gateway, now, envelope, cancelled([]));
 }
 

@@ -20,10 +20,7 @@ const cachedAnswerShape = record({
 });
 type CachedAnswer = Of<typeof cachedAnswerShape>;
 
-/**
- * A caller's cached lookups, which keep requests working when all index nodes are down (R3-1). It also records the
- * index nodes that recently timed out, so that later requests can skip them.
- */
+/** Cached lookups, which keep requests working when all index nodes are down (R3-1), and recent index node timeouts. */
 export const indexCacheShape = record({
   answers: list(cachedAnswerShape, 4_096),
   silentUntilUs: table(peer, integer),
@@ -54,7 +51,6 @@ export function cacheLookup(
     found: found as Of<typeof foundShape>,
     heardUs: now.monoUs,
   });
-  // Evict the oldest result.
   if (answers.length > node.config.parameters.maxRecalled) answers.shift();
 }
 
@@ -76,7 +72,7 @@ export function nextIndex(node: Node, cache: IndexCache, now: Now, search: Searc
   return NOBODY;
 }
 
-/** Omits revoked index nodes, which could overstate other nodes' levels, unless no other index node is left. */
+/** Omits revoked index nodes, which could overstate other nodes' trust levels, unless no other index node is left. */
 function withoutRevoked({ config }: Node, indexNodes: readonly Peer[]): readonly Peer[] {
   if (config.ruled === undefined) return indexNodes;
   const others = indexNodes.filter((index) => ceilingOf(config, index) > EXPERIMENTAL);

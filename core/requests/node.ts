@@ -33,7 +33,7 @@ export interface RequestHooks extends PodHooks {
     answer: Answer,
     crossed: Crossed,
   ): void;
-  /** Returns true if a peered cluster, given by its genesis hash, has demoted this bridge of its own. */
+  /** Returns true if the peered cluster with this genesis hash has demoted `bridge`, one of that cluster's own bridges. */
   isReportedDemoted(node: Node, cluster: string, bridge: Peer): boolean;
   /** Explains why a peered cluster is not served because of its debt, or returns null. Bridges report it as REJECTED_DEBT. */
   findExportFault(
@@ -58,7 +58,7 @@ export interface AnsweredRequest {
   readonly n: number;
   readonly want: RequestSpec;
   readonly stream?: Stream | null;
-  /** See `Search`. Absent while the request is being ranked. */
+  /** When this node accepted the request; see `Search`. Absent while the request's priority is being assigned. */
   readonly acceptedWallUs?: number | null;
 }
 

@@ -71,7 +71,7 @@ export function openSearch(
   if (searches.holds(envelope.origin, envelope.originBoot, envelope.n)) {
     const open = searches.get(envelope.origin, envelope.originBoot, envelope.n)!;
     if (mayTakeOver(node, open, envelope)) {
-      // The remote cluster has retried through another bridge after a timeout, so send the answer to that bridge.
+      // The remote cluster timed out and retried through another of its bridges, so send the answer to the new bridge.
       open.asker = envelope.from;
       open.askerAttempt = envelope.attempt;
     }
@@ -237,7 +237,8 @@ export function onRefused(
   if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
   if (hasBegun(search)) return endOfStream(search, code, detail);
   if (search.isCancelled === true) return cancelled(search.struck);
-  // The index does not know where upstream servers run, so this refusal must not use up a retry.
+  // Index nodes do not know where upstream servers run, so a refusal over the upstream's region does not use up a
+  // retry.
   const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
   if (isOfUpstream && !isSpillingOver(search) && search.tried.length < kinds.MAX_CANDIDATES) search.tries--;
   if (isSpillingOver(search)) {
@@ -270,7 +271,7 @@ export function onRefused(
   return advance(node, searcher, search, now, out);
 }
 
-/** The outcome of a stream that has begun, and that the next hop has ended with a refusal. */
+/** Returns the outcome of a partly delivered stream that the next hop has ended with a refusal. */
 function endOfStream(search: Search, code: ErrorCode, detail: string): Outcome {
   const isPassedOn = [DEADLINE_EXCEEDED, CONSENT_REQUIRED, UNKNOWN_OUTCOME].includes(code);
   return isPassedOn ? refusal(code, detail, search.struck) : brokenStream(search, detail);
@@ -360,7 +361,6 @@ function mayTakeOver(node: Node, { asker, want }: Search, envelope: Envelope): b
   return isOfOneCluster(node, asker, envelope.from) && prompt.hash === want.prompt.hash;
 }
 
-/** Returns true if both peers are bridges of the same peered cluster. */
 export function isOfOneCluster(node: Node, left: Peer, right: Peer): boolean {
   if (node.bridge === null) return false;
   const { sessions } = node.bridge;

@@ -8,8 +8,8 @@ import type { Search } from './search-state.ts';
 import { roomAfterUs } from './stages.ts';
 
 /**
- * Load shedding at a gateway. After a request finds no capacity, similar requests of equal or lower priority are
- * refused immediately until capacity is expected again. Lifeline requests are never shed.
+ * Load shedding: after a request finds no capacity, a gateway briefly refuses similar requests of equal or lower
+ * priority, until capacity is expected again. Lifeline requests are never shed.
  */
 const fullShape = record({ what: text(4_096), priority: priorityShape, untilUs: integer });
 const MAX_FULL = 64;

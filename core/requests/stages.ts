@@ -132,7 +132,7 @@ function askOneOf(
   return ask(node, searcher, search, now, out, chosen.peer, RUN, runOf(search, now));
 }
 
-/** Corrects what an index node or a cached lookup says about candidates, by this node's own rulings and decisions. */
+/** Applies this node's known trust rulings and governance decisions to the candidates from a lookup. */
 function applyDecisions(
   { config }: Node,
   model: string,
@@ -180,7 +180,7 @@ function ableFor(search: Search, candidates: readonly Candidate[], cluster: stri
   });
 }
 
-/** Returns the cluster's dead bridges as rejections, if it has no live bridge. */
+/** If the cluster has no live bridge, returns its dead bridges as rejected candidates. */
 function lostBridges(node: Node): RejectedCandidate[] {
   const bridges = membersOf(node, 'bridge').map((peer) => ({ peer, state: memberStateOf(node, peer)! }));
   if (bridges.some(({ state }) => isLiveState(state))) return [];

@@ -48,12 +48,12 @@ function putInOrder(stream: Stream, piece: Piece): Piece[] {
 
 export const ANOTHER_RUN = 'the model was started a second time';
 
-/** The outcome of a stream that has begun and cannot be completed. It is indefinite, because the user has part of the answer. */
+/** Returns the outcome of an interrupted stream. The error is not definite, because the user has part of the answer. */
 export function brokenStream(search: Search, cause: string): Outcome {
   return refusal(UNKNOWN_OUTCOME, `the stream broke: ${cause.slice(0, 120)}`, search.struck);
 }
 
-/** The outcome of a stream that has begun and has reached one of its two time limits. */
+/** Returns the outcome of a partly delivered stream that has stalled or exceeded its maximum duration. */
 export function expiredStream(search: Search, now: Now): Outcome {
   const isTooLong = now.monoUs >= search.stream!.untilUs!;
   const detail = isTooLong ? 'the stream reached its limit of 10 minutes' : 'no piece arrived for a minute';

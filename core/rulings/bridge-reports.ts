@@ -1,6 +1,6 @@
 /**
- * Tells peered clusters which bridges have been demoted. A peered cluster does not follow this cluster's decisions, so
- * it cannot verify a ruling. It avoids a bridge while any bridge of the same cluster reports it as demoted.
+ * Tells peered clusters which local bridges are demoted. Those clusters cannot verify this cluster's rulings, so they
+ * avoid a bridge for as long as any bridge of this cluster reports it as demoted.
  */
 import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
@@ -35,7 +35,7 @@ export function onBridgeReport(step: RulingsStep, reporter: Peer, report: Bridge
     step.keep(`report/${pure.idOf(reporter)}`, { ...NO_RECORD, report: { reporter, report } });
 }
 
-/** Returns true if a bridge that is still in the cluster's record has reported this one as demoted. */
+/** Returns true if `peer` is reported as demoted by a bridge that is still listed in its cluster's record. */
 export function isReportedDemoted({ features, bridge }: Node, cluster: string, peer: Peer): boolean {
   const reports = (features['rulings'] as Rulings | null)?.reports;
   if (reports === undefined || reports.size === 0) return false;

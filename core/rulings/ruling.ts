@@ -9,7 +9,7 @@ import { EXPERIMENTAL, VERIFIED } from '../trust/attestation.ts';
 import { isAttestor, type Attestors } from '../trust/authority.ts';
 import { genesisHash } from '../trust/genesis.ts';
 
-/** The longest time for which a ruling or a vouch made on a running node may grant a level. */
+/** The longest time for which a ruling, or a vouch made at run time, may grant a trust level. */
 export const MAX_GRANT_US = 366 * 24 * HOUR_US;
 
 const terms = {
@@ -19,10 +19,10 @@ const terms = {
   issuer: peer,
   /** The time of signing. The latest ruling on a node applies. */
   wallUs: integer,
-  /** The level that is granted until `untilWallUs`. */
+  /** The trust level that is granted until `untilWallUs`. */
   level: upTo(VERIFIED),
   untilWallUs: integer,
-  /** The highest level that the node may have from any source. It does not expire. */
+  /** The highest trust level that the node may have from any source. This ceiling does not expire. */
   ceiling: upTo(VERIFIED),
   /** The organisation that runs the node, as in an attestation. */
   runBy: name,
@@ -35,12 +35,10 @@ export type Ruling = Readonly<Of<typeof rulingShape>>;
 
 const nameOf = nameBy({ ruling: termsShape });
 
-/** Returns the hash that the issuer signs. */
 export function hashRuling(pure: Pure, ruling: RulingTerms): string {
   return nameOf(pure, 'ruling', ruling);
 }
 
-/** Returns the reason to reject a ruling, or null. */
 export function findRulingFault(
   pure: Pure,
   config: NodeConfig,
@@ -52,13 +50,13 @@ export function findRulingFault(
   if (ruling.genesis !== genesisHash(pure, config.genesis)) return 'it was signed for another cluster';
   if (ruling.subject < 0) return 'its subject is not a node';
   if (level < EXPERIMENTAL || level > ceiling) return 'its level must be between 1 and its ceiling';
-  // A ruling from the future would outrank every ruling until then.
+  // A future-dated ruling would override every other ruling until its date.
   if (ruling.wallUs > wallUs + WALL_SKEW_BOUND_US) return 'it is dated in the future; check the clocks';
   if (ruling.untilWallUs > ruling.wallUs + MAX_GRANT_US) return 'it grants a level for more than a year';
   return pure.verify(issuer, hashRuling(pure, ruling), ruling.signature) ? null : 'its signature is invalid';
 }
 
-/** A total order of rulings. Of two with the same date, the stricter one wins. */
+/** Returns true if ruling `one` overrides `other`: the later ruling wins, and then the stricter. */
 export function outranks(one: Ruling, other: Ruling): boolean {
   if (one.wallUs !== other.wallUs) return one.wallUs > other.wallUs;
   if (one.ceiling !== other.ceiling) return one.ceiling < other.ceiling;

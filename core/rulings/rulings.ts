@@ -46,7 +46,7 @@ import {
 
 export const RULE = kindOf('REQUEST', 29);
 export const VOUCH = kindOf('REQUEST', 28);
-/** The reply to both: an error, or '' once the document is on disk. */
+/** The reply to a submitted ruling or vouch: an error, or '' once the document is on disk. */
 export const TRUST_RESULT = kindOf('ANNOUNCE', 12);
 
 const ruleShape = record({ ruling: rulingShape });
@@ -170,7 +170,7 @@ function findVouchFault({ node, now }: RulingsStep, vouch: Vouch): string | null
   const others = config.vouches.filter(({ subject }) => subject !== vouch.subject);
   if (others.length >= MAX_SUBJECTS)
     return `a node can vouch for at most ${MAX_SUBJECTS} different nodes in all`;
-  // Exceeding the limit would cost this node its own trust.
+  // A node that vouches for more than `maxVouches` nodes loses its own trust level.
   const { maxVouches } = config.parameters;
   const inForce = others.filter((one) => one.level > 0 && now.wallUs < one.untilWallUs).length;
   const isOver = vouch.level > 0 && inForce >= maxVouches;

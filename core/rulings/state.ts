@@ -5,21 +5,20 @@ import { SECOND_US } from '../kernel/time.ts';
 import { vouchShape } from '../schema/standing-documents.ts';
 import { rulingShape, type Ruling } from './ruling.ts';
 
-/** The interval between anti-entropy rounds. */
 export const ROUND_US = 2 * SECOND_US;
-/** The number of nodes that one issuer may rule on. Each has its own limit, so that none can crowd out the others. */
+/** The number of nodes that one issuer may rule on. The limit is per issuer, so that no issuer can crowd out the others. */
 export const MAX_RULED = 1_024;
 export const MAX_ISSUERS = 256;
 export const MAX_BRIDGES = 64;
 
-/** A bridge's list of those bridges of its cluster that may forward only test requests. */
+/** A bridge's report of the demoted bridges in its cluster, which may forward only test requests. */
 export const bridgeReportShape = record({ wallUs: integer, demoted: list(peer, MAX_BRIDGES) });
 export type BridgeReport = Readonly<Of<typeof bridgeReportShape>>;
 
 export const rulingsShape = record({
   /** The latest ruling of each issuer on each node, by node. Expired ones are kept, because their ceilings still apply. */
   rulings: table(peer, list(shared(rulingShape), MAX_ISSUERS)),
-  /** The vouches that this node's owner has made while it ran, by subject. */
+  /** The vouches that this node's owner has made at run time, by subject. */
   vouches: table(peer, shared(vouchShape)),
   /** On a bridge: the latest report of each bridge of a peered cluster. */
   reports: table(peer, shared(bridgeReportShape)),

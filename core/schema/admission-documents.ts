@@ -33,7 +33,7 @@ export type AdmissionTerms = Readonly<Of<typeof termsShape>>;
 
 export const certificateShape = record({
   ...terms,
-  /** In any order; each operator counts once. */
+  /** The signatures may be in any order. Each operator counts once. */
   signatures: list(operatorSignatureShape, MAX_OPERATORS),
 });
 /** The operators' statement that a node is a member of their cluster for a limited time. */

@@ -24,9 +24,7 @@ import { MAX_DETAIL } from './request-bodies.ts';
 import { MAX_PODS_OF_REQUEST } from './request-spec.ts';
 
 export const MAX_STEPS = 32;
-/** The maximum number of permissions attached to a plan. */
 const MAX_PERMISSIONS = 16;
-/** An agent may run for at most one day. */
 export const MAX_BUDGET_US = 24 * 3_600 * 1_000_000;
 
 const stepShape = record({
@@ -132,7 +130,6 @@ const agentRecordFields = record({
 export type AgentRecord = WithOptional<Of<typeof agentRecordFields>, 'promptTokens'>;
 export const agentRecordShape: Shape<AgentRecord> = agentRecordFields;
 
-/** The bodies of agent messages. */
 export const stopBody = record({ host: peer, isRevoked: flag });
 export const stepBody = record({ host: peer, step: integer });
 export const MAX_LISTED = 64;
@@ -150,7 +147,7 @@ export type AgentsFound = Readonly<Of<typeof agentsBody>>;
 /** Agent steps use attempt numbers from this value up, which ordinary requests never reach. */
 export const FIRST_ATTEMPT = 1 << 16;
 
-/** Returns true for a step of a local agent. The attempt matters, because a gateway also sends user requests to itself. */
+/** Returns true for a local agent's step. It checks the attempt number, as a gateway also sends itself user requests. */
 export function isStep({ self }: { readonly self: Peer }, asker: Peer, attempt: number): boolean {
   return asker === self && attempt >= FIRST_ATTEMPT;
 }

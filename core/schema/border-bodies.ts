@@ -2,8 +2,6 @@ import { flag, integer, list, optional, peer, record, text, upTo, type Of } from
 import { clusterRecordShape, peeringShape, revocationShape } from './border-documents.ts';
 import { manifestVersionShape, MAX_MODELS, name } from './manifest.ts';
 
-/** The bodies of the messages that bridges exchange. */
-
 export const exportsBody = record({ version: integer, models: list(name, MAX_MODELS) });
 /** The limits on cluster records per envelope and on hops per record. The `clusterHops` parameter cannot exceed the latter. */
 export const MAX_NEWS = 8;
@@ -50,7 +48,7 @@ export const sessionBody = record({
   /** The version of the sender's exports, and the last version of the receiver's exports that the sender has seen. */
   exportsVersion: integer,
   heardVersion: integer,
-  /** For measuring the round trip: the sender's monotonic time, the receiver's last timestamp, and the time since its receipt. */
+  /** Round-trip timing: the sender's monotonic time, the last timestamp from the receiver, and how long ago that arrived. */
   sentUs: integer,
   echoUs: integer,
   heldUs: integer,

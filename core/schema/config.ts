@@ -58,9 +58,9 @@ interface Decided {
 
 /** The effect of the rulings on one node (R8.1-5). */
 export interface Ruled {
-  /** The highest level that the node may have. */
+  /** The highest trust level that the node may have. */
   readonly ceiling: number;
-  /** The granted level, in the form of an attestation. Null if no current attestor has ruled. */
+  /** The granted trust level, in the form of an attestation. Null if no current attestor has ruled. */
   readonly grant: Attestation | null;
 }
 
@@ -81,7 +81,7 @@ export interface NodeConfig {
   readonly attestations: readonly Attestation[];
   /** The issuers whose attestations this cluster accepts, besides its operators in office (R4-4). */
   readonly attestors: readonly Peer[];
-  /** The node's signed vouches for others, each published once it takes effect, and the audits of this node (R8.1-3). */
+  /** This node's signed vouches for other nodes, each published once it takes effect, and audits of this node (R8.1-3). */
   readonly vouches: readonly Vouch[];
   readonly audits: readonly Audit[];
   readonly auditors: readonly Peer[];
@@ -118,7 +118,7 @@ export interface NodeConfig {
   readonly hasSuppliedDocuments?: boolean;
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
-  /** Set by rulings, by subject. Absent until the first ruling. */
+  /** The effect of trust rulings on each node. Absent until the first ruling. */
   readonly ruled?: ReadonlyMap<Peer, Ruled>;
 }
 

@@ -24,7 +24,6 @@ export const STANDING = 1;
 export const DELEGATED = 2;
 export const EMERGENCY = 3;
 
-/** The maximum number of pods in one proposal. */
 export const MAX_TOUCHED = 8;
 /** The maximum lifetime of an authorisation after it is signed. */
 export const MAX_CONSENT_US = 366 * 86_400_000_000;
@@ -114,9 +113,9 @@ const withdrawalShape = record({ target: hash, wallUs: integer, signature });
 export type Withdrawal = Readonly<Of<typeof withdrawalShape>>;
 
 /**
- * The target that withdraws all earlier authorisations, from any of the owner's devices. Device clocks may differ, so
- * its `wallUs` is not a date but a number above that of the previous such withdrawal. Later authorisations refer to it:
- * a pattern carries that number as its own, and a decision has a higher version.
+ * The withdrawal target that cancels all earlier authorisations from any of the owner's devices. Device clocks may
+ * differ, so such a withdrawal's `wallUs` is a sequence number, not a date. A later pattern must carry that number, and
+ * a later decision must have a higher version.
  */
 export const EVERYTHING = 'everything';
 

@@ -21,8 +21,6 @@ import {
   type WithOptional,
 } from '../kernel/shape.ts';
 
-/** The bodies of the messages between a node and its devices. */
-
 export const condition = upTo(DISK_CONDITIONS.length - 1);
 /** Requests the page of entries after this key, in key order; '' starts from the beginning. */
 export const loadBody = record({ after: diskKey });
@@ -35,14 +33,14 @@ export const loadedBody = record({
   condition,
 });
 export const storedBody = record({ condition });
-/** The maximum number of contents that a model receives in addition to its prompt. */
+/** The maximum number of pod blobs that a model receives in addition to its prompt. */
 export const MAX_CONTEXTS = 256;
 export const inferBody = record({
   model: name,
   /** The version id of a managed model; '' for a pinned one. */
   version: text(128),
   prompt: ref,
-  /** The pod contents that accompany the prompt. */
+  /** The pod data that accompanies the prompt. */
   contexts: list(ref, MAX_CONTEXTS),
   contextTokens: integer,
   maxTokens: integer,
@@ -62,7 +60,7 @@ export const inferredBody = record({
   generatedTokens: integer,
   provider: text(64),
   computedUs: integer,
-  /** Why it failed. With FAILURE_INVALID, this exact text becomes the `detail` of the user's refusal. */
+  /** Why the job failed. With FAILURE_INVALID, this exact text becomes the `detail` of the user's refusal. */
   error: text(256),
   /** The prompt's tokens, with contexts and template, as the model counted them. Null: use the caller's estimate. */
   promptTokens: late(integer),
@@ -77,11 +75,9 @@ export const dialledBody = record({
   /** The verified peer, or null. An unsolicited reply with sequence number 0 reports a refused connection to this peer. */
   peer: optional(peer),
   isReached: flag,
-  /** A readable reason for the failure. */
   detail: text(512),
 });
 export const routeBody = record({ peer, address });
-/** The maximum length of a note's explanation. */
 export const MAX_WHY = 256;
 
 export const notedBody = record({

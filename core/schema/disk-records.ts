@@ -52,10 +52,7 @@ export const diskRecordShape = record({
 });
 export type DiskRecord = Readonly<Of<typeof diskRecordShape>>;
 
-/**
- * Returns true if a record may be restored from a backup. Version counters may not, because the node would reuse
- * version numbers. Agents may not, because they may have ended since the backup.
- */
+/** Returns false for records that a backup must not restore: version counters (risk of reuse) and agents (may have ended). */
 export function outlivesBackup({ node, agent }: DiskRecord): boolean {
   return node === null && agent === null;
 }

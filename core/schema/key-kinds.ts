@@ -14,7 +14,7 @@ export const MAX_POD_KEYS = 8;
 /** The maximum number of key ids in one reply. */
 export const MAX_KEYS_PAGE = 64;
 export const agreementKey = text(128);
-/** The hash of the write that an encrypted content is bound to, in addition to its pod. */
+/** The hash of the write that a ciphertext is bound to, in addition to its pod. */
 const bound = text(128);
 
 const agreeBody = record({});

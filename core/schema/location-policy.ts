@@ -47,7 +47,7 @@ export function compilePolicy(homeRegion: string, policy: DataLocationPolicy): P
   return { selectors: [requiredRegion ?? homeRegion], required: null, isSealed };
 }
 
-/** Adds the home region to the allowed regions, because an owner who allows other regions does not mean to forbid it. */
+/** Adds the home region to the allowed regions, because an owner who lists other regions does not mean to exclude it. */
 export function withHome(homeRegion: string, allowed: readonly string[]): readonly string[] {
   return isRegionAllowed(allowed, homeRegion) ? allowed : [homeRegion, ...allowed];
 }

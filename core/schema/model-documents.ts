@@ -65,7 +65,6 @@ const revocationFields = {
 export const revocationTermsShape = record(revocationFields);
 export type RevocationTerms = Readonly<Of<typeof revocationTermsShape>>;
 export const withdrawalShape = record({ ...revocationFields, signature: text(256) });
-/** A publisher's order to stop serving a version. */
 export type Withdrawal = Readonly<Of<typeof withdrawalShape>>;
 
 const verdictFields = { id: versionId, judge: peer, isGood: flag };

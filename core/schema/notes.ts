@@ -97,7 +97,6 @@ export const NOTE_POD_GONE = 24;
 export const NOTE_POD_DECLINED = 25;
 /** A deletion is not certified yet. `struck` lists the missing pod hosts, each with its ABSENCES index in `reason`. */
 export const NOTE_POD_PENDING = 26;
-/** A deletion was certified. */
 export const NOTE_POD_DELETED = 27;
 
 /** The node switched versions, on the verdict of `chosen`. In all model notes, `model` is the name and `why` the reason. */
@@ -126,8 +125,8 @@ export const NOTE_SETTING = 37;
 export const NOTE_DIVERGED = 38;
 
 /**
- * Settlement with the cluster in `model`, with the amount in `why`. In order: both sides signed a statement; the other
- * side sent a payment reminder; the other side is overdue and limited to lifelines; a payment arrived.
+ * Settlement with the cluster in `model`; `why` has the amount. The four notes are: statement signed by both sides,
+ * payment reminder received, other cluster limited to lifeline requests for overdue debt, and payment received.
  */
 export const NOTE_SETTLED = 39;
 export const NOTE_REMINDED = 40;

@@ -23,7 +23,6 @@ export function policyHash(pure: Pure, terms: PolicyTerms): string {
   return hashDocument(pure, signedTermsShape, { what: 'policy of pod', terms });
 }
 
-/** Returns the reason why a pod's policy is invalid, or null. */
 export function findPodPolicyFault(pure: Pure, { terms, signature }: PodPolicy): string | null {
   if (terms.version < 1) return 'versions of a policy begin with 1';
   const fault = findPolicyFault(terms.homeRegion, terms.policy);

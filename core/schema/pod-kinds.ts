@@ -52,7 +52,7 @@ export const AMONG_HOSTS: readonly number[] = [
   ],
 ];
 
-/** Returns true for a compute node's read for a model. That node states its own region and agreement key, not a gateway. */
+/** Returns true for a compute node's read of model input, in which the compute node supplies the region and agreement key. */
 export function isReadForModel({ kind, body }: Pick<Envelope, 'kind' | 'body'>): boolean {
   if (kind !== POD_READ) return false;
   const { use } = body as pods.PodRead;
