@@ -15,7 +15,6 @@ import type {
 /** The part of a node's configuration that concerns other clusters. */
 export type PeeringConfig = Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>;
 
-/** The signing function and genesis documents needed to create peerings. */
 export interface Registrar {
   readonly pure: Pure;
   readonly geneses: ReadonlyMap<string, Genesis>;
@@ -24,7 +23,6 @@ export interface Registrar {
   readonly startWallUs: number;
 }
 
-/** A `Registrar` that can also look up bridges, for cluster records. */
 export interface BridgeRegistrar extends Registrar {
   peerOf(node: ResolvedNode): Peer;
   addressOf(node: ResolvedNode): string;
@@ -32,7 +30,7 @@ export interface BridgeRegistrar extends Registrar {
 
 /** Ten years, which is longer than any scenario. */
 const NO_EXPIRY_US = 10 * 365 * 24 * 3_600 * 1_000_000;
-/** Number of seed bridges per remote cluster. With two, one may be down. */
+/** Number of seed bridges per remote cluster. Two seeds keep the cluster reachable while one is down. */
 const SEEDS = 2;
 
 /** Creates the signed cluster record and peerings of each cluster, keyed by cluster name. */

@@ -7,7 +7,6 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { measureOf, type Measure } from './measures.ts';
 
 const CACHE_SLOTS = 1 << 10;
-/** Maximum size of the member cache. */
 const MAX_MEMBER_SLOTS = 1 << 14;
 
 /** For each message kind with a member list: the name of that field, and a size function for the other fields. */
@@ -74,7 +73,7 @@ export class BodySizes {
     return sizeBytes;
   }
 
-  /** Caches entries with a certificate, because all nodes gossip the same object about a new member. */
+  /** Caches the size of entries that have a certificate, because all nodes gossip the same object about a new member. */
   private sizeOfMember(member: Member, place: number): number {
     const sizeBytes = measureMember(member);
     if (member.certificate === null) return sizeBytes;

@@ -31,7 +31,6 @@ export interface PeerAssignment {
   readonly attestors: ReadonlyMap<string, Peer>;
   readonly operators: ReadonlyMap<string, readonly Peer[]>;
   readonly auditors?: ReadonlyMap<string, Peer>;
-  /** Trusted model publishers. */
   readonly publishers?: readonly Peer[];
 }
 
@@ -182,7 +181,7 @@ export function auditorNames({ audits = NONE, clusters }: ResolvedScenario): str
   return [...new Set(names)];
 }
 
-/** Returns a vouch and, if it is withdrawn later, a version 2 with level 0 and the same expiry. */
+/** Returns the terms of a vouch. A withdrawn vouch also gets a second version, with level 0 and the same expiry. */
 function termsOf(
   { level, fromUs, untilUs, withdrawnUs }: ResolvedVouch,
   voucher: Peer,
@@ -212,7 +211,7 @@ function listSeeds(
     if (isIndex) indexNodes.push(cast.nodes[i]);
     if (isIndex || isFirstGateway) seeds.push({ peer: cast.nodes[i], address: name });
   });
-  // If the only seed is a pod host, add a second. Otherwise that host would found a new cluster after losing its disk.
+  // If the only seed is a pod host, add a second seed. Otherwise the host would found a new cluster after a disk loss.
   for (const [name, { seeds }] of lists) {
     const hosts = nodes.filter(({ cluster, podStorage }) => cluster === name && podStorage !== null);
     if (seeds.length !== 1 || !hosts.some((host) => host.name === seeds[0].address)) continue;

@@ -1,7 +1,7 @@
 import { KINDS } from '../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
 
-/** Appends the content references in a value to `found`. */
+/** Appends the blob references in a value to `found`. */
 export type RefReader = (value: unknown, found: Ref[]) => void;
 
 /** Returns a `RefReader` for a shape, or null if the shape cannot contain references. */
@@ -52,7 +52,7 @@ let last: { readonly kind: number; readonly body: unknown; readonly found: reado
   found: NONE,
 };
 
-/** Returns the content references in an envelope's body, in order and including duplicates. */
+/** Returns the blob references in an envelope's body, in order and including duplicates. */
 export function refsIn(kind: number, body: unknown): readonly Ref[] {
   const read = READERS[kind];
   if (read === null || read === undefined) return NONE;

@@ -23,9 +23,8 @@ export class Identities implements Pure {
   private readonly ranks: number[] = [];
   /** Open-addressing table from rank to peer number + 1 (0 is empty), at most half full. A `Map` would be ten times larger. */
   private places = new Int32Array(64);
-  /** The rank function for hashing the state of nodes that use the world's peer numbers. */
+  /** Maps the world's peer numbers to ranks, so that a node's state hashes the same under any numbering. */
   readonly ranking = withDigestCache((peer) => this.rank(peer));
-  /** Deduplicates equal values across nodes. */
   readonly alike = new Interner(this.ranking);
   private readonly root: number;
 

@@ -20,7 +20,7 @@ export interface Ends {
   readonly to: ReadonlySet<number> | null;
 }
 
-/** A held envelope and its random word. */
+/** An envelope that a fault is holding back, with the random number sampled for it. */
 export interface Held {
   readonly slot: number;
   readonly word: number;
@@ -29,11 +29,11 @@ export interface Held {
 export class LinkFaultState {
   readonly armed: ArmedFault<LinkFault>;
   readonly act: number;
-  /** 1 for each affected message kind. Null means all kinds. */
+  /** Indexed by message kind: 1 if the fault affects the kind. Null means all kinds. */
   private readonly kinds: Uint8Array | null;
   /** The affected sender and receiver sets. Null means all nodes. */
   private readonly ends: readonly Ends[] | null;
-  /** A probability, or the slowdown factor. */
+  /** In ppm: the fault's probability, or the factor by which it slows the link. */
   readonly ppm: number = 1_000_000;
   /** Quantiles of the added delay. */
   readonly addUs: readonly number[] = [0, 0];

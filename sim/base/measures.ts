@@ -68,7 +68,7 @@ function termOfRecord(
       .slice(from)
       .map((field) => `${field} != null`)
       .join(' || ');
-  // Fields after `last` take no bytes unless they or a later field are present.
+  // The optional fields after `last` take no bytes if they and all later fields are absent.
   const last = shapes.findLastIndex((one) => one.tag !== 'optional' || !(one.isLate || one.isAdded));
   const terms = shapes.map((one, i) => {
     const term = termOf(one, fields[i], call);

@@ -8,7 +8,6 @@ import type { World } from '../world/world.ts';
  * names.
  */
 
-/** The fields by which the core identifies a request. */
 export interface RequestId {
   readonly origin: Peer;
   readonly originBoot: number;

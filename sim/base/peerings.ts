@@ -50,7 +50,6 @@ function isBetween({ between }: ResolvedPeering, left: string, right: string): b
   return left !== right && between.includes(left) && between.includes(right);
 }
 
-/** The ground truth about all peerings in a run. */
 export class Peerings {
   readonly signed: readonly SignedPeering[];
 
@@ -74,7 +73,7 @@ export class Peerings {
   }
 }
 
-/** Returns the signed peering, and its revocation if any, that operators give to their bridges. */
+/** Returns the documents that operators give to their bridges: the signed peering and any revocation. */
 export function documentsOf(peering: SignedPeering, registrar: Registrar, atUs: number): PeeringNews {
   const signed = mintPeering(peering, registrar, peering.version);
   const { withdrawnUs, withdrawnBy } = peering;

@@ -20,7 +20,7 @@ export interface WrappedKey {
   readonly agreement: string;
 }
 
-/** Simulated encryption: records what every KEYS device has encrypted or wrapped. Callers must pass unique content names. */
+/** Simulated encryption: records what every KEYS device has encrypted or wrapped. Callers must pass unique blob names. */
 export class SealedContents {
   readonly sealed = new Map<string, SealedContent>();
   readonly wrapped = new Map<string, WrappedKey>();
@@ -32,13 +32,13 @@ export class SealedContents {
     return { hash, sizeBytes: WRAPPED_BYTES, keyId: 0 };
   }
 
-  /** Returns true if `wrapped` is this pod key, wrapped for this agreement key. */
+  /** Returns true if `wrapped` holds the pod's key `keyId`, encrypted for the public key `agreement`. */
   fits(wrapped: Ref, pod: string, keyId: number, agreement: string): boolean {
     const made = this.wrapped.get(wrapped.hash);
     return made?.pod === pod && made.keyId === keyId && made.agreement === agreement;
   }
 
-  /** Encrypts a content. Returns null if the key was not wrapped for `agreement`. */
+  /** Encrypts a blob. Returns null if the pod key was not wrapped for the public key `agreement`. */
   seal({ pod, keyId, wrapped, content, bound }: Seal, agreement: string, name: string): Ref | null {
     if (!this.fits(wrapped, pod, keyId, agreement)) return null;
     const hash = `sealed-${name}`;
@@ -47,7 +47,7 @@ export class SealedContents {
     return { hash, sizeBytes: content.sizeBytes + SEALING_BYTES, keyId };
   }
 
-  /** Decrypts a content. Returns null if the key or the associated data (`bound`) do not match. */
+  /** Decrypts a blob. Returns null if the key or the associated data (`bound`) do not match. */
   open({ pod, keyId, wrapped, content, bound }: Open, agreement: string): Ref | null {
     const made = this.sealed.get(content.hash);
     if (made === undefined || !this.fits(wrapped, pod, keyId, agreement)) return null;

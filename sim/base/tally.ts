@@ -14,7 +14,7 @@ export interface EnvelopeCounts {
   /** Envelopes that nodes rejected during earlier boots, indexed by reason (see `REFUSALS`). */
   readonly refused: Float64Array;
   readonly clusters: number;
-  /** Envelopes sent between nodes, and those not transmitted. Both are indexed by `from * clusters + to`. */
+  /** `traffic` counts envelopes between nodes, and `untransmitted` those never transmitted. Index: `from * clusters + to`. */
   readonly traffic: Float64Array;
   readonly untransmitted: Float64Array;
 }
@@ -42,7 +42,6 @@ export function createEnvelopeCounts(scenario: ResolvedScenario): EnvelopeCounts
   };
 }
 
-/** Increments `traffic` or `untransmitted` for a pair of clusters. */
 export function countTraffic(
   counts: Float64Array,
   { clusters }: EnvelopeCounts,

@@ -67,7 +67,6 @@ function viewOf(world: Identities, mask: number): Pure {
   };
 }
 
-/** Translates a configuration to the node's peer numbers. */
 export function renumberConfig(config: NodeConfig, mask: number): NodeConfig {
   if (mask === 0) return config;
   const own = (peer: Peer): Peer => peer ^ mask;

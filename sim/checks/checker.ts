@@ -69,7 +69,7 @@ export interface NamedViolation extends Violation {
   readonly tier?: Tier;
 }
 
-/** 1 for each message kind that `Lineage` must see. */
+/** Indexed by message kind: 1 if `Lineage` must see messages of that kind. */
 const IS_CONTENT = Uint8Array.from(KINDS, (entry, kind) =>
   Number(
     entry?.hasRefs === true ||
@@ -279,7 +279,7 @@ export class Checker implements Watcher {
       if (fired === 0 && (mustFire || !waits)) reasons.push(`the fault “${label}” never fired`);
       else if (mustFire && affected === 0) reasons.push(`the fault “${label}” affected nothing`);
     }
-    // Random faults may prevent any proposal, so it is no gap in a fuzzing run.
+    // In a fuzz run, random faults may prevent any proposal, so an uncounted proposal does not make the run vacuous.
     if (world.scenario.calm === undefined) reasons.push(...describeUncounted(world));
     if (okAtLeastPpm > 0 && endedOf(world.users.requests).length === 0)
       reasons.push('okAtLeast cannot be checked, because no user request completed');
@@ -293,7 +293,7 @@ export class Checker implements Watcher {
   }
 }
 
-/** Counts the encrypted contents on all disks, including replicas. */
+/** Counts the encrypted blobs on all disks, including replicas. */
 function sealedCopies({ machines, sealedContents }: World): number {
   let copies = 0;
   if (sealedContents.sealed.size === 0) return copies;

@@ -43,7 +43,6 @@ export const UNREACHABLE: Readonly<Record<string, string>> = {
   'not taken in: of no device': 'a Byzantine node cannot send envelopes as a device',
 };
 
-/** The names of all branches, in table order. */
 export const BRANCHES: readonly string[] = Object.entries(TABLES).flatMap(([table, names]) =>
   names.filter((name) => name !== '').map((name) => `${table}: ${name}`),
 );

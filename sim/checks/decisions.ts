@@ -22,12 +22,11 @@ export function archiveOf({ machines }: World, scope: Scope): Archive | null {
     );
 }
 
-/** Returns the entries in the longest copy of a decision log. */
 export function entriesOf(world: World, scope: Scope): readonly Entry[] {
   return archiveOf(world, scope)?.decisions.map(({ entry }) => entry) ?? [];
 }
 
-/** The proposals that the scenario asks for on a chain, without those that the simulator adds to set up regions and councils. */
+/** Returns the scenario's proposals for a decision log, without those that the simulator adds to set up regions and councils. */
 export function plannedProposals({ governance }: Scope): ResolvedProposal[] {
   return governance.proposals.filter((one) => !isSetupProposal(one));
 }

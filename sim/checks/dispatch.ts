@@ -10,7 +10,7 @@ import { isSuspended } from './suspensions.ts';
 /** The list of all invariants, with null in place of those that are disabled for this run. */
 export type ActiveInvariants = readonly (Invariant | null)[];
 
-/** Disables suspended invariants. Except in checking runs, also disables those for features that the scenario lacks. */
+/** Disables the suspended invariants. Unless `isChecking` is set, also disables those for features that the scenario lacks. */
 export function selectInvariants(
   all: readonly Invariant[],
   scenario: ResolvedScenario,

@@ -8,7 +8,7 @@ import type { OwnedPod, PodRequest } from '../people/owned-pod.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
 
-/** The location of a content: the memory of a running node, or the disk of any node. */
+/** The location of a blob: the memory of a running node, or the disk of any node. */
 export interface Copy {
   readonly node: number;
   readonly place: 'memory' | 'disk';
@@ -18,30 +18,29 @@ export interface Copy {
 export interface AgentTask {
   /** Index among all requested agents. */
   readonly agent: number;
-  /** Display name. */
   readonly label: string;
   readonly cluster: number;
   readonly want: Pick<RequestSpec, 'model' | 'minTrust' | 'allowedRegions'>;
 }
 
-/** The request or agent that a content belongs to. */
+/** The request or agent that a blob belongs to. */
 export type ContentOrigin = UserRequest | AgentTask;
 
-/** Every request creates two of these, so the read-only lists are shared and replaced instead of mutated. */
+/** The provenance of one blob. Every request creates two blobs, so the lists are shared, and replaced instead of mutated. */
 interface Content {
-  /** Hashes of the contents that it derives from. Empty if a user wrote it. */
+  /** Hashes of the blobs that this blob derives from. Empty if a user wrote it. */
   inputs: readonly string[];
-  /** The requests and agents whose prompts it derives from. */
+  /** The requests and agents from whose prompts this blob derives. */
   requests: readonly ContentOrigin[];
-  /** Nodes whose devices produced it. */
+  /** The nodes whose devices produced this blob. */
   makers: readonly number[];
-  /** Flat pairs: a node that received the content, and the boot (`lives`) in which it last did. */
+  /** A flat list of pairs: a node that received the blob, and the boot (`lives`) in which it last received it. */
   readonly holders: number[];
 }
 
 /**
- * Tracks the provenance of every content: its inputs and the nodes that hold it. Only users (prompts) and devices
- * (results) can create contents, so any other reference is a forgery.
+ * Tracks the provenance of every blob: its inputs and the nodes that hold it. Only users (prompts) and devices
+ * (results) can create blobs, so a reference to any other blob is a forgery.
  */
 export class Lineage {
   /** For each node, the latest candidate entry that an index node sent it about each peer. */
@@ -52,12 +51,12 @@ export class Lineage {
   /** Running accelerator jobs, keyed by `jobOf`. */
   private readonly jobs = new Map<number, { readonly life: number; readonly inputs: readonly string[] }>();
 
-  /** Returns the pod that a content was written to, if any. */
+  /** Returns the pod that a blob was written to, if any. */
   podOf(hash: string): OwnedPod | undefined {
     return this.ofPods.get(hash);
   }
 
-  /** Returns the owner's write request for a plaintext content, if any. */
+  /** Returns the owner's write request for a plaintext blob, if any. */
   writeOf(hash: string): PodRequest | undefined {
     return this.writes.get(hash);
   }
@@ -73,7 +72,7 @@ export class Lineage {
     return content !== undefined && content.inputs.some((input) => this.derivesFrom(input, source));
   }
 
-  /** Returns the requests and agents whose prompts a content derives from. */
+  /** Returns the requests and agents from whose prompts a blob derives. */
   requestsOf(hash: string): readonly ContentOrigin[] {
     return this.contents.get(hash)?.requests ?? NONE;
   }
@@ -82,7 +81,7 @@ export class Lineage {
     return this.contents.get(hash)?.makers.includes(node) === true;
   }
 
-  /** Returns every location of a content, including the disks of nodes that are down. */
+  /** Returns every location of a blob, including the disks of nodes that are down. */
   copiesOf(hash: string, machines: readonly Machine[]): Copy[] {
     const content = this.contents.get(hash);
     if (content === undefined) return [];
@@ -158,7 +157,7 @@ export class Lineage {
     if (pod !== undefined) this.ofPods.set(made.hash, pod);
   }
 
-  /** Registers a content that a device derived from `inputs`. */
+  /** Registers a blob that a device derived from `inputs`. */
   mintMade(hash: string, inputs: Iterable<string>, node: number): void {
     let content = this.contents.get(hash);
     if (content === undefined) this.contents.set(hash, (content = createContent([])));
@@ -208,7 +207,6 @@ function withNew<T>(list: readonly T[], items: readonly T[]): readonly T[] {
   return added.length === 0 ? list : [...list, ...added];
 }
 
-/** Returns a unique key for an accelerator job. */
 function jobOf({ machines }: World, node: Peer, { n }: Envelope): number {
   return n * machines.length + node;
 }

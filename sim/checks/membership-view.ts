@@ -18,7 +18,7 @@ interface Votes {
 /** Tracks each cluster's majority view of its members, counting only running nodes. */
 export class MembershipViews {
   private readonly news = new MembershipChanges();
-  /** Nodes that a majority of their cluster has known at some time. */
+  /** Nodes that have at some time been known to a majority of their cluster. */
   private readonly known = new Set<number>();
 
   /** Returns the nodes that are not considered alive, and the changes since the previous call. */

@@ -26,7 +26,6 @@ const LATE_US = 5 * SECOND_US;
 /** Maximum response time of a healthy device. */
 const DEVICE_US = 15 * SECOND_US;
 
-/** Lists all unfinished operations in a node's state. */
 export function openOperations(world: World, machine: Machine): Operation[] {
   const { node, spec, clock } = machine;
   const operations: Operation[] = [];
@@ -132,7 +131,7 @@ function listPodWork(
   }
 }
 
-/** Returns true if the node sees all running members as alive. It pulls only from those, and its view lags after a partition. */
+/** Returns true if the node sees all running members as alive. After a partition it may not, and so cannot pull from them. */
 function seesAll(world: World, machine: Machine): boolean {
   const isMissed = (other: Machine): boolean =>
     other.cluster === machine.cluster &&
@@ -149,7 +148,8 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   const { pullWaitMostUs, chunkUs } = config.parameters;
   if (models === null) return;
   const { pull, stocking, removal, signing, loads, waiting, passing } = models;
-  // A non-member cannot pull and backs off. A bridge that pulls for another cluster asks only its own cluster.
+  // A non-member cannot pull models and backs off. A bridge that pulls for another cluster uses only sources in its
+  // own.
   const canPull = (id: string): boolean =>
     isMember(world, machine) &&
     world.machines.every((one) => (one !== machine && one.node.bridge === null) || seesAll(world, one)) &&
@@ -226,7 +226,6 @@ const ALARM = /^next(?!Stranger)[A-Z]\w*Us$/;
 /** Caches the timer field names of each node component. */
 const alarms = new Map<string, readonly string[]>();
 
-/** Lists the node's overdue timers. */
 function listAlarms(node: Node, monoUs: number, add: Add): void {
   const { gateway, bridge } = node;
   const list = (part: string, state: object | null | undefined): void => {

@@ -47,8 +47,8 @@ export function listProposalFates(world: World): ProposalFate[] {
 }
 
 /**
- * The reasons for a `vacuous` verdict: one for each planned proposal that was never counted. A scenario that removes the author
- * is taken to show on purpose that the proposal is dropped.
+ * Describes each planned proposal that was never counted, which makes the verdict `vacuous`. Proposals whose author the
+ * scenario removes are exempt, because they are meant to be dropped.
  */
 export function describeUncounted(world: World): string[] {
   const isRemoved = (cluster: string, author: number): boolean =>

@@ -40,8 +40,7 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
   { find: FIND_UNMET['nodes-ready'], withinUs: () => 2 * SLACK_US },
   { find: FIND_UNMET['requests-ended'], withinUs: () => SLACK_US },
   { find: FIND_UNMET['live-nodes-listed'], withinUs: convergenceUs },
-  // Anti-entropy does not clear suspicions. A node that missed a refutation learns of it only when it warns the
-  // suspect.
+  // Anti-entropy does not clear suspicions. A node that missed a refutation gets it only after warning the suspect.
   { find: FIND_UNMET['membership-agrees'], withinUs: (of) => Math.max(convergenceUs(of), 4 * SLACK_US) },
   { find: FIND_UNMET['directories-converge'], withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
   { find: missingTestimony, withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
@@ -62,7 +61,7 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
       ),
     withinUs: (of) => convergenceUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs,
   },
-  // A holder that accepted nothing is retried only after `podRepairAfterUs`. Another host substitutes until then.
+  // A pod host that accepted no replica is retried only after `podRepairAfterUs`. Another host stands in until then.
   { find: excessReplicas, withinUs: (of) => convergenceUs(of) + of.podRepairAfterUs + 4 * of.podRepairUs },
   { find: misplacedReplicas, withinUs: (of) => convergenceUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs },
   { find: outOfSyncAgents, withinUs: (of) => convergenceUs(of) + SLACK_US },

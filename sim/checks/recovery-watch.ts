@@ -12,7 +12,7 @@ import { flatMap } from '../invariants/support/lists.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
-/** Polling intervals with and without pending conditions. Every condition allows at least several seconds. */
+/** The polling intervals while conditions are unmet and while none are. Every condition allows several seconds. */
 const POLL_US = 2_000_000;
 const IDLE_POLL_US = 4_000_000;
 
@@ -72,7 +72,7 @@ export class RecoveryWatch {
         this.overdue.push(what);
     }
     this.unmet = unmet;
-    // Ignore conditions first seen in this poll, because there are always some.
+    // Ignore conditions first seen in this poll. Every poll finds new ones, so the run would never end.
     this.isPending = [...unmet.values()].some((sinceUs) => sinceUs < world.nowUs);
   }
 
@@ -121,10 +121,10 @@ export class RecoveryWatch {
       spec.types.some((type) => ROUTING_ROLES.includes(type)),
     );
     if (middlemen.some(({ spec }) => wasChanged(world, spec.name, lastUs))) return [];
-    // Overload is acceptable if other requests are being served.
+    // An overload error is acceptable if other requests are being served.
     const isBusy = asked.length > 0 && asked.every(({ code }) => BUSY.includes(code));
     if (isBusy && isServed(world, asked[0])) return [];
-    // Selection (R3-4) may pick a slow node twice. If only some probes count, all of them can be late by chance.
+    // Routing (R3-4) may pick a slow node twice. If only a few probes are checked, all of them can be late by chance.
     const isLate = asked.every(({ code, endedUs }) => endedUs === 0 || code === DEADLINE_EXCEEDED);
     const isUnfit = (one: Machine): boolean =>
       one.isUp && one.spec.installedModels.includes(model) && !core.includes(one);
@@ -155,7 +155,7 @@ function wasChanged({ scenario }: World, name: string, askedUs: number): boolean
   );
 }
 
-/** Returns true if, since this request, its cluster has served a request, run an agent step or received an answer. */
+/** Returns true if the request's cluster has since served a request, run an agent step or received an answer. */
 function isServed(
   { users, owners, machines, scenario }: World,
   { cluster, askedUs, want }: UserRequest,

@@ -34,7 +34,7 @@ export class RestartConsistency extends InternalCheck {
     'a node restarted from its disk has the same persistent state, except for pending writes';
   readonly watches = { handled: [SET], ticks: true } as const;
   private turn = 0;
-  /** Nodes whose parameters changed since their last check. They go first, because such changes are rare. */
+  /** Nodes whose parameters changed since their last check. They are checked first, because such changes are rare. */
   private readonly told = new Set<Machine>();
 
   override onHandled({ machines }: World, { to }: Envelope): void {
@@ -74,7 +74,7 @@ function onlyIn(fact: string | undefined, other: string | undefined): string {
   return [...own, `(${words.length - own.length} unchanged)`].join(' ');
 }
 
-/** A node checks its own admission only at boot and at its first alarm, so fire that alarm before comparing. */
+/** Returns true if the rebooted copy wrongly regards itself as expelled. Its first alarm rechecks admission, so fire that too. */
 function isShutOut(world: World, machine: Machine, again: Node): boolean {
   const now = world.stepper.clockOf(machine);
   const untilWallUs = machine.node.membership?.table.untilWallUsAt(0) ?? 0;

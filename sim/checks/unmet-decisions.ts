@@ -88,8 +88,8 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
       // The voting period is timed from when this node first received the proposal.
       const openedUs = Math.max(proposal.wallUs, heard.get(id)!) - WALL_EPOCH_US;
       const overUs = openedUs + discussionUs + ballotUs + extensionUs + agreedUs;
-      // The count in the text restarts the timer after each decision, because validators that lost state skip its first
-      // rounds.
+      // The height in the text restarts the time limit after each decision, because a validator that lost state skips
+      // the first rounds of the next decision.
       const waits = `${name} is still waiting for the count of “${proposal.title}” in ${of}, after ${chain.height} decisions`;
       return world.nowUs <= overUs ? [] : [waits];
     });
@@ -109,7 +109,7 @@ function ableToCheck(
   return own.filter((one) => region !== undefined && world.settlements.isFollowed(one, region, world.nowUs));
 }
 
-/** Returns true if a validator may have forgotten what it signed. With more than three, any restart counts. */
+/** Returns true if a validator may have forgotten what it signed. With over three validators, any restart may cause this. */
 function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
   const { name } = machine.spec;
   // A node discards its state when it leaves, and it may rejoin.
@@ -124,7 +124,7 @@ function mayHaveAmnesia(world: World, scope: Scope, machine: Machine): boolean {
   return machine.lives > 1 && heights.some((at) => world.settlements.votersOn(machine, scope, at).length > 3);
 }
 
-/** Returns true if the node was appointed before it first stored the log, which it cannot distinguish from data loss. */
+/** Returns true if the node became a validator before it first stored the log. To the node, this looks like data loss. */
 function wasAppointedEarlier({ node }: Machine, { archive, closing, sinceBoot }: Governance): boolean {
   const seats = [...archive.chain.appointed.values()];
   const isBefore = (boot: number): boolean => sinceBoot === null || boot < sinceBoot;
@@ -133,7 +133,7 @@ function wasAppointedEarlier({ node }: Machine, { archive, closing, sinceBoot }:
   );
 }
 
-/** Returns true if `own` contains a quorum of the validators that `ahead` knows. */
+/** Returns true if the nodes in `own` form a quorum of the validator set known to the node `ahead`. */
 function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: readonly Machine[]): boolean {
   const { identities } = world;
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
@@ -143,7 +143,7 @@ function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: rea
     ({ teller }) => own.find(({ peer }) => peer === identities.peerOf(pure.idOf(teller))) ?? [],
   ).filter((machine) => !isSwamped(machine));
   if (electorate.length > 3) return 3 * there.length > 2 * electorate.length;
-  // With up to three validators, one that may have lost state must first hear from all the others.
+  // With up to three validators, a validator that may have lost state must first hear from all the others.
   const areAll = there.length === electorate.length;
   const able = there.filter((machine) => areAll || !mayHaveAmnesia(world, scope, machine));
   return 2 * able.length > electorate.length;

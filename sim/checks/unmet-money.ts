@@ -94,7 +94,7 @@ function settleableAccounts(world: World, machines: readonly Machine[]): Settlea
   });
 }
 
-/** Returns true if both sides have recorded the same unsettled entry. */
+/** Returns true if both clusters have recorded the same unsettled entry. */
 function isOpen({ between, all, held, monthUs }: SettleableAccount): boolean {
   const [left, right] = between.map((name) =>
     openIn(
@@ -105,7 +105,7 @@ function isOpen({ between, all, held, monthUs }: SettleableAccount): boolean {
   return [...left].some((id) => right.has(id));
 }
 
-/** Returns true if a signer has lost an offered entry. It then refuses to sign, and the offer must expire. */
+/** Returns true if a signing bridge has lost an entry of the offered statement. It refuses to sign until the offer expires. */
 function isOfferStuck({ held }: SettleableAccount): boolean {
   const offered = flatMap(held, (one) => one?.offer?.pages.flat() ?? []);
   return held.some((one) => {
@@ -147,7 +147,7 @@ function openIn(held: readonly AccountState[], beforeWallUs: number): Set<string
   const open = flatMap(held, ({ batches }) => flatten(batches.values())).filter(
     ({ id, wallUs }) => !settled.has(id) && wallUs < beforeWallUs && wallUs > sinceWallUs,
   );
-  // If two bridges recorded the same request, the lower price counts.
+  // If two bridges recorded the same request, use the lower price.
   const prices = new Map<string, number>();
   for (const { id, micros } of open) prices.set(id, Math.min(micros, prices.get(id) ?? Infinity));
   return new Set([...prices].map(([id, micros]) => `${id} ${micros}`));

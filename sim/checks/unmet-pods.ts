@@ -84,8 +84,8 @@ function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean 
 }
 
 /**
- * Returns true if the write that encrypts a pod can complete. It needs two usable holders, unless there is no other
- * live host to wait for. A policy that requires replicas in one region always needs two there.
+ * Returns true if the write that encrypts a pod can complete. The write needs two usable holders, or only one if there
+ * is no other live host to wait for. If the policy requires replicas in a region, it always needs two holders there.
  */
 function mayBeSafe(
   world: World,
@@ -108,7 +108,7 @@ function mayBeSafe(
   return able.length > 1 || !hosts.some(isAwaited);
 }
 
-/** Returns true if writes were rejected for lack of space and a possible primary is small or still faulty. */
+/** Returns true if writes were rejected for lack of space, and a host that may be the primary is small or still faulty. */
 function mayMeetFullPrimary(
   world: World,
   hosts: readonly Machine[],
@@ -153,7 +153,7 @@ export function excessReplicas(world: World, machines: readonly Machine[]): stri
     const hosts = hostsOf(world, pod);
     if (!hosts.every((host) => isAvailable(world, host, machines))) return [];
     const holders = hosts.filter(({ node }) => (node.pods?.entries.get(pod.id)?.copy ?? null) !== null);
-    // No host accepts plaintext versions once the policy requires encryption, so their holders cannot hand them off.
+    // Once the policy requires encryption, no host accepts plaintext versions, so a host cannot hand them off.
     const isStuck = holders.some(({ node }) => {
       const { copy, law } = node.pods!.entries.get(pod.id)!;
       const isToSeal = law.policy?.terms.policy.encryptionRequired === true;
@@ -226,7 +226,7 @@ function isTooLarge(world: World, holders: readonly Machine[], pod: OwnedPod): b
   return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);
 }
 
-/** A host in quarantine may be waiting for one that never returns. `pods-quarantined` checks that it waits for nothing else. */
+/** A quarantined host counts as unavailable, because it may wait for a host that never returns (see `pods-quarantined`). */
 function isAvailable(world: World, host: Machine, core: readonly Machine[]): boolean {
   if (host.node.pods?.isQuarantined === true) return false;
   return isLive(host) && isMember(world, host) && core.includes(host);

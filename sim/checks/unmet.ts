@@ -207,7 +207,7 @@ function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
 }
 
 /**
- * Checks that the eligible nodes of a cluster that follow a model run the same complete version, and not on trial
+ * Checks that all eligible nodes of a cluster that follow a model run the same complete version, past its trial
  * (R7.2-2).
  *
  * That version must be the publisher's latest. If the latest may fail its trial or is withdrawn, any version that is
@@ -287,7 +287,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
   });
 }
 
-/** Returns true if the node may still be waiting for lower-ranked canary nodes, which may be unreachable, to try a version. */
+/** Returns true if the node may still be waiting for earlier canaries to try a version. Those nodes may be unreachable. */
 function waitsForOthers(world: World, machine: Machine, core: readonly Machine[], model: string): boolean {
   const { scenario, identities, machines, nowUs } = world;
   const waitUs = countAhead(world, machine) * scenario.parameters.canaryWaitUs;
@@ -325,7 +325,6 @@ export function describePull({ machines }: World, machine: Machine, id: string):
   return `${countAt(machine)} chunks so far, ${bridges.reduce((sum, one) => sum + passedAt(one), 0)} at bridges`;
 }
 
-/** Returns true if a cluster's peerings are unchanged since the start. */
 export function hasOriginalPeerings(world: World, cluster: number): boolean {
   const { scenario, peerings, nowUs } = world;
   const { name } = scenario.clusters[cluster];

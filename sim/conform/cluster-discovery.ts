@@ -49,7 +49,6 @@ export interface ClusterDiscovery {
   announceCapabilities(capabilities: readonly Capability[]): Promise<void>;
 }
 
-/** A node rejected an operator's order. */
 export class OrderRefused extends Error {
   readonly code: string;
   readonly canBeTriedAgain: boolean;
@@ -76,7 +75,7 @@ export interface JoinOptions {
   readonly seeds?: readonly Seed[];
   /** An admission certificate, in the node's own peer numbers. */
   readonly certificate?: Certificate | null;
-  /** Called with each ticket that operators must sign. Only the latest is valid. The join keeps waiting. */
+  /** Called with each admission ticket that operators must sign while the join waits. Only the latest ticket is valid. */
   readonly onPending?: (pending: Pending) => void;
 }
 
@@ -119,7 +118,7 @@ export class NodeDiscovery implements ClusterDiscovery {
     await this.request(LEAVE, {}, LEFT);
   }
 
-  /** Verifies that the node offers these capabilities. Its manifest and heartbeats already announce them. */
+  /** Only verifies that the node offers these capabilities, because its manifest and heartbeats already announce them. */
   announceCapabilities(capabilities: readonly Capability[]): Promise<void> {
     const { node } = this.console;
     const { manifest, installedModels } = node.config;

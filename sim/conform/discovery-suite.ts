@@ -19,7 +19,7 @@ import {
 import { codeOf, describeAnswer, until } from './test-client.ts';
 import type { ReceivedMessage } from './wire.ts';
 
-/** Leaves time for the dial-back, which takes three seconds to time out. */
+/** Time limit for joining. It includes the node's call back to the applicant, which takes three seconds to time out. */
 const JOIN_US = 15 * SECOND_US;
 const ANSWER_US = 5 * SECOND_US;
 

@@ -44,7 +44,7 @@ import type { ReceivedMessage } from './wire.ts';
 
 const ANSWER_US = 2 * SECOND_US;
 const PULL_US = 60 * SECOND_US;
-/** Includes the trial period of the new version. */
+/** Time limit for a model update, including the trial period of the new version. */
 const UPDATE_US = 180 * SECOND_US;
 /** Time limit for a rollback (R7.2-1). */
 const ROLLBACK_US = 30 * SECOND_US;
@@ -168,7 +168,7 @@ const servesSignedChunks: Check = {
   },
 };
 
-/** Returns a registry entry of which the node claims to have a complete copy. */
+/** Returns a model version that the node claims to store completely, or null. */
 async function findHeldEntry(exam: TestSession): Promise<ModelEntry | null> {
   const heard = await exam.node.ask(MODEL_ROUND, { sum: '' }, [MODEL_NEWS], ANSWER_US);
   if (heard?.kind !== MODEL_NEWS) return null;
@@ -177,7 +177,7 @@ async function findHeldEntry(exam: TestSession): Promise<ModelEntry | null> {
   return null;
 }
 
-/** Returns true if the node claims to have a complete copy of a version. */
+/** Returns true if the node claims to store this model version completely. */
 async function holds({ node }: TestSession, id: string): Promise<boolean> {
   const question: FindHolders = { id, isToKeep: false, isToPass: false };
   const holder = await node.ask(FIND_HOLDERS, question, [HOLDER], ANSWER_US);

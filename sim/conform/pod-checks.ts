@@ -36,7 +36,7 @@ const POD_BYTES = 64;
 const TIME_US = 15 * SECOND_US;
 /** A short deadline for writes that must fail, so that the search for a host ends quickly. */
 const SHORT_US = 2 * SECOND_US;
-/** A pod host accepts writes only for pods whose primary it is, so try up to this many pod numbers. */
+/** A pod host accepts a write only if it is the pod's primary, so try up to this many pod numbers. */
 const MAX_POD_NUMBERS = 24;
 
 const HOME: DataLocationPolicy = {
@@ -52,7 +52,7 @@ const pods = new WeakMap<TestSession, { readonly number: number; readonly conten
 /** All pod numbers sent to the node, for cleanup. */
 const told = new WeakMap<TestSession, Set<number>>();
 
-/** A gateway is called by the owner. A pod host is called by the test node, acting as a gateway. */
+/** Returns the caller: the pod owner when testing a gateway, or the test node (as a gateway) when testing a pod host. */
 function clientFor(exam: TestSession): { readonly by: TestClient; readonly origin: number } {
   const origin = exam.person.peer;
   return { by: exam.is('gateway') ? exam.person : exam.node, origin };

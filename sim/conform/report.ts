@@ -53,7 +53,7 @@ export function outcomeOf(
   return isPlayed ? 'not tested' : 'not applicable';
 }
 
-/** An untested suite prevents `conforms`. A suite that does not apply to the node's roles does not. */
+/** An untested suite rules out the verdict `conforms`. Suites that do not apply to the node's roles are ignored. */
 export function verdictOf(suites: readonly SuiteReport[]): ConformanceReport['verdict'] {
   if (suites.some(({ outcome }) => outcome === 'failed')) return 'does not conform';
   return suites.some(({ outcome }) => outcome === 'not tested') ? 'not fully tested' : 'conforms';

@@ -67,7 +67,6 @@ export function attachTester(
   return { world, wire };
 }
 
-/** Adds two unadmitted nodes and a trusted publisher to the scenario. */
 function withTester(scenario: ResolvedScenario, target: ResolvedNode): ResolvedScenario {
   const { cluster, region } = target;
   const tester = (name: string): ResolvedNode => ({

@@ -6,7 +6,6 @@ import type { ReceivedMessage, Endpoint, Wire } from './wire.ts';
 /** Maximum number of stored messages. The oldest are dropped first. */
 const MAX_HEARD = 4_096;
 
-/** Sends requests to the node under test and waits for its replies. */
 export class TestClient {
   readonly heard: ReceivedMessage[] = [];
   readonly mouth: Endpoint;

@@ -29,7 +29,7 @@ export const notApplicable = (reason: string): Finding => ({ outcome: 'not appli
 export interface Check {
   readonly what: string;
   readonly rule: string;
-  /** Set if the test node must be a member for this check. */
+  /** Set if this check needs the test node to be a cluster member. */
   readonly isForMembers?: true;
   readonly role?: NodeType;
   find(exam: TestSession): Promise<Finding>;
@@ -39,7 +39,7 @@ export interface Suite {
   readonly name: string;
   readonly requirement: string;
   readonly checks: readonly Check[];
-  /** The checks that must pass, all or any, for the requirement to count as tested. */
+  /** The requirement counts as tested if all of these checks pass, or any of them, according to `of`. */
   readonly core: { readonly of: 'all' | 'any'; readonly checks: readonly Check[] };
   /** Checks that also clean up. They run after all suites. */
   readonly closing: readonly Check[];
@@ -104,7 +104,6 @@ export class TestSession {
     return this.node.beats.get(peer)?.last.load.installedModels[0] ?? null;
   }
 
-  /** Returns a model that any node in the cluster offers, or null. */
   modelAnywhere(): string | null {
     for (const { last } of this.node.beats.values())
       if (last.load.installedModels.length > 0) return last.load.installedModels[0];

@@ -49,7 +49,7 @@ export interface Wire {
   readonly heardUs: number;
   /** Waits for a duration of real or simulated time. */
   pass(us: number): Promise<void>;
-  /** Creates a content of the given size that the tester can serve. */
+  /** Creates a blob of the given size that the tester can serve. */
   makeContent(sizeBytes: number, seed: number): Ref;
   /** Creates the chunks of a model that this driver's nodes can load. Each version has different chunks. */
   makeModel(version: number, sizeBytes: number, chunkBytes: number): Ref[];

@@ -21,7 +21,6 @@ import type { DeviceAnswer } from './device-answer.ts';
 /** A prompt whose hash starts with this is too long for every model. */
 export const OVERLONG = 'overlong';
 
-/** Time for a failing accelerator to report its error. */
 const FAILURE_US = 1_000;
 
 /** Derives the simulated answer's hash from its inputs, so that invariants can verify its provenance. */

@@ -1,7 +1,6 @@
-/** A device's reply and its delay. */
 export interface DeviceAnswer {
   readonly kind: number;
   readonly body: unknown;
-  /** `NEVER_US` holds the reply until the stall ends. */
+  /** `NEVER_US` means that the device is stalled, and the reply is held until the stall ends. */
   readonly delayUs: number;
 }

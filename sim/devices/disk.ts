@@ -20,7 +20,7 @@ import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { RecordInventory } from './record-inventory.ts';
 
-/** Assumed NVMe performance: 1 ms per sync, 0.2 ms per read, and 500 MB/s for contents. */
+/** Assumed NVMe performance: 1 ms per sync, 0.2 ms per read, and 500 MB/s for blobs. */
 export const SYNC_US = 1_000;
 const READ_US = 200;
 const CONTENT_BYTES_PER_US = 500;
@@ -64,7 +64,7 @@ export class SimulatedDisk {
     if (this.ownRest !== null || slots.length > 0) this.rest.held = slots;
   }
 
-  /** Reference counts of the stored contents, by hash. A content is erased when its count reaches 0. */
+  /** Reference counts of the stored blobs, by hash. A blob is erased when its count reaches 0. */
   get contents(): Map<string, number> {
     return this.rest.contents;
   }
@@ -91,7 +91,7 @@ export class SimulatedDisk {
     return this.rest.unflushed;
   }
 
-  /** The key store's files: the pod of each key id. */
+  /** The key store's files. Maps each key id to its pod. */
   get keys(): Map<number, string> {
     return this.rest.keys;
   }
@@ -127,7 +127,7 @@ export function load(machine: Machine, { after }: Load): DeviceAnswer {
     next: keys.length > page.length ? page[page.length - 1] : '',
     condition: DISK_FINE,
   };
-  // Model contents are not read until the model is loaded.
+  // Model blobs are not read until the model is loaded.
   const small = body.entries.filter(({ record }) => record.model === null);
   return { kind: LOADED, body, delayUs: delayOf(machine, READ_US + contentUs(small)) };
 }
@@ -244,7 +244,7 @@ export function stockDisk({ spec, platter }: Machine, catalogue: ModelCatalogue)
     for (const { key, record } of catalogue.archiveOf(model)) put(platter, key, record, false);
 }
 
-/** Returns the time to write the contents that are not yet on the disk. */
+/** Returns the time to write the blobs that are not yet on the disk. */
 function newContentUs(platter: SimulatedDisk, writes: readonly DiskWrite[]): number {
   let bytes = 0;
   for (const { record } of writes)
@@ -254,7 +254,7 @@ function newContentUs(platter: SimulatedDisk, writes: readonly DiskWrite[]): num
   return Math.ceil(bytes / CONTENT_BYTES_PER_US);
 }
 
-/** Returns the time to read the contents that these records reference. */
+/** Returns the time to read the blobs that these records reference. */
 function contentUs(entries: readonly { readonly record: DiskRecord | null }[]): number {
   let bytes = 0;
   for (const { record } of entries) visitContents(record, ({ sizeBytes }) => (bytes += sizeBytes));
@@ -262,7 +262,7 @@ function contentUs(entries: readonly { readonly record: DiskRecord | null }[]): 
 }
 
 function visitContents(record: DiskRecord | null, visit: (content: Ref) => void): void {
-  // Fast path: feature records are the most common, and never reference contents.
+  // Fast path: feature records are the most common, and never reference blobs.
   if (record === null || record.feature !== null) return;
   const found: Ref[] = [];
   readContents(record, found);

@@ -52,7 +52,7 @@ function nameOf({ key, lives }: Machine, n: number): string {
   return `${hexWord(key)}-${lives}-${n}`;
 }
 
-/** Creates a key. It exists only after `completeKeys` has synced its file. */
+/** Starts creating a key. The key exists only after `completeKeys` has synced its file. */
 export function newKey(machine: Machine, n: number, { pod }: NewKey): DeviceAnswer {
   const { key, lives } = machine;
   const keyId = 1 + (drawKeyed(key, lives, n, 1) % 2 ** 20) * 2 ** 32 + drawKeyed(key, lives, n, 2);

@@ -2,7 +2,7 @@ import { diskEntryShape, type DiskEntry, type DiskRecord } from '../../core/sche
 import { list } from '../../core/kernel/shape.ts';
 import type { Interner } from '../base/interner.ts';
 
-/** Maximum number of records in list form. A typical node stores its own state, its members and its affiliation. */
+/** Maximum number of records that are kept in a list instead of a map. A typical node stores three records. */
 const FEW = 3;
 const fewShape = list(diskEntryShape, FEW);
 const NONE: DiskEntry[] = [];

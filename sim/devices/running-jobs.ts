@@ -16,8 +16,8 @@ export interface Progress {
 }
 
 /**
- * A job of a simulated accelerator that can stream and be stopped. It reads the prompt, then writes tokens at a steady rate. Only
- * scenarios with streams or cancellations use it; in the others a job is a single event.
+ * An accelerator job that can be streamed and stopped. It reads the prompt, then writes tokens at a steady rate. In
+ * scenarios without streams or cancellations, a job is a single event instead.
  */
 export class RunningJob {
   private readonly infer: Infer;
@@ -94,7 +94,7 @@ export class RunningJob {
   }
 }
 
-/** Identifies a job of a node, given its INFER, CANCEL or INFERRED. */
+/** Returns the key of a node's job, given the job's INFER, CANCEL or INFERRED message. */
 export function keyOfJob(node: number, { originBoot, n }: Envelope): string {
   return `${node}/${originBoot}/${n}`;
 }
