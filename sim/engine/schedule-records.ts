@@ -41,7 +41,6 @@ export type EventVisitor = (
 export class RecordChains {
   protected words: Int32Array;
   protected floats: Float64Array;
-  /** End of each bucket's chain. */
   protected readonly ends: Int32Array;
   /** A bitmap of the non-empty buckets. */
   private readonly occupied: Int32Array;
@@ -87,7 +86,7 @@ export class RecordChains {
     this.floats = new Float64Array(words.buffer);
   }
 
-  /** Detaches and returns a bucket's chain without freeing its chunks. */
+  /** Detaches and returns a bucket's chain. The caller must free its chunks. */
   protected takeChain(bucket: number): number {
     const end = this.ends[bucket]!;
     this.ends[bucket] = 0;

@@ -42,7 +42,6 @@ export class TimingWheel extends RecordChains {
   /** Width of a tick is 2^shift. */
   protected shift = 0;
   protected ticksPerUnit = 0.5;
-  /** Number of the current era. */
   private era = 0;
   /** First tick of the current era, or NaN while the wheel is not built. */
   protected base = 0.5;
@@ -79,7 +78,6 @@ export class TimingWheel extends RecordChains {
     this.cascade(this.takeChain(UNSORTED));
   }
 
-  /** Moves all records into the unsorted chain. */
   protected dismantle(): void {
     let bucket = this.findOccupied(0, UNSORTED);
     for (; bucket >= 0; bucket = this.findOccupied(bucket, UNSORTED)) {
@@ -111,7 +109,7 @@ export class TimingWheel extends RecordChains {
     }
   }
 
-  /** Advances to the next non-empty bucket in the lowest possible level above 0. */
+  /** Advances to the next non-empty bucket of level 1 or, if there is none, of a higher level. */
   private stepUp(): number {
     let bucket = this.findOccupied(LEVEL_1 + ((this.tick >> 10) & 1023) + 1, LEVEL_2);
     if (bucket >= 0) {
@@ -171,7 +169,7 @@ export class TimingWheel extends RecordChains {
     }
   }
 
-  /** Estimates a shift that suits the earlier half of the `count` unsorted records, from a sample of their times. */
+  /** Estimates the tick width (as a shift) that suits the earlier half of the `count` unsorted records, by sampling. */
   protected estimateShift(count: number): number {
     const step = Math.ceil(count / SAMPLE_EVENTS);
     const times = new Float64Array(SAMPLE_EVENTS);

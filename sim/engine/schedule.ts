@@ -20,13 +20,10 @@ const SPREAD = 128; // the number of slots for distribution sort
 const TUNE_EVENTS = 2048;
 
 export class Schedule extends TimingWheel {
-  /** Source of the last popped event. */
+  /** `source`, `counter`, `kind` and `slot` describe the last popped event. */
   source = 0;
-  /** Counter of the last popped event. */
   counter = 0.5;
-  /** Kind of the last popped event. */
   kind = 0;
-  /** Slot of the last popped event. */
   slot = 0;
 
   /** Called when a bucket is opened, with up to 64 upcoming events, so that the caller can prefetch their data. */
@@ -175,7 +172,6 @@ export class Schedule extends TimingWheel {
     return true;
   }
 
-  /** Builds the sorted index for a chain. */
   private open(chain: number): void {
     this.ends[OPEN] = chain;
     let count = 0;
@@ -292,7 +288,6 @@ export class Schedule extends TimingWheel {
     this.lateRecords.set(lateRecords);
   }
 
-  /** Takes the earlier of the next sorted record and the next late record. */
   private takeEarlier(): number {
     const late = this.lateRecords[0]!;
     if (this.next < this.end) {
@@ -309,7 +304,7 @@ export class Schedule extends TimingWheel {
     return late;
   }
 
-  /** Adapts the bucket width to the recent load. To amortize the cost, it waits for half as many events as are pending. */
+  /** Adapts the bucket width to the recent load. To amortize the cost, it runs only after `pending / 2` further events. */
   private tune(): void {
     const events = this.openedEvents + this.lateEvents;
     if (2 * events < this.pending) return;

@@ -30,7 +30,7 @@ function drawRoots(seed: number): Roots {
   };
 }
 
-/** Hashes a name to a random key, which is stable when other names are added. */
+/** Hashes a name to a key for sampling. The key does not change when other names are added. */
 export function keyOfName(name: string): number {
   let key = name.length;
   for (let i = 0; i < name.length; i++) key = mixWord(key, name.charCodeAt(i));

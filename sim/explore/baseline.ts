@@ -5,10 +5,10 @@ import type { Figures } from '../record/figures.ts';
  * because single runs vary too much.
  */
 export interface Baseline {
-  /** Shows whether the fault schedules are still the same (see `campaignFingerprint`). */
+  /** A hash that changes if the fault schedules change (see `campaignFingerprint`). */
   readonly print: string;
   readonly seeds: number;
-  /** For each metric, four pairs of a bound (see `boundsOf`) and the number of runs beyond that bound. */
+  /** For each metric, a flat list of four pairs: a bound (see `boundsOf`) and the number of runs beyond that bound. */
   readonly figures: Readonly<Record<string, readonly number[]>>;
 }
 
@@ -18,18 +18,17 @@ const MARGIN = 0.25;
 /** The significance threshold: six standard errors, squared. It is high because many metrics are compared. */
 const MIN_Z_SQUARED = 36;
 
-/** Minimum number of runs for a comparison. */
 export const MIN_BASELINE_RUNS = 50;
 
-/** A metric that lies beyond a bound in significantly more runs than in the baseline. */
+/** A metric that is unusually high or low in significantly more runs than in the baseline. */
 export interface Deviation {
   readonly name: string;
   readonly isMore: boolean;
   readonly bound: number;
   readonly runs: number;
-  /** The number of such runs that the baseline predicts. */
+  /** The number of unusual runs that the baseline predicts. */
   readonly expected: number;
-  /** The lowest seed of these runs. */
+  /** The lowest seed among the unusual runs. */
   readonly seed: number;
   readonly errors: number;
 }

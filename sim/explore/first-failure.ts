@@ -3,7 +3,6 @@ import { ENDLESS, failureOf, normalizeWitness } from './fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Simulation } from './simulate.ts';
 
-/** The first failure of a run. */
 export interface Failure {
   /** A normalised description, which is equal for failures of the same kind. */
   readonly failure: string;

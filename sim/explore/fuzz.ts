@@ -35,7 +35,7 @@ export interface SeedResult {
   readonly isStopped?: true;
 }
 
-/** Runs a scenario with the seed's fault schedule instead of its planned faults. Some schedules include those. */
+/** Runs a scenario under the seed's fault schedule, which replaces the planned faults but may include them. */
 export function runSeed(
   scenario: ResolvedScenario,
   seed: number,
@@ -87,7 +87,6 @@ export function failureOf(verdict: Verdict, reasons: readonly string[]): string 
 /** The failure reported for a run that exceeded its event or CPU budget. */
 export const ENDLESS = 'the run does not terminate';
 
-/** Builds the result of a run that was aborted before its verdict. */
 export function abortedResult(seed: number, failure: string, reason: string): SeedResult {
   const nothing = { digest: '', events: 0, kinds: [], roles: [], witnesses: [], figures: {}, branches: [] };
   return { seed, verdict: 'violated', reasons: [reason], failure, ...nothing };
@@ -97,7 +96,6 @@ function hadEffect({ affected }: { readonly affected: number }): boolean {
   return affected > 0;
 }
 
-/** Removes duplicates and sorts. */
 function namesOf<T extends string>(names: readonly T[]): T[] {
   return [...new Set(names)].sort((left, right) => (left < right ? -1 : 1));
 }

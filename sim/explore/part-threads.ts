@@ -23,7 +23,7 @@ export interface PartResult {
   readonly requests: Summary['requests'];
 }
 
-/** The combined result of a partitioned run. */
+/** The combined result of a run that was split across threads. */
 export interface PartedRun {
   /** Equal to the digest of the same run in a single event loop. */
   readonly digest: string;

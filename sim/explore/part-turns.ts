@@ -12,7 +12,7 @@ const LOOKS = 5_000;
 export class TurnBarrier {
   private readonly counts: Int32Array;
   private readonly nextUs: Float64Array;
-  /** One flag for each sender and receiver, set if a message is waiting. */
+  /** One flag for each pair of sending and receiving thread, set if a message is waiting. */
   private readonly mail: Uint8Array;
   private readonly threads: number;
   private readonly own: number;

@@ -9,7 +9,6 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 export interface SeedLimits {
   /** Maximum CPU time between two node steps. */
   readonly stepMs: number;
-  /** Maximum heap size. */
   readonly memoryMiB: number;
 }
 
@@ -18,7 +17,6 @@ const LIMITS: SeedLimits = { stepMs: STEP_CPU_MS, memoryMiB: 2_048 };
 /** Size of V8's young generation. Each minor GC copies the whole world, and at this size most runs need none. */
 const YOUNG_MIB = 192;
 
-/** Polling interval of the watchdog. */
 const LOOK_MS = 100;
 
 export interface SeedTask {

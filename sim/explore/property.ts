@@ -4,7 +4,6 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { shrinkWhile } from './shrinking/shrink-storm.ts';
 import { simulate, type Simulation } from './simulate.ts';
 
-/** Maximum number of runs spent on shrinking a failure. */
 const MOST_SHRINKING_RUNS = 400;
 
 /** fast-check arbitraries for your own property tests. All of them shrink. */

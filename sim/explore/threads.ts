@@ -10,8 +10,9 @@ export function openThreads(options: ConstructorParameters<typeof Piscina>[0]): 
 }
 
 /**
- * Returns this process's flags without those that a worker rejects, such as `--max-old-space-size`, which apply to all
- * threads anyway. Node lists them only in an error message. The probe adds `--expose-gc` to force that error.
+ * Returns this process's flags, except those that a worker rejects, such as `--max-old-space-size` (which applies to
+ * all threads anyway). Node names these flags only in an error message, so a trial worker provokes it with
+ * `--expose-gc`.
  */
 function flagsForThreads(): string[] {
   let refused: string[] = [];

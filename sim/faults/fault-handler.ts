@@ -17,10 +17,10 @@ interface FaultCount {
 }
 
 export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends FaultCount {
-  /** Index in the scenario's fault list. */
+  /** Index of this fault in the scenario's fault list. */
   readonly index: number;
   readonly fault: F;
-  /** The fault's random key, which does not depend on the other faults. */
+  /** The key for this fault's random samples. It does not depend on the other faults. */
   readonly key: number;
   /** True between the fault's start and end. Never true for an instantaneous fault. */
   isActing: boolean;
@@ -32,7 +32,7 @@ export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends Fau
   readonly turnedUs: number[];
   /** Nodes that have not restarted since the fault ended. */
   stopped: readonly string[];
-  /** When the fault had ended and all the nodes that it stopped were ready again. */
+  /** The time at which the fault had ended and all the nodes that it stopped were ready again. */
   healedUs: number;
 }
 
@@ -40,7 +40,7 @@ export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends Fau
 export interface FaultHandler<F extends ResolvedFault> {
   label(fault: F): string;
   begin(world: World, armed: ArmedFault<F>): void;
-  /** Undoes `begin`. Instantaneous faults use `endNothing`. A flapping fault calls both repeatedly. */
+  /** Undoes `begin`. Instantaneous faults use `endNothing`. For a flapping fault, `begin` and `end` are called repeatedly. */
   end(world: World, armed: ArmedFault<F>): void;
 }
 

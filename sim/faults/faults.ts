@@ -25,7 +25,7 @@ const TURN = 2;
 export class Faults {
   readonly counts: readonly ArmedFault[];
   private readonly world: World;
-  /** For each event type, the faults that it triggers and the number of occurrences that each still awaits. */
+  /** For each event type, maps each fault that it triggers to the number of occurrences left before the fault starts. */
   private readonly waiting = new Map<string, Map<ArmedFault, number>>();
 
   constructor(world: World) {
@@ -184,8 +184,8 @@ export class Faults {
 const TIMES: readonly string[] = ['untilUs', 'flap', 'after', 'name', 'mustFire'];
 
 /**
- * Returns a fault's random key. It ignores other faults and the end time, so adding or extending a fault leaves other
- * samples unchanged. Identical faults get different keys.
+ * Returns the key for a fault's random samples. The key ignores other faults and the end time, so adding or extending a
+ * fault leaves other samples unchanged. Identical faults still get different keys.
  */
 function keyOf(fault: ResolvedFault, taken: Set<number>): number {
   const fields = Object.entries(fault)

@@ -116,7 +116,7 @@ function setSpeed(machine: Machine): void {
     machine.speedPpm = Math.max(1, Math.floor((machine.speedPpm * fault.toPpm) / 1_000_000));
 }
 
-/** Applies in every part of a partitioned world, because receivers must know the sender's version to reject it. */
+/** The fault is applied in every thread of a partitioned world, because receivers must know the sender's wire version. */
 function versionHandler(): FaultHandler<Extract<ResolvedNodeFault, { kind: 'otherVersion' }>> {
   const speakAgain = (world: World, machines: readonly Machine[]): void => {
     for (const machine of machines) {

@@ -2,13 +2,11 @@ import fc from 'fast-check';
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
 import type { ResolvedFault, ResolvedFlap } from '../../scenario/faults/resolved-faults.ts';
 
-/** The targets and the time window for random faults. */
 export interface FaultTargets {
   readonly clusters: readonly ResolvedCluster[];
   readonly nodes: readonly ResolvedNode[];
   /** True if agents read other people's pods. Otherwise there are no consents to forge. */
   readonly hasPodUsers: boolean;
-  /** Names of the validator nodes. */
   readonly tellers: readonly string[];
   /** Every fault starts and ends within this window. */
   readonly fromUs: number;

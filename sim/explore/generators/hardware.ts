@@ -6,7 +6,7 @@ import type {
 } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
 
-/** Random hardware and network properties, for those that the scenario does not set. */
+/** Random values for the hardware and network properties that the scenario leaves unset. */
 export interface Hardware {
   readonly startsWithinUs?: number;
   readonly computers?: readonly ResolvedComputer[];
@@ -20,15 +20,15 @@ export interface Hardware {
 
 /** Keys of the random streams. */
 const [STARTS, COMPUTERS, COSTS, ROOM, DOUBLES] = [401, 402, 403, 404, 405];
-/** Each property is changed in one of this many seeds. */
+/** Each property is randomized with a probability of one in this number. */
 const ONE_IN = 4;
 
 const MOST_APART_US = 5_000_000;
-/** These limits are above the costs measured on live nodes. */
+/** Upper bounds on the sampled costs. They exceed the costs measured on live nodes. */
 const MOST_MESSAGE_US = 1_500;
 const MOST_REQUEST_US = 5_000;
 const MOST_FRAMING_BYTES = 500;
-/** At these costs, one core can handle the membership traffic of this many nodes. */
+/** Maximum number of nodes that share one core. At these costs, the core can still handle their membership traffic. */
 const MOST_TOGETHER = 8;
 const MOST_CORES = 4;
 const MOST_DOUBLED_PERCENT = 10;

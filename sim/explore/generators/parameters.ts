@@ -87,7 +87,7 @@ export const PARAMETER_RANGES: Readonly<Partial<Record<ParameterName, readonly [
 
 /** Keys of the random streams. */
 const [IS_CHANGED, VALUE, AT_ALL] = [1, 2, 3];
-/** About one parameter in this many is changed. */
+/** Each parameter is changed with a probability of one in this number. */
 const ONE_IN = 5;
 
 /** Parameters that may change on a single running node. All others must be equal across a cluster from the start. */

@@ -20,7 +20,7 @@ const WHOLE_SHARE = 0xc0000000;
 /** Minimum time allowed for recovery. A short run is extended to provide it. */
 const LEAST_WITHIN_US = 44_000_000;
 
-/** Probe requests per cluster. There are several because one may meet a full queue. */
+/** Probe requests per cluster. A single probe is not enough, because it may hit a full queue. */
 const PROBES = 3;
 
 /**
@@ -78,7 +78,7 @@ function drawClusters(
   return drawMost(clusters, root, CLUSTER, isBetrayed).map(({ name }) => name);
 }
 
-/** Samples the smallest majority, keyed by name. Items for which `comesLast` is true are used only if needed. */
+/** Samples the smallest possible majority of the items. Items for which `comesLast` is true are used only if needed. */
 function drawMost<T extends { readonly name: string }>(
   items: readonly T[],
   root: number,
@@ -214,7 +214,7 @@ function adaptToRecovery(fault: ResolvedFault, fromUs: number, core: ReadonlySet
   if (fault.atUs >= fromUs) return [];
   if (!('untilUs' in fault)) return isAnchored ? [] : [fault];
   if (!isAnchored && fault.untilUs !== null && fault.untilUs <= fromUs) return [fault];
-  // The start time of an anchored fault is unknown, so that fault must never touch the core.
+  // A fault that an event triggers has no known start time, so it must never affect the core.
   const ended = isAnchored ? [] : partOf(fault, core, true).map((part) => ({ ...part, untilUs: fromUs }));
   const lasting = partOf(fault, core, false).map((part) => (isAnchored ? part : { ...part, untilUs: null }));
   return [...ended, ...lasting];

@@ -2,7 +2,6 @@ import type { ResolvedScenario, StartKind } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
 import { minTradeRunUs } from './economy/settlement-faults.ts';
 
-/** The start mode and the duration of a fuzz run. */
 export interface RunSetup {
   readonly start: StartKind;
   readonly durationUs: number;
@@ -20,7 +19,7 @@ const BRIEF_US = 40_000_000;
 const USUAL_US = 120_000_000;
 const MOST_NODE_SECONDS = 30_000;
 
-/** Unless the scenario sets `start`, nodes start settled in half of the seeds, which saves the discovery phase. */
+/** Unless the scenario sets `start`, half of the seeds start with converged clusters, which skips the discovery phase. */
 export function drawRunSetup(scenario: ResolvedScenario, seed: number): RunSetup {
   const { durationUs, nodes, swarm, calm } = scenario;
   const isSettled = drawKeyed(createRoots(seed).nemesis, START, 0) < 0x80000000;

@@ -1,7 +1,6 @@
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
 import type { ResolvedSwarm } from '../../scenario/resolved.ts';
 
-/** A random stream together with the time window for faults. */
 export interface Sampler extends Pick<ResolvedSwarm, 'fromUs' | 'untilUs'> {
   /** Returns a whole number from 0 to `most`. */
   readonly draw: (most: number) => number;

@@ -72,7 +72,7 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
   readonly morePods?: ExtraPods;
   /** Overrides of the scenario's protocol parameters. */
   readonly parameters?: Partial<Parameters>;
-  /** This field and those below replace parts of the scenario. If one is absent, that part is unchanged. */
+  /** This field and those below replace parts of the scenario. An absent field leaves its part unchanged. */
   readonly deciding?: GovernanceByScope;
   readonly economies?: Economies;
   readonly variant?: Variant;
@@ -81,7 +81,6 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
   readonly reviewedModel?: ResolvedModel;
 }
 
-/** The generator of each kind of fault. */
 const FAULT_GENERATORS: Readonly<Record<FaultKind, FaultGenerator>> = {
   ...LINK_FAULT_GENERATORS,
   ...NODE_FAULT_GENERATORS,
@@ -160,7 +159,7 @@ const ORDERS = 201;
 const PARAMETERS = 202;
 const FOCUS = 203;
 
-/** Selects about half of the names for a seed (swarm testing), so that rare combinations also occur. */
+/** Selects about half of the names for a seed (swarm testing). Omitting the rest makes rare combinations likelier. */
 function drawHalf<T extends string>(names: readonly T[], seed: number): T[] {
   const { nemesis } = createRoots(seed);
   const half = names.filter((name) => drawKeyed(nemesis, keyOfName(name), 0) < 0x80000000);

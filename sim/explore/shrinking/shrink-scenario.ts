@@ -11,14 +11,12 @@ export interface SmallestScenario {
   readonly written: RawScenario;
   readonly scenario: ResolvedScenario;
   readonly failure: Failure;
-  /** Number of runs that the search used. */
   readonly runs: number;
 }
 
 export interface ShrinkOptions {
   /** Maximum number of runs, after which the search returns its best result. Default 600. */
   readonly mostRuns?: number;
-  /** Called after each run. */
   readonly onRun?: (smallest: SmallestScenario) => void;
 }
 

@@ -7,7 +7,6 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 export interface Shrunk {
   readonly storm: Storm;
   readonly result: SeedResult;
-  /** Number of runs that the search used. */
   readonly runs: number;
 }
 

@@ -212,7 +212,7 @@ function without(written: RawScenario, gone: readonly string[], clusters: Fields
 /** Lists under these keys name two sides, and are meaningless if one side is removed. */
 const SIDES = ['between', 'unpeer', 'peering'];
 
-/** Removes names from the value of the field `name`. Returns undefined if nothing meaningful remains. */
+/** Removes the deleted names from `value`, the value of the field `name`. Returns undefined if nothing meaningful remains. */
 function prune(value: unknown, isGone: (word: string) => boolean, name: string): unknown {
   if (typeof value === 'string') return isGone(value) ? undefined : value;
   if (Array.isArray(value)) {

@@ -2,7 +2,6 @@ import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { Storm } from '../generators/storm.ts';
 
-/** Minimum length of a run. */
 const LEAST_US = 1_000_000;
 
 /** Yields slightly smaller versions of a fault schedule, the smallest first. The schedule need not come from a seed. */

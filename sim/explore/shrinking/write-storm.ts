@@ -46,7 +46,7 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
   if (storm.trade !== undefined) story['peerings'] = peerings.map(writePeering);
   if (askHabits !== undefined)
     story['users'] = (written['users'] as Entry[]).map((group) => ({
-      // The default end time depends on the deadline, so fix it before the deadline changes.
+      // The default end time depends on the deadline, so set the end explicitly before the deadline changes.
       until: writeDuration(USUAL_END['users']!(group, scenario.durationUs)),
       ...group,
       ...writeAskHabits(askHabits),
@@ -120,7 +120,7 @@ export function writeFaultSections(
   };
 }
 
-/** For each section, the default time at which its people stop. */
+/** For each scenario section, the default time at which its simulated users stop. */
 const USUAL_END: Readonly<Record<string, (entry: Entry, durationUs: number) => number>> = {
   users: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
   agents: ({ time }, durationUs) => agentsStopUs(durationUs, usOf(time) ?? undefined),

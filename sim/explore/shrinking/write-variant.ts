@@ -7,7 +7,6 @@ import type { RawScenario } from '../../scenario/raw-scenario.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
-/** Returns the scenario sections that a variant changes. */
 export function writeVariant(
   written: RawScenario,
   { groups = {}, clusters = {}, vouches, audits }: Variant,

@@ -2,13 +2,13 @@ import type { MaliciousRole, ResolvedMalice } from '../../../scenario/malice/res
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { randomStream } from '../random-streams.ts';
 
-/** `withForgers` adds these roles to a storm. They are left out of the general draw of adversaries. */
+/** Only `withForgers` adds these roles to a fault schedule. The general sampling of adversaries omits them. */
 export const DOCUMENT_ROLES: readonly MaliciousRole[] = ['document-forger', 'key-thief'];
 
-/** Most invariants skip an adversary's own node, so no forger is added beyond one adversary per this many nodes. */
+/** A forger is added only if there are this many nodes per adversary, because most invariants skip adversaries. */
 const NODES_PER_ADVERSARY = 3;
 
-/** Adds a document forger and a key thief to the adversaries of a storm, each in half of the seeds. */
+/** Adds a document forger and a key thief to a schedule's adversaries, each in half of the seeds. */
 export function withForgers(
   { nodes, clusters, swarm, seed }: ResolvedScenario,
   { untilUs }: Pick<ResolvedSwarm, 'untilUs'>,
@@ -16,7 +16,7 @@ export function withForgers(
 ): ResolvedMalice[] {
   const draw = randomStream(seed, 'forgers');
   const malice = [...drawn];
-  // A forger can be a Byzantine teller, and a cluster may tolerate only one.
+  // A forger can act as a Byzantine validator, and a cluster may tolerate only one such validator.
   if (swarm !== undefined || drawn.some(({ as }) => as === 'double-teller')) return malice;
   const ruled = clusters.filter(({ governance, economy }) => (governance ?? economy) !== undefined);
   for (const as of DOCUMENT_ROLES) {
@@ -41,7 +41,7 @@ export function withForgers(
     });
   }
   const isRoom = malice.length > 0 && (malice.length + 1) * NODES_PER_ADVERSARY <= nodes.length;
-  // A further forger could be a second Byzantine teller.
+  // Another forger could act as a second Byzantine validator.
   const isVoting = clusters.some(({ governance }) => governance !== undefined);
   const standIn = isRoom && !isVoting ? drawStandIn(nodes, malice, randomStream(seed, 'standIns')) : null;
   return standIn === null
@@ -50,8 +50,8 @@ export function withForgers(
 }
 
 /**
- * Samples one more adversary for a run that already has one: a lying holder of a model, or a forger on a node that
- * sees documents that gateways and bridges do not.
+ * Samples a second adversary: either a node that lies about a model it holds, or a forger on a node that sees other
+ * documents than gateways and bridges do.
  */
 function drawStandIn(
   nodes: ResolvedScenario['nodes'],

@@ -64,8 +64,8 @@ export function withAccomplices(
   seed: number,
 ): ResolvedMalice[] {
   const { nodes, vouches = [] } = scenario;
-  // Never capture a node that has planned vouches. Either of two vouches with one key and version may win, so the
-  // result could not be checked.
+  // Never make a node with planned vouches an adversary. It could sign two vouches with the same version, and the
+  // checks could not predict which one wins.
   const malice = drawn.filter(
     ({ as, node }) => as !== 'captured-voucher' || vouches.every(({ by }) => by !== node),
   );

@@ -9,7 +9,7 @@ import { groupOf } from '../membership/variants.ts';
  * the records of the last three minutes.
  */
 const COMPARING_US = 360 * SECOND_US;
-/** A larger federation would make such a long run too slow. */
+/** With more nodes, a run that lasts until the gateway has recovered would be too slow. */
 const MOST_NODES = 10;
 
 /** Changes to the set of gateways that keep accounts. */

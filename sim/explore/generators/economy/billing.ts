@@ -14,7 +14,6 @@ import type { ResolvedGovernance } from '../../../scenario/resolved-governance.t
 import type { ResolvedCluster, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { randomStream } from '../random-streams.ts';
 
-/** The economy settings of each cluster. */
 export type Economies = Readonly<Record<string, ResolvedEconomy>>;
 
 export interface Money {
@@ -51,20 +50,20 @@ const HEARD_US = 10 * SECOND_US;
 const MOST_TARIFFS = 5;
 
 /**
- * If the scenario has no economy, adds one with very short days and months in a quarter of the seeds. Otherwise changes
- * it in three quarters of the seeds: small quotas, tiered prices, frequent or excessive tariff changes, and forbidden
+ * If the scenario has no economy, a quarter of the seeds add one with very short days and months. If it has one, three
+ * quarters of the seeds vary it with small quotas, tiered prices, frequent or excessive tariff changes, and forbidden
  * spending.
  */
 export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
   const money = withCalendar(drawPrices(scenario, seed), randomStream(seed, 'calendars'));
-  // Under two thirds of the seeds operators mistype payments and reverse them.
+  // In two thirds of the seeds, operators mistype payments and reverse them.
   const mistakesPpm = randomStream(seed, 'mistakes')(2) * 40 * PERCENT_PPM;
   if (money.economies === undefined || mistakesPpm === 0) return money;
   const economies = Object.entries(money.economies).map(([name, one]) => [name, { ...one, mistakesPpm }]);
   return { ...money, economies: Object.fromEntries(economies) as Economies };
 }
 
-/** One seed in six bills by calendar days and months. A third use a currency with no decimals or with three. */
+/** A sixth of the seeds bill by calendar days and months. A third use a currency with 0 or 3 decimal places. */
 function withCalendar(money: Money, draw: Dice): Money {
   if (money.economies === undefined || money.parameters === undefined) return money;
   const calendar = draw(5) === 0 ? { billingDayUs: 0, billingMonthUs: 0 } : {};
@@ -247,7 +246,6 @@ function drawSpending(operators: number, durationUs: number, draw: Dice): Resolv
   };
 }
 
-/** Applies the economies to a scenario's clusters. */
 export function withMoney(
   clusters: readonly ResolvedCluster[],
   economies: Economies = {},

@@ -11,7 +11,7 @@ const LATE_US = 5 * SECOND_US;
 /** A request rate at which a month's cross-cluster answers need more than one message. */
 const CROWD = { meanGapUs: 200 * MS_US, deadlineUs: 10 * SECOND_US };
 
-/** Returns the minimum run length in which clusters that pay each other settle a month. */
+/** Returns the shortest run length that lets trading clusters settle one month. */
 export function minTradeRunUs({ peerings, durationUs }: ResolvedScenario): number {
   return peerings.some(({ price }) => price !== undefined) ? Math.min(durationUs, 100 * SECOND_US) : 0;
 }

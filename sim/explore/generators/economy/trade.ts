@@ -28,7 +28,7 @@ interface Traded {
 type Dice = (most: number) => number;
 
 const MOST_MICROS = 1_000_000;
-/** Bridges remember settlements for three months, which must be longer than a request can be retried. */
+/** The shortest billing month. Bridges remember settlements for three months, which must outlast a request's retries. */
 const LEAST_MONTH_US = 30 * SECOND_US;
 const PERCENT_PPM = 10_000;
 

@@ -16,7 +16,6 @@ import {
 
 type HarmOf<F extends LinkFault> = F extends unknown ? Omit<F, keyof OnLinks | keyof Lasting> : never;
 
-/** Applies a fault to random links. */
 function onLinks(harm: fc.Arbitrary<HarmOf<LinkFault>>): FaultGenerator {
   return (ground) =>
     fc
@@ -96,7 +95,7 @@ function isolationOf({ nodes }: FaultTargets, names: readonly string[]): fc.Arbi
   return fc.oneof(node, cluster);
 }
 
-/** Larger clusters would produce long lists of names and test nothing new. */
+/** Larger clusters are not partitioned, because the lists of node names would be long and test nothing new. */
 const MOST_SPLIT = 40;
 
 /** Partitions one cluster into two sides. Returns null if no cluster has a suitable size. */

@@ -57,7 +57,7 @@ const kind = <K extends LastingFault['kind']>(name: K): fc.Arbitrary<{ readonly 
 const toPpm = ppmOf(500_000, 10_000);
 
 /**
- * The protocol assumes that clocks differ by at most 30 s (R5.3-3). So each wall clock is off by at most half of that,
+ * The protocol assumes that clocks differ by at most 30 s (R5.3-3). Each wall clock is therefore off by at most 15 s
  * and gets at most one fault (see `keepAssumptions`). Monotonic clocks drift less than the allowed 200 ppm.
  */
 const MOST_OFF_US = 15_000_000;

@@ -1,6 +1,6 @@
 /**
- * Orderly agendas for regions and councils. Their decisions need nearly every cluster to cooperate for several ballots
- * in a row, which rarely happens among random proposals and dishonest operators.
+ * Generates coordinated proposals (agendas) for regions and councils. Their decisions need nearly every cluster to
+ * cooperate for several ballots in a row, which rarely happens with random proposals and dishonest operators.
  */
 import { METHODS } from '../../../../core/governance/councils/seats.ts';
 import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts';
@@ -27,7 +27,7 @@ const BALLOT_US = 3 * SECOND_US;
 /** The time that clusters need to decide to join their region and council. */
 const JOINED_US = 5 * SECOND_US;
 
-/** Shipped models have no versions to review, so the council reviews this one. It fits on no node. */
+/** A model for the council to review, because built-in models have no versions. It is too large for any node. */
 const REVIEWED: ResolvedModel = {
   name: 'under-review',
   requiredMemoryBytes: 1e15,
@@ -63,7 +63,7 @@ export function drawAgendas(scenario: ResolvedScenario): {
   return { deciding, reviewedModel: { ...REVIEWED, moves: { ...REVIEWED.moves!, regions } } };
 }
 
-/** Gives a scope honest operators, short ballots and these proposals. Only its setup and tariff proposals remain. */
+/** Gives a voting body honest operators, short ballots and these proposals. Other proposals go, except setup and tariffs. */
 export function withAgenda(
   governance: ResolvedGovernance,
   fromUs: number,

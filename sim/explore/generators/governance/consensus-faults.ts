@@ -19,8 +19,8 @@ interface Ending {
 }
 
 /**
- * Samples faults for the seconds after a ballot, when the validators run consensus. Validators are partitioned with
- * ballots that the others lack, their messages are delayed or lost, or they crash, lose their disks or fill them.
+ * Samples faults for the seconds after a ballot, when the validators run consensus. A partition may leave validators
+ * with different ballots. Their messages may be delayed or lost, and they may crash or have lost or full disks.
  */
 export function drawConsensusFaults(
   { clusters, assemblies = [], nodes, swarm, seed }: ResolvedScenario,
@@ -45,7 +45,6 @@ export function drawConsensusFaults(
   const drawn = Array.from({ length: count }).flatMap(() =>
     drawFault(endings[draw(endings.length - 1)], nodes, draw),
   );
-  // Clip each fault to the fault window.
   return [...drawn, ...drawFullTeller(endings, seed), ...drawRoughConsensus(endings, seed)].flatMap(
     (fault) => {
       const atUs = Math.max(fromUs, fault.atUs);
@@ -101,7 +100,7 @@ function drawFault(
   const teller = [tellers[draw(tellers.length - 1)]];
   const what = draw(8);
   if (what <= 1) {
-    // Sometimes isolate a whole cluster, so that the other clusters miss its operators' ballots.
+    // Sometimes isolate a whole cluster, so that the other clusters miss the ballots cast there.
     const alone = clusters.length > 1 && draw(2) > 0 ? clusters[draw(clusters.length - 1)] : null;
     const isCutOff = ({ name, cluster }: (typeof nodes)[number]): boolean =>
       alone === null ? teller.includes(name) || draw(2) === 0 : cluster === alone;
@@ -121,7 +120,7 @@ function drawFault(
   if (what === 2) return [{ kind: 'delay', addUs: [0, (1 + draw(40)) * 100 * MS_US], ...awhile, ...within }];
   if (what === 3) return [{ kind: 'loss', ppm: (2 + draw(4)) * 100_000, ...awhile, ...within }];
   if (what === 4) {
-    // One node misses a proposal from start to end.
+    // One node receives no messages about a proposal for the whole vote.
     const missing = [nodes[draw(nodes.length - 1)].name];
     const times = { atUs: endUs - ballotUs - SECOND_US, untilUs: endUs + 8 * SECOND_US };
     return [{ kind: 'crash', ...times, nodes: missing }];

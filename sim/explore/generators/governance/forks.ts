@@ -5,9 +5,9 @@ import { randomStream } from '../random-streams.ts';
 import { changeOf, withAgenda, type Item } from './agendas.ts';
 import { usualGovernance, type GovernanceByScope } from './governance.ts';
 
-/** The fork needs this long, including the time to detect it after the partition. */
+/** The time needed to create a fork and to detect it after the partition. */
 const NEEDED_US = 30 * SECOND_US;
-/** Larger clusters would produce long lists of names and test nothing new. */
+/** Larger clusters are not partitioned, because the lists of node names would be long and test nothing new. */
 const MOST_NODES = 40;
 
 /**

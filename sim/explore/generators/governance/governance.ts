@@ -113,7 +113,7 @@ function drawGovernance(
   const isAmending =
     scope.startsWith('council') &&
     (themes.isProtocol || governance.proposals.some(({ changes }) => changes[0].what === 'protocol'));
-  // These short windows make a close ballot likely to be extended.
+  // With these short windows, the voting period of a close ballot is likely to be extended.
   const swing = draw(3) === 0 ? { swing: ballotUs / 2, extension: ballotUs } : {};
   const tracks = governance.tracks.map((track) => {
     if (isFollowing) return trackFrom(track, { ballot: ballotUs });
@@ -231,7 +231,7 @@ function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernan
   return { ...governance, people: all.map((one) => (one === own ? { ...one, movesUs } : one)) };
 }
 
-/** Gives each group of operators each further habit with a probability of one in four. */
+/** Gives each group of operators additional habits, each with a probability of one in four. */
 function withMixedHabits(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
   const people = governance.people.map((one) => {
     const also = EXTRA_HABITS.filter((habit) => draw(3) === 0 && habit !== one.are);

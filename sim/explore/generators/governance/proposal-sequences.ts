@@ -21,7 +21,7 @@ export interface Themes {
   readonly isProtocol: boolean;
 }
 
-/** A sequence that the scenario plans appears in most seeds, and any other in a fifth of them. */
+/** Selects each sequence in most seeds if the scenario plans it, and in a fifth of the seeds otherwise. */
 export function drawThemes({ clusters, assemblies = [] }: ResolvedScenario, draw: Dice): Themes {
   const planned = [...clusters.map(({ governance }) => governance), ...assemblies].flatMap(
     (one) => one?.proposals ?? [],
@@ -71,7 +71,7 @@ function lengthOf(track: Track | undefined): number {
   return (track?.discussionUs ?? 0) + (track?.ballotUs ?? 0) + COUNTED_US;
 }
 
-/** The ratification is proposed while the measure is in force, and may be counted before or after it expires. */
+/** Samples an emergency measure and its ratification, which may be counted before or after the measure expires. */
 function drawMeasure(stage: Stage, atUs: number, draw: Dice): Step[] {
   const { tracks, members } = stage;
   const track = tracks.find(({ name }) => name === EMERGENCY_TRACK);

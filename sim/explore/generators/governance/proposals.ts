@@ -36,7 +36,6 @@ export interface Stage {
   readonly own: readonly ResolvedNode[];
   /** For example `cluster`, `region eu` or `council eu americas asia`. */
   readonly scope: string;
-  /** Names of earlier proposals. */
   readonly names: readonly string[];
   newcomers: number;
 }
@@ -134,14 +133,13 @@ function settingsOf(draw: Dice): [ParameterName, number][] {
 export const CAPABILITY_NAMES = Object.keys(CAPABILITIES);
 const PROGRAMS = 4;
 
-/** Returns changes that register every cluster with the council, which then waits for their readiness. */
+/** Returns changes that register every cluster with the council, so that protocol upgrades wait until all are ready. */
 export function speakersOf({ clusters }: ResolvedScenario): ResolvedChange[] {
   return clusters.flatMap(({ name, governance }) =>
     governance === undefined ? [] : [{ what: 'cluster', name, value: 1, teller: governance.tellers[0] }],
   );
 }
 
-/** A generator for each kind of change. */
 const CHANGES_DRAWN: { readonly [K in ChangeName]?: DrawChange } = {
   'admit-operator'(stage, draw) {
     const free = stage.own.filter(

@@ -4,7 +4,7 @@ import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts'
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { randomStream } from '../random-streams.ts';
 
-/** A node with little work in progress has left or joined within half of this time. */
+/** Twice the time that a lightly loaded node needs to leave or join. */
 const SETTLED_US = 4 * SECOND_US;
 const LONGEST_US = 12 * SECOND_US;
 

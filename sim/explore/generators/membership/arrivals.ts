@@ -7,8 +7,8 @@ import { groupOf, mergePlots, type GroupChange, type Plot } from './variants.ts'
 const AHEAD_US = 15 * SECOND_US;
 
 /**
- * In three quarters of the seeds, moves the arrival of new nodes into the fault window, which is usually over before
- * their planned time. More of them wait for operator approval, and a fault hits them or their sponsor meanwhile.
+ * In three quarters of the seeds, makes new nodes join during the fault window, which usually ends before their planned
+ * time. More of them then wait for operator approval, and meanwhile a fault hits them or their sponsor.
  */
 export function drawArrivals({ nodes }: ResolvedScenario, chance: Sampler): Plot {
   const { draw } = chance;

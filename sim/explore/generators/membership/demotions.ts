@@ -7,8 +7,8 @@ const LONGEST_US = 20 * SECOND_US;
 const VERIFIED = 4;
 
 /**
- * In an eighth of the seeds, demotes up to three nodes and restores them later. It is rare because such a run skips the
- * internal checks.
+ * In an eighth of the seeds, lowers the trust level of up to three nodes and restores it later. The share is small
+ * because such a run skips the internal checks.
  */
 export function drawDemotions(
   { nodes, swarm }: ResolvedScenario,

@@ -6,7 +6,7 @@ import { randomStream } from '../random-streams.ts';
 const MOST_DOWN_US = 5 * SECOND_US;
 const MOST_ALONE_US = 25 * SECOND_US;
 const LOSSES: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite'];
-/** A smaller cluster cannot have both a reachable and an unreachable neighbour. */
+/** In a smaller cluster, a node cannot have both a reachable and an unreachable neighbour. */
 const LEAST_NODES = 3;
 
 /**

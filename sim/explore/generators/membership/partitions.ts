@@ -6,9 +6,9 @@ import { randomStream } from '../random-streams.ts';
 /** The time that each side needs to declare the other dead, even with few nodes to confirm a suspicion. */
 const SHORTEST_US = 20 * SECOND_US;
 const LONGEST_US = 40 * SECOND_US;
-/** A lone node contacts every node that it ever knew, but two connected nodes do not, so test at least two. */
+/** Minimum nodes per side. A lone node contacts every node that it ever knew, so it would heal the partition too easily. */
 const LEAST_PART = 2;
-/** Larger clusters would produce long lists of names and test nothing new. */
+/** Larger clusters are not partitioned, because the lists of node names would be long and test nothing new. */
 const MOST_NODES = 40;
 
 /**

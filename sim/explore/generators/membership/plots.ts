@@ -15,8 +15,8 @@ import { mergePlots, withVariant, type Plot } from './variants.ts';
 type DrawPlot = (scenario: ResolvedScenario, chance: Sampler) => Plot;
 
 /**
- * Returns true if the scenario has only nodes and requests. Other scenarios have their own targeted faults, which plots
- * would crowd out.
+ * Returns true if the scenario has only nodes and requests. In other scenarios, scripted event sequences (plots) would
+ * crowd out the faults aimed at pods, models or billing.
  */
 export function takesPlots({ swarm, pods, agents, models, clusters }: ResolvedScenario): boolean {
   if (swarm !== undefined || pods !== undefined || agents !== undefined) return false;
@@ -75,7 +75,7 @@ const SIDE_PLOTS: readonly DrawPlot[] = [
 /** Gives a scenario with pods, models, governance or billing a single plot, in half of the seeds. */
 function drawSidePlot(scenario: ResolvedScenario, chance: Sampler): Plot {
   if (scenario.swarm !== undefined || chance.draw(1) === 0) return {};
-  // Each plot occurs only with a small probability, or does not fit the scenario.
+  // Retry, because each generator usually returns nothing, by chance or because it does not fit the scenario.
   for (let tries = 0; tries < 16; tries++) {
     const plot = drawOne(chance, SIDE_PLOTS)(scenario, chance);
     if (Object.keys(plot).length > 0) return plot;

@@ -73,7 +73,7 @@ export function drawVouching(scenario: ResolvedScenario, chance: Sampler): Plot 
   };
 }
 
-/** Half of the documents are valid from the start, so that a node has gained trust by the time others expire. */
+/** Half of the documents are valid from the start, so that a node gains trust before other documents expire. */
 function drawDates(chance: Sampler): readonly [fromUs: number, endUs: number] {
   const fromUs = chance.draw(1) * drawMoment(chance);
   return [fromUs, Math.max(fromUs, drawMoment(chance)) + drawUs(chance, 1, 10)];
@@ -117,9 +117,9 @@ function drawVouchFaults(
 }
 
 /**
- * Restarts a node as an equivocator, because a node announces its manifest only at boot. It then stays down until it is
- * removed and returns honest, while other nodes restart. This applies to an eighth of the seeds, or to a quarter if the
- * scenario has vouches, in which case the node is a voucher or a subject.
+ * Restarts a node as an equivocator (a node announces its manifest only at boot). The node then stays down until it is
+ * removed, and returns honest while other nodes restart. This applies to an eighth of the seeds. If the scenario has
+ * vouches, it applies to a quarter, and the node is one that gives or receives a vouch.
  */
 export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Sampler): Plot {
   const involved = nodes.filter(({ name }) =>

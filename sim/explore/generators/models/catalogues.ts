@@ -20,8 +20,8 @@ export interface Catalogue {
 const ALL_PPM = 1_000_000;
 const LEAST_VERSIONS = 4;
 /**
- * Speed and failure rate of a version. Half are good. The others are slow, always fail, or fail at a rate at which
- * nodes disagree about them.
+ * Slowdown and failure rate of a version. Half of the profiles are good. The others are slow, always fail, or fail just
+ * often enough that nodes reach different trial results.
  */
 const VERSION_PROFILES: readonly (readonly [slowPpm: number, failsPpm: number])[] = [
   [ALL_PPM, 0],
@@ -34,8 +34,8 @@ const VERSION_PROFILES: readonly (readonly [slowPpm: number, failsPpm: number])[
   [2_500_000, 0],
 ];
 /**
- * Model size in percent of the smallest accelerator's memory. Two versions fit at 20 and 45, only the memory reserve
- * prevents that at 49, and one version fits at 70.
+ * Model sizes, in percent of the smallest accelerator's memory. At 20 and 45, two versions fit. At 49, they would fit
+ * without the memory reserve. At 70, only one version fits.
  */
 const MEMORY_SHARES = [20, 45, 49, 70];
 

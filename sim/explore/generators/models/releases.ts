@@ -82,7 +82,7 @@ function namesOf(nodes: readonly ResolvedNode[]): string[] {
   return nodes.map(({ name }) => name);
 }
 
-/** Samples timeouts short enough to expire within a one-minute run. A long canary wait includes a repeated query. */
+/** Samples timeouts that expire within a one-minute run. The longer canary waits leave time to repeat a query. */
 function drawWaits(draw: Dice): Partial<Parameters> {
   const seconds = (least: number, most: number): number => (least + draw(most - least)) * SECOND_US;
   return {
@@ -143,7 +143,7 @@ function drawFault({ nodes, followers, draw }: Stage, releasedUs: number): Resol
     case 1:
       return [{ kind: 'restart', atUs: soonUs, nodes: all.filter((one) => one === name || draw(1) === 0) }];
     case 2:
-      // The restart comes when the nodes have only a part of the version.
+      // Restart the nodes when they have downloaded only part of the version.
       return [
         { kind: 'stalledDisk', byUs: 300 * MS_US, ...awhile, nodes: all },
         { kind: 'restart', atUs: releasedUs + 3 * SECOND_US + draw(2 * SECOND_US), nodes: all },
@@ -181,7 +181,6 @@ function drawFault({ nodes, followers, draw }: Stage, releasedUs: number): Resol
   }
 }
 
-/** Clips a fault to the fault window. */
 function within(fault: ResolvedFault, fromUs: number, untilUs: number): ResolvedFault[] {
   const atUs = Math.max(fromUs, fault.atUs);
   if (atUs >= untilUs) return [];

@@ -19,7 +19,7 @@ type Dice = (most: number) => number;
 const SECOND_US = 1_000_000;
 const DAY_US = 86_400 * SECOND_US;
 const PERCENT_PPM = 10_000;
-/** The time by which pod hosts accept requests, after a settled start and after a cold start. */
+/** The time by which pod hosts accept requests, if the run starts with a converged cluster and if it starts cold. */
 const [SETTLED_US, FOUND_US] = [4 * SECOND_US, 8 * SECOND_US];
 /** Maximum time for which the owners are active. Except in the longest runs, recovery has started by then. */
 const BUSY_US = 60 * SECOND_US;

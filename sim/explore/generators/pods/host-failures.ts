@@ -4,7 +4,7 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved
 import { randomStream } from '../random-streams.ts';
 
 const MOST_LOST = 3;
-/** Maximum duration of a wipe and of other outages. The longer one gives other hosts time to take over. */
+/** Maximum durations of a disk wipe (short) and of other outages (long enough for other hosts to take over). */
 const SHORT_US = 5 * SECOND_US;
 const LONG_US = 50 * SECOND_US;
 

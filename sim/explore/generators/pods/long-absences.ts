@@ -59,7 +59,7 @@ function jumpClock(
   };
 }
 
-/** In a third of the seeds, an operator releases the quarantine of a random pod host, which usually has none. */
+/** In a third of the seeds, an operator releases a random pod host from quarantine. Usually it is not quarantined. */
 function drawRelease({ nodes, swarm, durationUs }: ResolvedScenario, seed: number): TargetedFaults['orders'] {
   const draw = randomStream(seed, 'podReleases');
   const hosts = nodes.filter(({ types }) => types.includes('pod-host'));
@@ -68,7 +68,7 @@ function drawRelease({ nodes, swarm, durationUs }: ResolvedScenario, seed: numbe
   return [{ kind: 'releasePods', atUs, nodes: [hosts[draw(hosts.length - 1)].name] }];
 }
 
-/** Draws one of these faults for about a quarter of the seeds. */
+/** Samples a long absence or a clock jump in about a quarter of the seeds. */
 export function drawPodAbsences(scenario: ResolvedScenario, seed: number): TargetedFaults {
   const { pods = [], swarm, durationUs } = scenario;
   const draw = randomStream(seed, 'podAbsences');

@@ -73,7 +73,7 @@ function fillDisk({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults
   };
 }
 
-/** Deletions wait for a crashed host. Meanwhile a host that confirmed them restarts, possibly from a backup. */
+/** Crashes a host so that deletions wait for it. Meanwhile a host that confirmed them restarts, possibly from a backup. */
 function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const first = draw(pods.length - 1);
   const deleted = pods.slice(first, first + MOST_PODS);
@@ -141,7 +141,7 @@ function refuseCheckpoints({ nodes, atUs, untilUs }: FaultWindow): Partial<Targe
   };
 }
 
-/** Agents resume from their checkpoints with their remaining budgets. */
+/** Restarts agent hosts, so that agents must resume from their checkpoints with their remaining budgets. */
 function restartHosts({ nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   return {
     faults: nodes.map((name) => ({ kind: 'restart', atUs: atUs + draw(untilUs - atUs), nodes: [name] })),
@@ -178,7 +178,7 @@ const OF_AGENTS: readonly Maker[] = [
   holdRequests(['REQUEST/agent']),
 ];
 
-/** In five seeds of six, aims a fault at one step of a pod operation or an agent. General faults rarely hit one. */
+/** In five of six seeds, aims a fault at one step of a pod operation or an agent. Random faults rarely hit these steps. */
 export function drawTargetedPodFaults(scenario: ResolvedScenario, seed: number): TargetedFaults {
   const { pods = [], agents = [], swarm } = scenario;
   if (swarm !== undefined) return NONE;

@@ -24,12 +24,12 @@ const ASK_GAPS_US = [250_000, 500_000, 1_000_000, 2_000_000, 4_000_000, 8_000_00
 /** Range of request deadlines. */
 const [SHORTEST_US, LONGEST_US] = [2_000_000, 10_000_000];
 /**
- * Possible mean gaps between agent starts, chosen so that agents queue. The rate is at most three times the scenario's,
- * and one start in 20 s if none of these gaps fits.
+ * Possible mean gaps between agent starts, chosen so that agents queue. The rate may be at most three times the
+ * scenario's. If no gap meets that limit, one agent starts every 20 s.
  */
 const GAPS_US = [600_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000];
 const MOST_TIMES = 3;
-/** The shortest makes cancellations race with their requests. */
+/** Possible limits on the time until a user cancels. The shortest makes cancellations race with their requests. */
 const CANCEL_WITHIN_US = [5_000, 500_000, 3_000_000, 10_000_000];
 
 /**
@@ -50,7 +50,10 @@ export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
   };
 }
 
-/** Under a third of the seeds most answers are streamed, many requests are cancelled and a few are invalid, so faults hit streams midway. */
+/**
+ * In a third of the seeds, most answers are streamed so that faults hit them midway. Many requests are cancelled, and a
+ * few are invalid.
+ */
 function drawStreaming({ workloads }: ResolvedScenario, seed: number): Habits {
   const draw = randomStream(seed, 'streams');
   if (workloads.length === 0 || draw(2) > 0) return {};
@@ -92,8 +95,8 @@ function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): Agent
 }
 
 /**
- * In a quarter of the seeds, an agent's token budget covers exactly some of its steps, or one token less. In another
- * quarter, its time budget is a few seconds.
+ * In a quarter of the seeds, an agent's token budget is exactly enough for its first few steps, or one token short. In
+ * another quarter, its time budget is a few seconds.
  */
 function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
   const draw = randomStream(seed, 'agentBudgets');

@@ -23,7 +23,6 @@ const set: DrawOrder = (scenario, ground) =>
     return [order, { ...order, atUs: backUs, parameters: Object.fromEntries(before) }];
   });
 
-/** Samples between one and `most` items. */
 function someOf<T>(items: readonly T[], most: number): fc.Arbitrary<T[]> {
   return fc.shuffledSubarray([...items], { minLength: 1, maxLength: Math.min(most, items.length) });
 }
@@ -161,7 +160,6 @@ const recall: DrawOrder = (scenario, ground) => {
     .map(([atUs, version, afterMs]) => [{ kind: 'recall', atUs, ...version, afterUs: afterMs * MS_US }]);
 };
 
-/** Returns the name, cluster and home region of every pod. */
 export function podsOf({ pods = [] }: ResolvedScenario): { name: string; cluster: string; home: string }[] {
   const groups = pods.flatMap(
     (group) => Array(group.people * group.each).fill(group) as (typeof pods)[number][],
@@ -169,7 +167,7 @@ export function podsOf({ pods = [] }: ResolvedScenario): { name: string; cluster
   return groups.map(({ cluster, homeRegion }, i) => ({ name: `p${i + 1}`, cluster, home: homeRegion }));
 }
 
-/** Samples satisfiable policies, including those that forbid a region that holds replicas. */
+/** Samples policies that the pod hosts can satisfy. A policy may forbid a region that already holds replicas. */
 function policiesFor(
   { nodes }: ResolvedScenario,
   cluster: string,
