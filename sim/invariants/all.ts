@@ -266,7 +266,7 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
   );
 }
 
-/** The names that a scenario may use. Constructors only store the lineage, so none is needed to read a name. */
+/** The invariant names that a scenario may use. Constructors only store their argument, so null is safe here. */
 export const INVARIANTS = CLASSES.map((Class) => new Class(null as never).name) as [
   InvariantName,
   ...InvariantName[],

@@ -17,7 +17,7 @@ import {
   SKEW_US,
 } from '../support/constants.ts';
 
-/** A host must forget a finished agent within this time after it is allowed to. */
+/** Once a host may forget a finished agent, it must do so within this time. */
 const FORGOTTEN_US = 180 * SECOND_US;
 
 /** Checks agent admission against the plan that the owner made (R4-6). */

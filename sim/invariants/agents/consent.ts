@@ -3,7 +3,7 @@ import { INFER, type Infer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee, labelOf } from '../invariant.ts';
 
-/** R4-6, R6.2-4. */
+/** Checks that agents run only with their owners' consent (R4-6, R6.2-4). */
 export class AgentConsentCheck extends Guarantee {
   readonly name = 'agents-consented';
   override readonly subject = 'agents';

@@ -105,7 +105,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
     }
   }
 
-  /** Checks a checkpoint. The time budget only shrinks, and a finished agent is stored while its request may be retried. */
+  /** Checks a checkpoint. The time budget must not grow, and a finished agent must stay stored while retries are possible. */
   private checkRecord(world: World, machine: Machine, key: string, record: AgentRecord | null): void {
     const before = recordOn(machine, key);
     const { monoUs, wallUs } = world.stepper.clockOf(machine);

@@ -15,7 +15,6 @@ const DONE = 1;
 const STOPPED = 2;
 const REVOKED = 3;
 const EXHAUSTED = 4;
-/** Maximum number of agents in one listing. */
 const MOST_LISTED = 64;
 
 /** Checks a host's reports about an agent against its disk and the owner's requests (R4-6). */
@@ -156,7 +155,7 @@ function isUnheard(world: World, machine: Machine, { owner, ownerBoot, n }: Agen
   return agent !== undefined && agent.storing !== 0;
 }
 
-/** Returns true if a pod owner may have withdrawn, vetoed or limited the consent, or the consent may have expired. */
+/** Returns true if the pod owner's consent may have been withdrawn, vetoed or limited, or may have expired. */
 export function mayBeShut(
   { withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
   wallUs: number,
@@ -170,7 +169,7 @@ export function mayBeShut(
   );
 }
 
-/** Returns a description of the reported final state if nothing justifies it, or null. */
+/** Returns a description of the agent's reported final state if that state has no valid cause, or else null. */
 function findCauseless(
   world: World,
   machine: Machine,

@@ -6,10 +6,10 @@ import { ownPeerOf, READY } from '../support/node-conditions.ts';
 import { Guarantee, labelOf, losesSyncedWrites } from '../invariant.ts';
 import { BEGUN } from '../support/constants.ts';
 
-/** A stop request at one host. It holds for one boot, or permanently once the host has reported the agent's end. */
+/** A request to stop an agent at one host. It binds the host for one boot, or forever once the host reports the agent's end. */
 interface Stop {
   life: number;
-  /** The host's rejection count at that time. A host that has just started may reject a stop from an unknown gateway. */
+  /** The host's rejection count when the request arrived. A newly started host may reject a stop from an unknown gateway. */
   refused: number;
   isSaid: boolean;
   /** The boot and the event in which the host began to write the agent's final state. */
@@ -54,7 +54,7 @@ export class AgentStopCheck extends Guarantee {
       const stop = this.stopOf(agent.index * world.machines.length + from);
       stop.life = machine.lives;
       stop.refused = refusedBy(machine);
-      // A disk that loses synced writes may forget the end after a crash.
+      // After a crash, a disk that loses synced writes may forget that the agent ended.
       stop.isSaid = !losesSyncedWrites(world, machine.spec.name);
       return;
     }

@@ -20,7 +20,7 @@ interface Due {
   readonly questions: Set<number>;
 }
 
-/** Index nodes repair each other's directories, even for nodes that one of them cannot reach (R3-2, R4-3). */
+/** Checks that index nodes repair each other's directories, including entries for unreachable nodes (R3-2, R4-3). */
 export class DirectoryAntiEntropyCheck extends InternalCheck {
   readonly name = 'directories-compared';
   readonly promise =
@@ -32,7 +32,7 @@ export class DirectoryAntiEntropyCheck extends InternalCheck {
   } as const;
   private readonly owed = new PendingReplies();
   private due: Due | null = null;
-  /** Maps each testimony checksum to the signatures that it covered. */
+  /** Maps each checksum of vouches and audits to the signatures that it covered. */
   private readonly summed = new Map<string, string>();
 
   override onHandled(world: World, { from, to, body }: Envelope): void {

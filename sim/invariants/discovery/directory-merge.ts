@@ -23,11 +23,11 @@ export class DirectoryMergeCheck extends InternalCheck {
   readonly watches = { handled: [BEAT, MANIFEST, ROWS], sent: [MANIFEST_WANTED], steps: true } as const;
   /** The announcements that the current step must merge. */
   private brought: readonly Announcement[] | null = null;
-  /** True if the announcement is new and comes from its subject, so other index nodes may not have it. */
+  /** True if the announcement is new and comes directly from the node that it describes, so other index nodes may lack it. */
   private isNews = false;
   /** Upper bound on each node's last-heard time, on the index node's clock. Second-hand reports must not advance that time. */
   private readonly latestUs = new Map<Peer, number>();
-  /** A node whose manifest must be requested in the given event. */
+  /** A node whose manifest the index node `by` must request during `event`. */
   private unknown: { readonly event: number; readonly by: Machine; readonly peer: Peer } | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {

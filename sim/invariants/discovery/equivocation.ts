@@ -43,7 +43,7 @@ export class EquivocationCheck extends Guarantee {
     }
   }
 
-  /** Quarantine outlasts a long absence or a new manifest. */
+  /** An equivocator must stay quarantined even after a long absence or a new manifest. */
   override onTick(world: World): void {
     for (const { node, spec, adversary, wire } of world.machines) {
       if (node.index === null || node.index.evidence.size === 0 || adversary !== null) continue;

@@ -10,7 +10,7 @@ import { DEAD, isAlive, LEFT } from '../support/node-conditions.ts';
 import { InternalCheck } from '../invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 
-/** Faults are sampled once a second, and a node runs late for a while after a fault. */
+/** Slack for timing checks. Faults are observed only once a second, and a node runs late for a while after a fault. */
 const LATE_US = 1_100_000;
 const AFTERMATH_US = 5_000_000;
 /** A cache smaller than this may have evicted the result that is needed. */
@@ -30,7 +30,7 @@ interface Memory {
   readonly open: Map<Peer, Question>;
 }
 
-/** R3-1. */
+/** Checks how gateways and bridges query index nodes and cache the results (R3-1). */
 export class LookupCacheCheck extends InternalCheck {
   readonly name = 'recalled-true';
   readonly promise =
@@ -47,7 +47,7 @@ export class LookupCacheCheck extends InternalCheck {
   /** Time of the last observed fault, by node index. */
   private readonly harmedUs: number[] = [];
 
-  /** The index nodes known at the first lookup and those queried since, keyed by request and gateway. */
+  /** Keyed by request and gateway: the index nodes known at the first lookup (`all`), and those queried so far (`asked`). */
   private readonly rounds = new Map<number, { readonly all: readonly Peer[]; readonly asked: Peer[] }>();
 
   override onTick({ machines, nowUs }: World): void {
@@ -160,7 +160,7 @@ export class LookupCacheCheck extends InternalCheck {
     const { all, asked } = round ?? { all: now, asked: [] as Peer[] };
     const isSame = all.length === now.length && all.every((peer, i) => peer === now[i]);
     const unasked = all.find((peer) => !asked.includes(peer));
-    // With a cached result, a node skips index nodes that timed out, and that result may expire a moment later.
+    // While a node has a cached result, it may skip index nodes that timed out. The result may expire just afterwards.
     if (isSame && unasked !== undefined && ageUs > 2 * recallUs)
       this.violate(
         world,

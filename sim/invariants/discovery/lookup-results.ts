@@ -32,7 +32,7 @@ interface Hearing {
   readonly announced: Set<number>;
 }
 
-/** R3-3, R3-4. */
+/** Checks the candidates that index nodes return for a lookup (R3-3, R3-4). */
 export class LookupResultsCheck extends InternalCheck {
   readonly name = 'discovery-true';
   readonly promise =
@@ -45,7 +45,6 @@ export class LookupResultsCheck extends InternalCheck {
   /** Indexed by index node. The entry is reset when that node restarts or rejoins its cluster. */
   private readonly heard: (Hearing | undefined)[] = [];
   private asked: kinds.Find | null = null;
-  /** The time at which each index node last became ready. */
   private readonly readyUs: number[] = [];
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -64,7 +63,7 @@ export class LookupResultsCheck extends InternalCheck {
       return;
     }
     const { version, load } = body as kinds.Beat;
-    // A heartbeat for an unlisted version is ignored until the manifest has been fetched.
+    // A heartbeat with an unknown manifest version is ignored until the index node has fetched that manifest.
     const listed = versionListed(machine.node.index.directory, ownPeerOf(world, machine, from));
     if (listed?.epoch !== version.epoch || listed.version !== version.version) return;
     if (before === undefined) of.set(from, { load, beatUs: world.nowUs, atUs: world.nowUs });
@@ -190,7 +189,7 @@ export class LookupResultsCheck extends InternalCheck {
     return heard;
   }
 
-  /** Checks that every eligible node is in the result, unless the result is full of other eligible nodes. */
+  /** Checks that every eligible node is in the result, unless other eligible nodes already fill it to the size limit. */
   private checkMissing(
     world: World,
     machine: Machine,

@@ -8,21 +8,19 @@ import { losesSyncedWrites, Guarantee } from '../invariant.ts';
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
 
-/** A node signs only the manifests that it announces, so its announcements are the reference (R4-3). */
+/** Checks manifests against those that their nodes announced, because a node signs no others (R4-3). */
 export class ManifestAuthenticityCheck extends Guarantee {
   readonly name = 'manifests-authentic';
   readonly promise =
     'an index node lists only manifests that their nodes announced, and every changed manifest has a new version';
   readonly watches = { sent: [MANIFEST], ticks: true } as const;
   private readonly said = new Announced();
-  /** Manifests that have already been verified. */
   private readonly known = new WeakSet<Manifest>();
   /** For each node: its highest version, the boot of that version, and the time of its first announcement in that boot. */
   private readonly last: (
     | { readonly life: number; readonly atUs: number; version: ManifestVersion }
     | undefined
   )[] = [];
-  /** Each node's last announcement. */
   private readonly bodies: (
     | { readonly life: number; readonly version: ManifestVersion; readonly body: string }
     | undefined

@@ -8,7 +8,7 @@ import { isHonest } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, labelOf } from '../invariant.ts';
 import { NO_ELIGIBLE_NODE } from '../support/constants.ts';
 
-/** `NOBODY` lists the errors for having no node to call. `NOBODY_ASKED` adds the errors that a called node may return. */
+/** `NOBODY` lists the error codes that mean there was no node to call. `NOBODY_ASKED` adds those that a called node returns. */
 const NOBODY: readonly number[] = [1, NO_ELIGIBLE_NODE, 5];
 const NOBODY_ASKED: readonly number[] = [...NOBODY, 3, 6];
 
@@ -21,7 +21,7 @@ interface Outward {
   readonly tried: number[];
 }
 
-/** R5.2-4, R5.3-1, R5.3-2. */
+/** Checks how bridges forward and retry requests between clusters (R5.2-4, R5.3-1, R5.3-2). */
 export class BridgeRetriesCheck extends InternalCheck {
   readonly name = 'crossings-tried';
   readonly promise =
@@ -98,7 +98,7 @@ export class BridgeRetriesCheck extends InternalCheck {
       complain(`fails the request without trying ${world.machines[other].spec.name}`);
   }
 
-  /** Returns true if the bridge is retrying other requests. Those that end later in this step still used the retry budget. */
+  /** Returns true if the bridge is retrying other requests. Retries that end later in this step still use the retry budget. */
   private hasRetries({ machines }: World, { index, lives }: Machine): boolean {
     return [...this.outward].some(
       ([key, { life, tried }]) => key % machines.length === index && life === lives && tried.length > 1,

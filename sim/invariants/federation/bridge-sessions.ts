@@ -19,7 +19,7 @@ interface Heard {
   isDoubtful: boolean;
 }
 
-/** R5.1-5, R5.2-4. */
+/** Checks the sessions between bridges, and the cluster records that they exchange (R5.1-5, R5.2-4). */
 export class BridgeSessionsCheck extends InternalCheck {
   readonly name = 'borders-told';
   readonly promise =
@@ -136,7 +136,7 @@ export class BridgeSessionsCheck extends InternalCheck {
     const { clusterHops } = machine.node.config.parameters;
     if (hops > clusterHops) this.violate(world, `${told} with ${hops} hops, but the limit is ${clusterHops}`);
     else if (isOwn && record.genesis.operators[0] === world.operators.operatorOf(machine)) {
-      // If a cluster's own record aged, other clusters would eventually forget the cluster.
+      // A cluster's own record must have age 0, or other clusters would eventually forget the cluster.
       if (ageUs > 0 || hops > 1) this.violate(world, `${told}, its own cluster, as if it were second-hand`);
     } else if (heard === undefined) {
       if (!isOwn) this.violate(world, `${told}, which it never received`);

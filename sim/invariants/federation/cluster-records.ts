@@ -4,7 +4,7 @@ import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, parameterRangesOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Guarantee } from '../invariant.ts';
 
-/** Listing a cluster does not imply trust, but the listed record must be the one that its operators signed (R5.1-5). */
+/** Checks that each cluster record that a bridge lists is the one that the cluster's operators signed (R5.1-5). */
 export class ClusterRecordsCheck extends Guarantee {
   readonly name = 'records-authentic';
   readonly promise =

@@ -5,7 +5,7 @@ import type { World } from '../../world/world.ts';
 import { Guarantee, labelOf } from '../invariant.ts';
 import { KnownPeerings } from './peering-history.ts';
 
-/** Checks against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */
+/** Checks cross-cluster requests against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */
 export class ExportedModelsCheck extends Guarantee {
   readonly name = 'exports-honoured';
   readonly promise =

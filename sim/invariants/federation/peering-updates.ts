@@ -8,7 +8,7 @@ import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import { InternalCheck } from '../invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
-/** R5.2-4. */
+/** Checks that bridges apply and pass on changes to peerings and export lists (R5.2-4). */
 export class PeeringUpdatesCheck extends InternalCheck {
   readonly name = 'peerings-kept';
   readonly promise =
@@ -148,7 +148,8 @@ export class PeeringUpdatesCheck extends InternalCheck {
       return;
     }
     if (kind === kinds.SESSION) {
-      // The reported version must be right, because the peer will not resend that export list.
+      // The bridge must report the export list version that it really has, because the peer will not resend that
+      // version.
       const { heardVersion } = body as Session;
       const brought = this.brought.get(from * world.machines.length + to) ?? heardVersion;
       if (heardVersion !== 0 && heardVersion !== brought)

@@ -3,7 +3,7 @@ import type { PeeringSide } from '../../../core/schema/border-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
-/** A bridge session with both sides' terms in the peering. */
+/** A bridge session, with the terms that the peering sets for each of the two clusters. */
 export interface Border {
   readonly session: SessionState;
   readonly own: PeeringSide;

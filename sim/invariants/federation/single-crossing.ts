@@ -3,7 +3,7 @@ import { ANSWER, CROSS, FIND, RUN, WORKING, type Cross } from '../../../core/sch
 import type { World } from '../../world/world.ts';
 import { Guarantee, labelOf } from '../invariant.ts';
 
-/** R5.2-4. */
+/** Checks that a request crosses at most one border between clusters (R5.2-4). */
 export class SingleCrossingCheck extends Guarantee {
   readonly name = 'one-crossing';
   readonly promise =

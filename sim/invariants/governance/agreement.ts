@@ -17,7 +17,6 @@ export class DecisionAgreementCheck extends Guarantee {
   readonly watches = { ticks: true } as const;
   /** Keyed by scope and preceding entry, so that a fork is reported once and not at every later height. */
   private readonly firsts = new Map<string, First>();
-  /** When each entry was first seen. */
   private readonly seenUs = new Map<string, number>();
   /** The height and head up to which each log has been checked, by node and scope. */
   private readonly seen = new Map<string, { readonly height: number; readonly head: string }>();

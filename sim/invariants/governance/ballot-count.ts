@@ -129,7 +129,7 @@ function isSovereign({ scope, held }: Holding, { changes }: Proposal, track: Tra
   });
 }
 
-/** Uses the dates of the ballot lists to explain why the vote was counted too early, or returns null. */
+/** Returns a description if the ballot lists' dates show that the vote was counted too early, or else null. */
 function findHaste(
   { proposal, polls, ballots }: Entry,
   operators: readonly Peer[],

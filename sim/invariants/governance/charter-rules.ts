@@ -22,7 +22,10 @@ const NAMES = new Map<number, ChangeName>([
   [22, 'tariff'],
 ]);
 
-/** Checks derived state, because most runs end before a wrong date or voter would matter (R8.2-2, R8.2-6, R8.2-7). */
+/**
+ * Checks the dates and voters derived from the log. Most runs end before an error in them has an effect (R8.2-2,
+ * R8.2-6, R8.2-7).
+ */
 export class CharterRulesCheck extends Guarantee {
   readonly name = 'rules-followed';
   override readonly subject = 'decisions';

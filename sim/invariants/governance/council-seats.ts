@@ -10,7 +10,7 @@ const SEATS = 3;
 /** Wire code of a change to the election rules. */
 const RULED = 15;
 
-/** R8.2-9. */
+/** Checks elections to the council, terms of office and recalls (R8.2-9). */
 export class CouncilSeatsCheck extends Guarantee {
   readonly name = 'seats-filled';
   override readonly subject = 'decisions';
@@ -117,7 +117,6 @@ function placeOf({ name }: Change): string {
   return name.split('@')[0];
 }
 
-/** Returns a region's council members at the given time. */
 function sittingAt(effects: readonly Effect[], wallUs: number): Change[] {
   const seats = new Map<string, Change>();
   for (const { change, fromWallUs, untilWallUs } of effects) {
@@ -141,7 +140,7 @@ function wasSeated(
   return before.findLast(({ change }) => placeOf(change) === place)?.change.subject === subject;
 }
 
-/** Returns the candidates with more than a quarter of first preferences, who must win one of the three seats. */
+/** Returns the candidates with over a quarter of the first preferences. Each of them must win one of the three seats. */
 function wantedMost(election: Entry): Change[] {
   const { proposal, ballots } = election;
   const able = standing(election);

@@ -11,7 +11,7 @@ import { BROUGHT, decidingNodes, decisionsOf, isFollowedBy, TOLD, type Holding }
 import { InternalCheck } from '../invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
-/** The anti-entropy message. Its steps are: checksum, names, and names in reply. */
+/** The anti-entropy message. Nodes exchange a checksum, then document names in both directions. */
 const HELD = kindOf('REPLICATE', 3);
 const [SUM, NAMES] = [0, 1];
 /** Maximum number of documents in one message. */
@@ -22,7 +22,7 @@ const PASSED_US = 3 * SECOND_US;
 
 /** A node's anti-entropy activity for one decision log. */
 class Said {
-  /** When the node last started a round within its cluster and with another cluster, or was last unable to. */
+  /** When the node last started, or was unable to start, a round within its cluster. The next field is for other clusters. */
   homeUs = Infinity;
   abroadUs = Infinity;
 }
@@ -33,7 +33,7 @@ interface News {
   readonly atUs: number;
 }
 
-/** The reply due in the current step: a number of documents, and whether it must include the node's own list of names. */
+/** The reply due in this step: how many documents it must carry, and whether it must list the node's own document names. */
 interface Owed {
   readonly machine: Machine;
   readonly to: number;
@@ -42,7 +42,7 @@ interface Owed {
   isNaming: boolean;
 }
 
-/** Gossip matters because a ballot that reaches the validators late is not counted (R8.2-2, R8.2-5). */
+/** Checks the gossip of governance documents. A ballot that reaches the validators late is not counted (R8.2-2, R8.2-5). */
 export class DecisionGossipCheck extends InternalCheck {
   readonly name = 'decisions-told';
   override readonly subject = 'decisions';
@@ -69,7 +69,7 @@ export class DecisionGossipCheck extends InternalCheck {
     this.settle(world);
     const [other, machine] = [world.machines[from], world.machines[to]];
     if (kind === BROUGHT) {
-      // An adversary's invalid documents must not displace the news that is being watched.
+      // An adversary's invalid document must not replace the document whose forwarding is being checked.
       if ((other?.adversary ?? null) !== null) return;
       const signature = signatureOf((body as DocumentBatch).documents[0]);
       // A node that knows no other member cannot forward. Anti-entropy spreads the document later.
@@ -135,7 +135,7 @@ export class DecisionGossipCheck extends InternalCheck {
     if (!hasFellow(world.machines[from])) this.allowForBeingAlone(world, world.machines[from]);
   }
 
-  /** A node may be alone for less than a tick, just when its round is due. */
+  /** A node may have no known peers just when its round is due, too briefly for a tick to notice. */
   private allowForBeingAlone({ nowUs }: World, machine: Machine): void {
     for (const said of this.said.of(machine).values()) said.homeUs = nowUs;
   }

@@ -73,7 +73,7 @@ export function exceedsFaultBound(world: World, { governance }: Scope, sinceUs: 
   const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
   // A single validator loses its state with any disk fault.
   if (tellers.length === 1) return liars + forgetful > 0 || mayLoseData(world, tellers[0]);
-  // Up to three validators trust their disks, so one whose disk has lost synced writes may sign twice.
+  // In a set of up to three, validators trust their disks, so a validator whose disk lost synced writes may sign twice.
   const isMisled = machines.some(
     ({ spec, diskLostUs }) => diskLostUs >= sinceUs && losesSyncedWrites(world, spec.name),
   );

@@ -45,7 +45,7 @@ interface Hearing {
   readonly document: GovernanceDocument;
 }
 
-/** A lost document cannot be counted (R8.2-2, R8.2-5). */
+/** Checks that nodes keep proposals and ballots until they are decided, or else votes would be lost (R8.2-2, R8.2-5). */
 export class DocumentPersistenceCheck extends InternalCheck {
   readonly name = 'documents-kept';
   override readonly subject = 'decisions';
@@ -127,8 +127,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
       const isKept = isSame || platter.records.has(`governance/${scope.key}/open/${name}`);
       this.checked++;
       if (!isKept || there.has(document)) continue;
-      // An author with too many proposals loses the latest ones and their ballots. Later entries may have freed space
-      // again.
+      // If an author has too many proposals, the latest are dropped with their ballots, even if space was freed later.
       const proposal = document.proposal ?? open.get(document.ballot?.proposal ?? '')?.proposal ?? null;
       const entries = chain.height - chain.names.indexOf(before.head);
       if (proposal !== null && entries > 0 && there.countBy(proposal.author) + entries >= MOST_PROPOSALS)
@@ -138,7 +137,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
     }
   }
 
-  /** Checks that decided documents are dropped, because they take space from open ones. */
+  /** Checks that a node drops decided documents, because they take space that undecided documents need. */
   private lookForStale(world: World, { spec, platter }: Machine, { archive }: Governance): void {
     const { chain, open } = archive;
     if (mayLoseData(world, spec.name) || hadFullDisk(world, spec.name) || platter.writes.length > 0) return;
@@ -174,7 +173,7 @@ function isContested(open: Named): boolean {
 /** Changes that no other decision can invalidate. */
 const ALWAYS_POSSIBLE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED, LIMITED];
 
-/** Returns true if a document remains valid after new entries that did not finally decide it. */
+/** Returns true if a document stays valid after the new log entries, given that none of them finally decided it. */
 function outlastsEntries({ archive }: Governance, name: string, document: GovernanceDocument): boolean {
   const { chain, decisions } = archive;
   const { proposal, ballot, delegation } = document;

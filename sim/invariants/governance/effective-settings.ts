@@ -21,7 +21,7 @@ const GRACE_US = 2_000_000;
 /** The kinds of change that affect a node's configuration. */
 const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED];
 
-/** R8.2-3, R8.2-4, R8.2-6, R8.2-7. */
+/** Checks that each node's configuration follows the decisions in force (R8.2-3, R8.2-4, R8.2-6, R8.2-7). */
 export class EffectiveSettingsCheck extends Guarantee {
   readonly name = 'decisions-act';
   override readonly subject = 'decisions';
@@ -31,7 +31,7 @@ export class EffectiveSettingsCheck extends Guarantee {
   /** By node index: since when it has been up with its current decisions, and its highest wall clock reading since then. */
   private readonly since = new Map<number, Since>();
 
-  /** A fast clock may pass the end of a decision and be corrected between two ticks, so sample it on every step. */
+  /** Samples the clock on every step, because between two ticks a fast clock may pass a decision's expiry and be corrected. */
   override onStep(world: World, machine: Machine): void {
     const since = this.since.get(machine.index);
     if (since?.bootCount === machine.bootCount)
@@ -58,7 +58,7 @@ export class EffectiveSettingsCheck extends Guarantee {
         });
         continue;
       }
-      // Setting a clock back neither suspends a decision nor revives an expired one.
+      // Setting a clock back neither suspends a decision nor revives an expired decision.
       before.wallUs = Math.max(before.wallUs, before.recentWallUs, wallUs);
       before.recentWallUs = wallUs;
       const isAtEase = healthyForUs(world, machine) > GRACE_US;

@@ -27,7 +27,7 @@ interface Since {
   readonly agreed: Agreed;
 }
 
-/** R8.2-1. */
+/** Checks when protocol upgrades take effect, by replaying the council's log (R8.2-1). */
 export class ProtocolUpgradeCheck extends InternalCheck {
   readonly name = 'protocol-agreed';
   override readonly subject = 'decisions';
@@ -80,7 +80,7 @@ interface Known {
   endsWallUs: number;
   readonly commentUs: number;
   readonly objectors: Set<number>;
-  /** Operators who have used their one objection. */
+  /** Operators who have already objected. Each operator may object once. */
   readonly spent: Set<number>;
   /** Maps each implementation to the operator who declared it. */
   readonly programs: Map<string, number>;
@@ -95,7 +95,7 @@ function readEntries(
   const agreed: Agreed = new Map();
   let fault: string | null = null;
   const known = new Map<string, Known>();
-  // The clusters whose readiness counts. Each decision to include one may expire.
+  // The clusters whose readiness an upgrade waits for. The decision that adds a cluster may expire.
   const asked = new Map<string, { readonly isAsked: boolean; readonly untilWallUs: number }[]>();
   for (const { entry } of held.archive.decisions) {
     const { proposal, count, wallUs } = entry;

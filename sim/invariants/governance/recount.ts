@@ -8,7 +8,7 @@ import { MILLION } from '../support/constants.ts';
 export interface Question {
   readonly voters: readonly Peer[];
   readonly track: Track;
-  /** True if the vote was already extended, so a late swing cannot extend it again. */
+  /** True if the voting period was already extended, so a late change in the result cannot extend it again. */
   readonly wasExtended: boolean;
   /** The seats of each region that has a veto. */
   readonly vetoing: readonly (readonly Peer[])[];
@@ -33,7 +33,7 @@ export const delegationKeyOf = (one: {
   readonly version: number;
 }): string => `${one.operator} ${one.version} ${one.to}`;
 
-/** Returns the items listed by more than a third of the validators, or by any one if there are at most three. */
+/** Returns the ballots and delegations that over a third of the validators list. With up to three validators, one is enough. */
 function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
   const find = (listOf: (poll: Poll) => readonly string[]): Set<string> => {
     const tellers = new Map<string, Set<Peer>>();
@@ -102,7 +102,7 @@ function count(voters: readonly Peer[], heard: Heard, isElection: boolean): Omit
   return { yes, no, abstained: all - yes - no, electorate: voters.length };
 }
 
-/** Returns true if the yes share of one count meets the threshold for the turnout of another count, `at`. */
+/** Returns true if the share of yes votes meets the track's threshold. The turnout in the count `at` sets that threshold. */
 function isCarried(track: Track, { yes, no }: Omit<Count, 'outcome'>, at: Omit<Count, 'outcome'>): boolean {
   const turnout = at.yes + at.no + at.abstained;
   const needed = track.passPpm * turnout + track.passUnheardPpm * (at.electorate - turnout);
@@ -115,7 +115,7 @@ export function outcomeOf(track: Track, of: Omit<Count, 'outcome'>): number {
   return yes * MILLION >= track.yesPpm * electorate && isCarried(track, of, of) ? PASSED : REJECTED;
 }
 
-/** An election passes only if it elects someone, and candidates must be on their own ballots. */
+/** An election passes only if it elects someone. Candidates are eligible only if they name themselves on their ballot. */
 function outcomeOfElection(
   { proposal }: Entry,
   { quorumPpm }: Track,

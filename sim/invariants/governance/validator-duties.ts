@@ -61,7 +61,7 @@ export function findStep({ held }: Holding, operator: Peer): Duty | null {
     : null;
 }
 
-/** Returns a duty to list the ballots of a vote that has closed, is about to close or can no longer fail (R8.2-5, R8.2-9). */
+/** Returns the validator's duty to publish its ballot list, if a vote is closed, closing or sure to pass (R8.2-5, R8.2-9). */
 export function findList(world: World, holding: Holding, operator: Peer): Duty | null {
   const { machine, scope, held } = holding;
   const { chain, open, heard } = held.archive;

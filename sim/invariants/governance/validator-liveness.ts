@@ -12,7 +12,7 @@ import { flatMap } from '../support/lists.ts';
 const PROMPT_US = 2 * SECOND_US;
 const OFFER_US = 2 * SECOND_US;
 
-/** R8.2-5. */
+/** Checks that validators take each consensus step in time (R8.2-5). */
 export class ValidatorLivenessCheck extends InternalCheck {
   readonly name = 'tellers-prompt';
   override readonly subject = 'decisions';

@@ -16,9 +16,9 @@ import { DECLARED, decidingNodes, EXTENDED, exceedsFaultBound, NONE, TOLD } from
 import { InternalCheck } from '../invariant.ts';
 import { isQuorum } from './recount.ts';
 
-/** Nodes are sampled once a second. This adds slack. */
+/** The one-second interval at which nodes are observed, plus slack. */
 const LOOK_US = 1_500_000;
-/** The longest assumed delay before validators learn of a proposal, in long votes. */
+/** In a long vote, validators are assumed to learn of the proposal within this time. */
 const NEWS_US = 30_000_000;
 
 /** What a validator (teller) has been observed to sign and receive for one decision log. */
@@ -27,24 +27,24 @@ interface ValidatorState {
   /** The time and boot of the last observation. */
   seenUs: number;
   seenBoot: number;
-  /** The number and time of its disk losses at the last observation. */
+  /** The number of the validator's disk losses, and the time of the latest, as last observed. */
   losses: number;
   lostUs: number;
-  /** The first boot since which it has lost no data. */
+  /** The earliest boot since which the validator has lost no data. */
   soundBoot: number;
-  /** True while it may have forgotten its own votes, until enough validators have reported their positions. */
+  /** True while the validator may have forgotten its own votes, until enough other validators have reported their state. */
   isUnsure: boolean;
   readonly answers: Set<Peer>;
   height: number;
   sinceUs: number;
-  /** Its votes at this height. `forgotten` holds those signed before a disk loss. */
+  /** The validator's votes at this height. `forgotten` holds the votes signed before a disk loss. */
   votes: Vote[];
   forgotten: Vote[];
-  /** When it was first seen to have each proposal. */
+  /** When the validator was first seen to have each proposal. */
   readonly heard: Map<string, number>;
 }
 
-/** Checks the local rules from which agreement follows (R8.2-5). */
+/** Checks the rules that each validator must follow for consensus to be safe (R8.2-5). */
 export class ValidatorSafetyCheck extends InternalCheck {
   readonly name = 'tellers-true';
   override readonly subject = 'decisions';
@@ -125,8 +125,8 @@ export class ValidatorSafetyCheck extends InternalCheck {
       teller.forgotten.push(...teller.votes.splice(0));
     }
     const { size } = teller.answers;
-    // A validator has no earlier votes in the boot in which it was appointed. With up to three validators, a disk
-    // intact since that boot is trusted too.
+    // A validator has no earlier votes in the boot in which it was appointed. With up to three validators, it may also
+    // rely on a disk that has been intact since that boot.
     const sinceBoot =
       electorate.length <= 3 && teller.soundBoot > 0 ? Math.min(teller.soundBoot, bootCount) : bootCount;
     const isNew = electorate.some(
@@ -262,7 +262,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
   }
 }
 
-/** Returns a key for a vote. An extension counts as a new vote, which validators learn of separately. */
+/** Returns a key for a vote. An extended voting period counts as a new vote, which validators learn of separately. */
 function ballotOf({ archive }: Governance, proposal: string): string {
   return archive.chain.outcomes.get(proposal) === EXTENDED ? `${proposal} extended` : proposal;
 }

@@ -20,13 +20,13 @@ interface Ticket {
   readonly life: number;
   readonly subject: number;
   readonly untilUs: number;
-  /** The operators at the time of issue. If they change, a new ticket is needed. */
+  /** The set of operators when the ticket was issued. If the set changes, a new ticket is needed. */
   readonly term: string;
   /** The signers so far. Tracked only in clusters with fixed operators. */
   readonly signers: Set<number>;
 }
 
-/** R5.1-2. */
+/** Checks applications, admission tickets and renewals (R5.1-2). */
 export class AdmissionProtocolCheck extends InternalCheck {
   readonly name = 'admissions-told';
   readonly promise =

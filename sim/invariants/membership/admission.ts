@@ -23,7 +23,7 @@ const MOST_OFF_US = SKEW_US / 2;
 /** A former member may finish requests that it accepted earlier. No deadline is longer than this. */
 const UNDER_WAY_US = 60_000_000;
 
-/** Checks against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
+/** Checks membership against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
 export class MemberAdmissionCheck extends Guarantee {
   readonly name = 'admission-honoured';
   readonly promise =
@@ -36,7 +36,6 @@ export class MemberAdmissionCheck extends Guarantee {
   private readonly advertised = new Map<number, string>();
   /** The boot in which each node last received a member list. */
   private readonly taught = new Map<number, number>();
-  /** Indexed by cluster. */
   private areSwim: readonly boolean[] | null = null;
 
   /** Checks that member-only messages reach only members. */
@@ -104,7 +103,7 @@ export class MemberAdmissionCheck extends Guarantee {
     if (adversary !== null || Math.abs(clock.wallOffsetUs) > MOST_OFF_US) return;
     this.checked++;
     const wallUs = WALL_EPOCH_US + world.nowUs;
-    // Operators cannot sign for a time before their term.
+    // Operators cannot sign an admission that starts before their term of office.
     const sinceWallUs = world.settlements.termAt(machine, wallUs + MOST_OFF_US)?.sinceWallUs ?? 0;
     if (fromWallUs > Math.max(sinceWallUs, wallUs - MOST_OFF_US))
       this.violate(world, `${spec.name} grants an admission that is not yet valid on slow clocks`);
@@ -132,7 +131,7 @@ export class MemberAdmissionCheck extends Guarantee {
     const other = world.machines[to];
     const isOfCluster = other !== undefined && other.cluster === machine.cluster && other !== machine;
     if (!isOfCluster || machine.adversary !== null) return;
-    // The error is final, although another node of the cluster would have served the request.
+    // Callers do not retry this error, although another node of the cluster would have served the request.
     if (machine.node.affiliation?.leaving?.stage === GONE)
       this.violate(world, `${machine.spec.name} has left but rejects ${other.spec.name} as not admitted`);
     if (machine.node.membership === null) {

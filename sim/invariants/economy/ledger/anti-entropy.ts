@@ -8,13 +8,13 @@ import { isHonest, acceptsFrom } from '../../support/node-conditions.ts';
 import { InternalCheck } from '../../invariant.ts';
 import { PendingReplies } from '../../support/pending-replies.ts';
 
-/** The anti-entropy message. Its steps are: total checksum, checksums of parts, names, and names in reply. */
+/** The anti-entropy message. Nodes exchange a total checksum, then partial checksums, then document names in both directions. */
 const HELD = kindOf('REPLICATE', 6);
 const NAMES = 2;
 
 /**
- * A gateway that lacks tariffs and accounts serves everyone for free (R2-10). The next ledger entry repairs an
- * interrupted exchange, so the bug rarely shows in bills and is checked here directly.
+ * Checks ledger anti-entropy, because a gateway that lacks tariffs and accounts serves everyone for free (R2-10). Bills
+ * rarely reveal a bug here, since the next ledger entry repairs an interrupted exchange.
  */
 export class LedgerAntiEntropyCheck extends InternalCheck {
   readonly name = 'ledgers-compared';

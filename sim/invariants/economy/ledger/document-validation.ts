@@ -17,7 +17,7 @@ const LEDGER_TAKEN = kindOf('RESPONSE', 28);
 
 /** Matches rejections caused by capacity or disk failure, not by the document. */
 const BUSY = /full|disk/;
-/** Spending purposes that may be imports, and the purpose of a rebate to a subscriber. */
+/** The spending purposes that may be paid abroad. The next constant is the purpose of a rebate to a subscriber. */
 const MAY_LEAVE: readonly number[] = [0, 1];
 const REBATE = 4;
 const PAYMENT = 2;
@@ -25,7 +25,7 @@ const PAYMENT = 2;
 /** The expected result for a document: '' if valid, the reason if invalid, or null if either result is acceptable. */
 type Expected = string | null;
 
-/** R2-3, R2-4, R2-8, R2-10. */
+/** Checks that nodes accept valid ledger documents and reject invalid ones (R2-3, R2-4, R2-8, R2-10). */
 export class LedgerDocumentValidationCheck extends InternalCheck {
   readonly name = 'money-entered';
   readonly promise =

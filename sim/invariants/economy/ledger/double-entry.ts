@@ -4,7 +4,7 @@ import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from '../usage/charges.ts';
 import { Guarantee } from '../../invariant.ts';
 
-/** The permitted accounts. None belongs to an owner of the cluster. */
+/** The permitted bookkeeping accounts. There is deliberately no account for owners of the cluster. */
 const ACCOUNTS =
   /^(?:subscriber .+|cash|income|renewal|operations|infrastructure|jobs|levy|rebate|rounding|imports)$/;
 
@@ -59,7 +59,6 @@ export class LedgerDoubleEntryCheck extends Guarantee {
 
 const SPENT = ['operations', 'infrastructure', 'jobs', 'levy'];
 
-/** Recomputes the balance of each account. */
 function balancesOf(
   { scenario, identities }: World,
   { tariffs, subscriptions, payments, spendings, uses, wallUs }: NonNullable<Treasurer['papers']>,

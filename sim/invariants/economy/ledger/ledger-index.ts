@@ -39,7 +39,7 @@ export function indexOfLedger({ node }: Machine): LedgerIndex | null {
   }
   while (reading.read.size < documents.size) {
     const [name, document] = reading.unread.next().value as [string, LedgerDocument];
-    // With `isChecking` maps are refilled in reverse, so a name may come again.
+    // With `isChecking`, maps are refilled in reverse order, so the iterator may yield a name twice.
     if (!reading.read.has(name)) addDocument(reading, document, name);
     reading.read.add(name);
   }

@@ -14,7 +14,7 @@ import { flatMap } from '../../support/lists.ts';
 const EVERY = 4;
 const RECORDS = 2;
 
-/** A border crossing should be written within a second. This limit adds slack. */
+/** A bridge should write its record of a cross-cluster request within a second. This limit adds slack. */
 const UNWRITTEN_US = 3_000_000;
 
 /** Extracts the record type from the key of a settlement record. */
@@ -28,7 +28,7 @@ interface Had {
   atUs: number;
 }
 
-/** A node that crashed now would recover all its billing state (R2-10). */
+/** Checks that each node would recover all its billing state if it crashed now (R2-10). */
 export class LedgerPersistenceCheck extends InternalCheck {
   readonly name = 'money-stored';
   readonly promise =
@@ -36,7 +36,7 @@ export class LedgerPersistenceCheck extends InternalCheck {
   readonly watches = { ticks: true } as const;
   private readonly had = new Map<number, Had>();
 
-  /** The first unwritten crossing and when it was first seen, keyed by node, boot and account. */
+  /** The first cross-cluster request that is not yet on disk, and when it was first seen. Keyed by node, boot and account. */
   private readonly unwritten = new Map<string, { readonly id: string; readonly atUs: number }>();
 
   override onTick(world: World): void {

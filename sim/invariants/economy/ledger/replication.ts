@@ -13,7 +13,7 @@ import { isPaidFor } from '../settlement/agreed-prices.ts';
 
 /** The message in which a node acknowledges that usage records are on its disk. */
 const USES_HELD = kindOf('REPLICATE', 8);
-/** With exactly two gateways, or two bridges, each must store everything. */
+/** If a cluster has exactly two gateways or two bridges, both nodes of the pair must store all records. */
 const PAIR = 2;
 
 /** A record that one node wrote and must replicate to another. */
@@ -27,7 +27,7 @@ interface Written {
   readonly atUs: number;
 }
 
-/** R2-10. */
+/** Checks that usage records and settlement entries are replicated to a second node (R2-10). */
 export class LedgerReplicationCheck extends InternalCheck {
   readonly name = 'money-copied';
   readonly promise =
@@ -54,7 +54,7 @@ export class LedgerReplicationCheck extends InternalCheck {
     this.uses.push({ by, life: by.lives, to, id: (body as Use).id, atUs: world.nowUs });
   }
 
-  /** Checks an acknowledgement. Its receiver relies on it to erase its own copy or to release an answer. */
+  /** Checks that acknowledged records are on disk. The receiver relies on that to erase its copy or to send an answer. */
   private checkHeld(world: World, { node, platter, spec }: Machine, { uses }: UsesAck): void {
     const { accounts } = node.features['usage'] as Usage;
     this.checked++;

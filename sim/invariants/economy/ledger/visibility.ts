@@ -18,7 +18,6 @@ export class LedgerVisibilityCheck extends Guarantee {
   readonly watches = { handled: [LEDGER_ASKED], sent: [LEDGER_PAGE] } as const;
   /** The cursor of the last page request, by node. The node replies in the same step. */
   private readonly after = new Map<Peer, string>();
-  /** Indexed by cluster. */
   private readonly subscribers: (ReadonlySet<Peer> | undefined)[] = [];
 
   override onHandled(_world: World, { to, body }: Envelope): void {

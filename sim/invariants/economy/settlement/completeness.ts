@@ -45,7 +45,7 @@ export class SettlementCompletenessCheck extends Guarantee {
   private readonly askedUs = new Map<string, number>();
   /** The end of the period that each request for entries covers. */
   private readonly untilWallUs = new Map<string, number>();
-  /** For each account, maps item ids to their statement number. The numbers of checked statements are keys too. */
+  /** For each account, maps the id of each settled item to its statement number. Checked statement numbers are also keys. */
   private readonly settled = new Map<string, Map<string, number>>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -154,7 +154,7 @@ export class SettlementCompletenessCheck extends Guarantee {
       this.violate(world, `statement ${number} of ${left.spec.cluster} and ${right.spec.cluster} ${what}`);
     const sides = [left, right].map((one) => this.enteredBy(one, account).entries);
     const readUs = this.askedUs.get(`${left.index} ${account} ${statement.wallUs}`) ?? -Infinity;
-    // A bridge that has restarted may have lost unwritten entries or dropped settled ones.
+    // A bridge that has restarted may have lost unwritten entries or dropped settled entries.
     const isLasting = left.anchorUs < readUs && right.anchorUs < readUs;
     for (const { id, micros, isLeft } of items) {
       if (settled.has(id)) complain(`settles an item again that is already in statement ${settled.get(id)}`);
@@ -167,7 +167,7 @@ export class SettlementCompletenessCheck extends Guarantee {
       )
         complain('has an item at a price that was never agreed');
       const entries = sides.map((side) => side.get(id));
-      // If a request crossed twice, the cheaper entry may have expired first.
+      // If a request crossed between the clusters twice, the cheaper entry may have expired first.
       const mayLapse = (entry: Entry): boolean =>
         entry.micros < micros && entry.wallUs <= (held.statements[number - 1 - PERIODS]?.wallUs ?? 0);
       if (
@@ -213,7 +213,7 @@ export class SettlementCompletenessCheck extends Guarantee {
     return easedUs >= SETTLED_US;
   }
 
-  /** Returns true if both bridges have long had an entry from an earlier month that got no statement. */
+  /** Returns true if an entry from an earlier month is in no statement, although both bridges have long had it. */
   private isLate(
     { scenario, nowUs }: World,
     { wallUs }: Statement,

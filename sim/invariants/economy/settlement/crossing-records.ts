@@ -5,13 +5,13 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { InternalCheck } from '../../invariant.ts';
 
-/** A crossing is owed only if both sides record it at the same price (R2-9). */
+/** Checks the records of cross-cluster requests. Payment is owed only if both clusters record the same price (R2-9). */
 export class CrossingRecordsCheck extends InternalCheck {
   readonly name = 'crossings-entered';
   readonly promise =
     'a bridge records every answer that crosses its border, with the serving cluster, the time and the price under their peering';
   readonly watches = { handled: [ANSWER], sent: [ANSWER] } as const;
-  /** The event in which a bridge last received an answer, and its sender. Later resends were already recorded. */
+  /** The event in which a bridge last received an answer, and the sender. If it resends the answer later, it has the record. */
   private broughtIn = -1;
   private broughtBy = -1;
 

@@ -19,7 +19,7 @@ export class DebtEnforcementCheck extends InternalCheck {
   readonly promise =
     'a cluster reminds a peer of overdue debts above the tolerance, limits service after the notice period, and limits it for no other debt';
   readonly watches = { ticks: true } as const;
-  /** Disagreements, by bridge and account: the expected start of the service limit (null: no debt), and since when. */
+  /** By bridge and account: when throttling should start (null: no debt), and since when the bridge has disagreed. */
   private readonly wrong = new Map<
     string,
     { readonly limitedWallUs: number | null; readonly sinceUs: number }
@@ -60,7 +60,7 @@ export class DebtEnforcementCheck extends InternalCheck {
   }
 }
 
-/** Returns the time at which service is limited, based on the oldest debt above the tolerance, or null if there is none. */
+/** Returns when the debtor must be throttled, based on its oldest debt above the tolerance. Null if there is no such debt. */
 function findLimit(
   world: World,
   { account, statements, settled, remittances, batches }: AccountState,
@@ -84,7 +84,7 @@ function findLimit(
   for (const entry of flatten(batches.values())) {
     const other = open.get(entry.id);
     if (entry.wallUs < sinceWallUs || over.has(entry.id)) continue;
-    // Two bridges may have recorded the same crossing on either side of the end of a month.
+    // Two bridges may have recorded the same request in different months, just before and just after the month's end.
     const isLess =
       other === undefined ||
       entry.micros < other.micros ||

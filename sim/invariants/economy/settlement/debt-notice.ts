@@ -10,7 +10,7 @@ import { pricesOf } from './agreed-prices.ts';
 /** Text in the error detail when a bridge rejects a request because of debts. */
 const UNPAID = 'has not paid';
 
-/** R2-9. */
+/** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
 export class DebtNoticeCheck extends Guarantee {
   readonly name = 'debtors-warned';
   readonly promise =
@@ -18,10 +18,10 @@ export class DebtNoticeCheck extends Guarantee {
   readonly watches = { handled: [CROSS], sent: [ANSWER, CROSS, REFUSED] } as const;
   /** When one cluster first served another at a price. */
   private readonly servedUs = new Map<string, number>();
-  /** The time at which each lifeline request crossed a border. */
+  /** The time at which each lifeline request was forwarded to another cluster. */
   private readonly lifelines = new Map<string, number>();
 
-  /** For each incoming request: whether the bridge was limiting service every time that the request arrived. */
+  /** For each incoming request: true if the bridge was throttling the sender's cluster every time that it arrived. */
   private readonly limited = new Map<string, boolean>();
 
   override onHandled({ machines }: World, envelope: Envelope): void {

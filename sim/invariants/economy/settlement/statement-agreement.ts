@@ -9,13 +9,13 @@ import { pricesOf } from './agreed-prices.ts';
 
 type Statement = AccountState['statements'][number];
 
-/** R2-4, R2-9. */
+/** Checks that both clusters hold the same settlement statements, with justified amounts (R2-4, R2-9). */
 export class StatementAgreementCheck extends Guarantee {
   readonly name = 'settlements-true';
   readonly promise =
     'two clusters never hold different statements for one period, and never settle more than the cost of the answers that crossed their border';
   readonly watches = { sent: [ANSWER], ticks: true } as const;
-  /** The highest possible cost of each answer. `served` has the totals by server, served cluster and currency. */
+  /** `costs` has the highest possible cost of each answer. `served` has totals by serving cluster, served cluster and currency. */
   private readonly costs = new Map<string, number>();
   private readonly served = new Map<string, number>();
   /** The first statement seen for each account and number. `judged` has the last number checked at each node. */
@@ -69,7 +69,7 @@ export class StatementAgreementCheck extends Guarantee {
       if (micros > most)
         this.violate(world, `${name}: ${micros} micros are settled for work by ${server} that cost ${most}`);
     }
-    // A signer that lost its disk may sign a different statement before it learns of the first.
+    // A bridge that lost its disk may sign a second, different statement before it learns of its first one.
     const bridges = world.machines.filter(
       ({ spec }) => names.includes(spec.cluster) && spec.types.includes('bridge'),
     );

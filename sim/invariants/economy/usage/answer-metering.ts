@@ -28,7 +28,7 @@ export class AnswerMeteringCheck extends Guarantee {
   private readonly ids = new Map<UserRequest, string>();
   /** By request and gateway: the gateway's wall clock each time that it received the request. */
   private readonly received = new Map<string, number[]>();
-  /** The same keys, where the gateway knew of no tariff yet and so did not note the time. */
+  /** The keys of `received` for which the gateway knew of no tariff yet, and so did not record the time. */
   private readonly untimed = new Set<string>();
 
   override onHandled(world: World, envelope: Envelope): void {

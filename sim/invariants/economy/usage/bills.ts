@@ -26,14 +26,13 @@ interface Receipt extends Pick<Use, 'id' | 'wallUs'> {
   readonly atUs: number;
 }
 
-/** R2-2, R2-8. */
+/** Recomputes each bill from the tariffs and usage records (R2-2, R2-8). */
 export class BillAmountsCheck extends Guarantee {
   readonly name = 'bills-true';
   readonly promise =
     'users are billed exactly what their tariff charges for their usage, and gateways report every receipt to the operators';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
-  /** The last bill checked for each account. */
   private readonly judged = new Map<Account, Account['bill']>();
   /** The members' tariff lists at the last tick, by cluster. */
   private readonly views = new Map<number, readonly (readonly EffectiveTariff[])[]>();
@@ -101,7 +100,7 @@ export class BillAmountsCheck extends Guarantee {
       const charges = chargesOf(parameters, tariffs, subscriptions, uses, billedWallUs);
       return Math.max(0, charges.reduce((sum, one) => sum + microsOf(one), 0) - paid);
     };
-    // Until it has caught up, a gateway that lost its disk may miss tariffs or apply ones that still need a vote.
+    // A gateway that lost its disk may lack tariffs, or apply tariffs that still need a vote, until it has caught up.
     const isLearning = ({ diskLostUs, anchorUs }: Machine): boolean =>
       diskLostUs >= 0 && WALL_EPOCH_US + anchorUs + LEARNT_US > billedWallUs;
     if (!views.some((tariffs) => dueBy(tariffs) === micros) && !members.some(isLearning))
@@ -159,7 +158,10 @@ function viewsBetween(
   return [before, ...views];
 }
 
-/** Returns true if the request was definitely rejected and no gateway has restarted since, so its usage could be cancelled. */
+/**
+ * Returns true if the request's usage record must have been cancelled: it was definitely rejected, and no gateway has
+ * restarted.
+ */
 function isRefused({ machines }: World, { code, cluster, askedUs }: UserRequest): boolean {
   const gateways = machines.filter((one) => one.cluster === cluster && one.node.gateway !== null);
   return code > OK && !INDEFINITE.includes(code) && gateways.every(({ anchorUs }) => anchorUs < askedUs);

@@ -6,7 +6,7 @@ import type { EffectiveTariff } from './accounts.ts';
 export interface Charge {
   /** The tariff in force at the start of the month. */
   readonly tariff: Tariff;
-  /** The usage charge, in thousandths of a micro. */
+  /** The usage charge, in billionths of the currency. */
   readonly thousandths: number;
 }
 
@@ -46,7 +46,7 @@ export function chargesOf(
   return charges;
 }
 
-/** Returns the total charge, rounded up to whole micros. */
+/** Returns the total charge, rounded up to whole millionths of the currency. */
 export function microsOf({ tariff, thousandths }: Charge): number {
   return tariff.fixedMicros + Math.ceil(thousandths / 1_000);
 }
@@ -96,7 +96,7 @@ function chargeTokens(
   return thousandths;
 }
 
-/** Returns the price of the first `tokens` tokens of a month, in thousandths of a micro. */
+/** Returns the price of the first `tokens` tokens of a month, in billionths of the currency. */
 function priceUpTo({ blocks }: Tariff, tokens: number): number {
   let [sum, from] = [0, 0];
   blocks.forEach(({ upToTokens, microsPerThousand }, i) => {

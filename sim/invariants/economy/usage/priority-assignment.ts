@@ -35,8 +35,8 @@ interface Known {
   /** Null if the user has no account. */
   readonly terms: Terms | null;
   /**
-   * Lower (`used`) and upper (`most`) bounds on the user's other requests that day. Counting stops at the tariff's
-   * number of lifelines, because more changes no verdict and would take quadratic time.
+   * Lower (`used`) and upper (`most`) bounds on the user's other requests that day. Counting stops at the daily
+   * lifeline allowance, because a higher count changes no verdict and would take quadratic time.
    */
   readonly used: number;
   readonly most: number;
@@ -104,7 +104,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     if (known === undefined) return;
     if (envelope.kind === REFUSED) {
       const { code, detail } = body as Refused;
-      // A retry is evaluated afresh, and the gateway may know the account by then.
+      // A retry gets its priority afresh, and the gateway may know the account by then.
       if (INDEFINITE.includes(code)) this.asked.delete(key);
       if (detail.startsWith(SHED)) this.checkShed(world, machine, request, known);
       if (detail.startsWith(NO_ACCOUNT_DETAIL)) this.checkStranger(world, machine, request, known);
@@ -151,7 +151,8 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
     let most = 0;
     for (const other of this.byDay.get(day)!) {
-      // A gateway that gets only a count from the account's keeper cannot tell that a retry is already included.
+      // A gateway that gets only a request count from the account's gateway cannot tell that it already includes a
+      // retry.
       if (isToldCounts && other.attempt > 1) most++;
       if (other !== request && !isRefused(other)) most++;
       if (most >= enough) break;
@@ -173,7 +174,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
       );
   }
 
-  /** A gateway must not shed a lifeline, or a request of higher priority than the one that found no capacity. */
+  /** Checks load shedding. A gateway must not shed a lifeline, or a request that outranks the one that found no capacity. */
   private checkShed(world: World, machine: Machine, request: UserRequest, known: Known): void {
     const { terms, most, used, isInArrears } = known;
     if (terms === null || this.passedOn.has(known)) return;
@@ -231,7 +232,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
     const known = `${machine.lives} ${ledger.documents.size} ${uses.length} ${tokens} ${tariffs}`;
     this.looked.set(key, { wallUs: account.judgedWallUs, known });
-    // Only gateways keep accounts and rank requests. An adversary can make an agent's host look at an account, too.
+    // Only gateways keep accounts and assign priorities, although an adversary can make an agent host load an account.
     if (machine.node.gateway === null) return;
     if (before?.known !== known || before.wallUs === account.judgedWallUs) return;
     this.checked++;
@@ -246,7 +247,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     );
   }
 
-  /** Checks the daily request count against the stored records. Only gateways qualify: other nodes forward their records. */
+  /** Checks the daily request count against the stored records. Only gateways are checked, since other nodes forward theirs. */
   private checkCount(
     world: World,
     { spec, cluster, node }: Machine,
@@ -311,7 +312,7 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
     const ids = world.payers.useIdsOf({ user, n: search.n, want: search.want });
     // An answer that is waiting for the disk already has a usage record.
     const hasUse = ids.some((id) => months.some((uses) => uses.has(id) && tokensOf(uses.get(id)!) > 0));
-    // A search that began before the gateway knew of a tariff has no time, and may or may not count.
+    // A search that began before the gateway knew of a tariff has no timestamp, so it may or may not be counted.
     if (search.acceptedWallUs !== null && dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
   }
   return used;

@@ -12,14 +12,13 @@ import { OVERLOADED, PEER } from '../../support/constants.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
-/** Checks the queues of compute nodes (R2-5). */
+/** Checks that compute nodes start queued jobs in priority order (R2-5). */
 export class PriorityOrderCheck extends Guarantee {
   readonly name = 'lifelines-first';
   readonly promise = 'a compute node never starts or keeps a request in preference to one of higher priority';
   readonly watches = { sent: [RUN, INFER, REFUSED] } as const;
   /** The priority of each run, keyed by compute node and run. */
   private readonly asked = new Map<string, Priority>();
-  /** The keys of public requests. */
   private readonly ofPublic = new Set<string>();
 
   override onSent(world: World, envelope: Envelope): void {

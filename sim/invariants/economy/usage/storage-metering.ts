@@ -17,7 +17,7 @@ import { HOUR_US } from '../../support/constants.ts';
 
 /** Time for gateways to receive the pod hosts' end-of-day usage records. */
 const TOLD_US = 10_000_000;
-/** A change this long before the end of a day precedes it on every correct clock. */
+/** A change at least this long before midnight falls on the same day on every correct clock. */
 const SURELY_US = 2_000_000;
 /** Time for a host to meter its pods after the day ends. */
 const COUNTED_US = 100_000;

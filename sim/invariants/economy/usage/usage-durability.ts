@@ -29,7 +29,7 @@ interface Receipt {
   atUs: number;
 }
 
-/** R2-2, R2-10. */
+/** Checks that usage records for answered requests survive, and that those for rejected requests are cancelled (R2-2, R2-10). */
 export class UsageDurabilityCheck extends Guarantee {
   readonly name = 'uses-kept';
   readonly promise =
@@ -70,8 +70,9 @@ export class UsageDurabilityCheck extends Guarantee {
       receipt.atUs = world.nowUs;
       return;
     }
-    // A record on one disk may be lost with any disk, but a record on two only with both. A gateway erases its copy
-    // once the keepers have the record, and anti-entropy restores a copy that one keeper loses.
+    // A record that is on one disk may be lost with any disk, but a record on two disks is lost only if both are. A
+    // gateway erases its copy once the account's gateways have the record, and anti-entropy restores a copy that one of
+    // them loses.
     const sinceUs = Math.max(request.askedUs, receipt.atUs - COMPARED_US);
     const lost = members.filter(
       ({ diskLostUs, spec }) => diskLostUs >= sinceUs || mayLoseData(world, spec.name),
@@ -113,8 +114,8 @@ export class UsageDurabilityCheck extends Guarantee {
     });
     this.checked += held.length;
     const counted = held.filter(({ use }) => use.contextTokens + use.generatedTokens > 0);
-    // A stand-in for a keeper is not told of the cancellation. Cancellations at two other nodes override its record on
-    // merge.
+    // A substitute for the account's gateway is not told of the cancellation, but two cancelled copies override its
+    // record.
     if (held.length - counted.length >= 2) return;
     for (const { gateway } of counted)
       this.violate(
