@@ -94,8 +94,8 @@ export interface MountedView {
 }
 
 /**
- * Updates are sent by HTTP long polling, so that they pass the same checks as every other request.
- * @param isAllowed is asked before each update about the request that opened a socket
+ * Creates a live dashboard whose updates use HTTP long polling, so that they pass the same checks as other requests.
+ * @param isAllowed called before each update with the request that opened the socket
  * @throws ViewError if the dashboard is not built
  */
 export function mountLiveView(
@@ -190,7 +190,7 @@ function hostGuard(names: readonly string[]): RequestHandler {
   };
 }
 
-/** @param first sees every request before the routes do */
+/** Creates the Express app. The `first` handler sees every request before the routes do. */
 function createApp(view: View, pageFolder: string, first: RequestHandler): express.Express {
   const app = express();
   app.disable('x-powered-by');

@@ -87,7 +87,7 @@ export function isEjected(target: Target | undefined, monoUs: number): boolean {
 
 const NONE: readonly never[] = [];
 
-/** Returns the ejected peers to skip (R5.3-3): never all, and in a small pool only those whose ejections end last. */
+/** Returns the ejected peers to skip (R5.3-3): none if all are ejected, and only a limited share of a small pool. */
 export function findEjected<T extends { readonly peer: Peer }>(
   pool: readonly T[],
   targets: Targets,

@@ -63,7 +63,6 @@ export type SpentAtHost = Readonly<Of<typeof spentShape>>;
 const writeIdShape = record({ writer: peer, writerBoot: integer, n: integer });
 export type WriteId = Readonly<Of<typeof writeIdShape>>;
 
-/** A replica of a pod. */
 export const podCopyShape = record({
   /** The current versions, and under a legal hold also the overwritten ones. */
   versions: list(versionShape, MAX_VERSIONS),
@@ -104,7 +103,7 @@ export const pastKey = (pod: string): string => `pod-past/${pod}`;
 /** The deadline fields that pod requests share. */
 const time = { timeLeftUs: upTo(MAX_DEADLINE_US), notAfterWallUs: integer };
 export const leaseBody = record({
-  /** The sender's position in the receiver's metadata log, and the receiver's boot to which it refers. */
+  /** How far the sender has read the receiver's metadata log, and which boot of the receiver that position refers to. */
   boot: integer,
   seen: integer,
   /** True if the sender wants the metadata. Gateways do not. */
@@ -126,7 +125,7 @@ export const leasedBody = record({
   isComplete: flag,
   laws: list(podMetadataShape, MAX_METADATA_PER_REPLY),
   region: name,
-  /** The host's own view of its trust level (R8.1-2), and its attestations for nodes that have not seen this boot yet. */
+  /** The host's own view of its trust level (R8.1-2). Attestations are included if the caller has not seen this boot yet. */
   trust: upTo(4),
   attestations: list(attestationShape, MAX_ATTESTATIONS),
   /** The host's agreement key for wrapping pod keys; '' if it declares no encryption. */
@@ -165,7 +164,7 @@ const podReadTerms = {
 };
 /** `isResultEncrypted` is true if an agent's step reads the pod, and its result will be encrypted for the agent's owner (R6.1-4). */
 export const podReadBody: Shape<PodRead> = record({ ...podReadTerms, isResultEncrypted: late(flag) });
-/** The same request in a node's state, where an absent flag leaves the digest unchanged. */
+/** The same request as stored in node state, where an absent flag must leave the digest unchanged. */
 const podReadState = record({ ...podReadTerms, isResultEncrypted: added(flag) });
 export const storedPodReadShape: Shape<PodRead> = podReadState;
 /** The use of a pod by a running job, with the same fields as the read that began it. */
@@ -247,7 +246,7 @@ export const podDeletedBody = record({
 export const podRuledBody = record({
   pod: podId,
   version: integer,
-  /** The hosts that have not confirmed the policy, or null. They cannot act on an older one, but may still hold a replica. */
+  /** The hosts that have not confirmed the policy, or null. They cannot act on an older policy, but may still hold a replica. */
   missing: late(list(peer, MAX_KNOWN_HOSTS)),
 });
 export const podCopyBody = record({
@@ -264,7 +263,7 @@ export const podOfferBody = record({
   print: text(128),
   /** A checksum of the versions only. */
   contents: text(128),
-  /** The writes whose contents cannot be sent as they are. A host that has them, or their successors, is up to date. */
+  /** The writes whose data cannot be sent in its current form. A host that has them, or later versions, is up to date. */
   writes: late(list(dotShape, MAX_VERSIONS)),
 });
 /** The possible replies to a replica or an offer. The numbers appear on the wire, so they must never be reused. */
@@ -272,7 +271,7 @@ export const KEEPINGS = ['kept', 'refused', 'wanted', 'records-wanted'] as const
 export const KEPT = 0;
 export const NOT_KEPT = 1;
 export const WANTED = 2;
-/** The receiver has the same versions, and needs only the records of their use. */
+/** The receiver has the same versions, and needs only the receipts and use counters. */
 export const RECORDS_WANTED = 3;
 export const podKeptBody = record({
   pod: podId,
@@ -294,7 +293,7 @@ export const podLawKeptBody = record({
   isDeleted: flag,
   /** Confirms that the metadata up to this sequence number is on disk. */
   seq: integer,
-  /** The time for which nodes that received the data earlier may still start to use it. */
+  /** For how long nodes that received the pod's data earlier may still start to use it. */
   inUseUs: integer,
   /** The pod hosts that the confirming host knows. They must confirm too. */
   circle: list(peer, MAX_KNOWN_HOSTS),

@@ -10,7 +10,7 @@ export const MAX_SIBLINGS = 64;
 /** The maximum number of versions, including those that a legal hold keeps. */
 export const MAX_VERSIONS = 256;
 
-/** Identifies the n-th write that a host accepted. A host gets a new epoch, and counts again, after its disk is wiped. */
+/** A dot identifies the n-th write that a host accepted. After a disk wipe, the host starts a new epoch and count. */
 export const dotShape = record({ host: peer, epoch: integer, n: integer });
 export type Dot = Readonly<Of<typeof dotShape>>;
 /** A version vector: the latest known write of each host, sorted by rank and epoch. */
@@ -62,7 +62,6 @@ export function vectorOf(pure: Order, versions: readonly Version[]): Dot[] {
   return all;
 }
 
-/** Returns a new dot for a host's next write. */
 export function nextDot(context: Vector, versions: readonly Version[], host: Peer, epoch: number): Dot {
   const known = versions.flatMap(({ context: seen, dot }) => [...seen, dot]);
   return nextDotOf(context, known, host, epoch);
@@ -77,8 +76,8 @@ export function nextDotOf(vector: Vector, dots: readonly Dot[], host: Peer, epoc
 }
 
 /**
- * Returns a writer's vector after its write. The write itself is omitted if the host accepted other writes that the
- * writer has not seen: a vector has no gaps, so including it would let the next write discard those unread.
+ * Returns a writer's version vector after its write. A vector has no gaps, so the write is omitted if the host accepted
+ * earlier writes that the writer has not seen. Otherwise the writer's next write would discard those unread.
  */
 export function seenAfter(pure: Order, { context, dot }: Version): Dot[] {
   const isNext = countOf(context, dot) >= dot.n - 1;
@@ -111,7 +110,7 @@ export function mergeVersions(
     .slice(0, isHeld ? MAX_VERSIONS : MAX_SIBLINGS);
 }
 
-/** Returns the current versions, which are those that no other version supersedes. */
+/** Returns the versions that no other version supersedes. */
 export function currentVersionsOf<V extends Version>(versions: readonly V[]): V[] {
   return versions.filter(
     (version) => !versions.some(({ context }) => countOf(context, version.dot) >= version.dot.n),
@@ -120,10 +119,10 @@ export function currentVersionsOf<V extends Version>(versions: readonly V[]): V[
 
 /**
  * Returns one version per write request (R5.3-2). During a network partition, two hosts may both accept a retried
- * write. Replicas keep both, because a host's counter must have no gaps. Readers use one content and the vector of all.
+ * write. Replicas keep both versions, because a host's counter must have no gaps, but readers are shown only one.
  */
 export function onePerWrite<V extends Version>(versions: readonly V[]): V[] {
-  // Prefer a current version, because under a legal hold one of the two may have been overwritten.
+  // Prefer a current version, because under a legal hold one of the duplicates may already be superseded.
   const preferred = [...currentVersionsOf(versions), ...versions];
   return versions.filter((version) => preferred.find((one) => isSameWrite(one, version)) === version);
 }

@@ -14,7 +14,7 @@ export function orderOf(priority: Priority | null): number {
   return priority ?? PAID;
 }
 
-/** Returns how many of a node's request slots a priority may use. Each step down reserves another eighth for higher ones. */
+/** Returns how many request slots a priority may use. Each lower priority leaves another eighth free for higher ones. */
 export function roomFor(priority: Priority | null, places: number): number {
   return priority === null ? places : places - Math.floor((places * priority) / 8);
 }

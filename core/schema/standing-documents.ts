@@ -6,7 +6,7 @@ import { integer, list, peer, record, text, upTo, type Of } from '../kernel/shap
 const vouchTerms = {
   voucher: peer,
   subject: peer,
-  /** Of one voucher's vouches for one node, the highest version applies. */
+  /** If a node has vouched for the same subject several times, the highest version applies. */
   version: integer,
   /** The level vouched for: 2 (peer) or 3 (community). 0 withdraws the vouch. */
   level: upTo(3),

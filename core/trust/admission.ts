@@ -51,10 +51,7 @@ function check(pure: Pure, genesis: Genesis, certificate: Certificate, subject: 
   return found;
 }
 
-/**
- * Returns null if a certificate admits the node, or else the reason. It needs m of n signatures from the operators at
- * its start date, which governance may have changed since genesis (R8.2-3).
- */
+/** Returns why a certificate does not admit the node, or null. It needs m of the n operators at its start date (R8.2-3). */
 export function admit(
   pure: Pure,
   genesis: Genesis,

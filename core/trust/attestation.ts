@@ -81,7 +81,7 @@ export function countValid(mask: number): number {
 
 const ALL_VALID = -1;
 
-/** Returns the lower of the claimed level and the highest level currently attested (R4-4). */
+/** Returns the lower of a node's claimed trust level and its highest currently attested level (R4-4). */
 export function effectiveTrust(
   now: Now,
   manifest: Pick<Manifest, 'claimedTrust'>,
@@ -113,7 +113,7 @@ export function attestedTrust(
   );
 }
 
-/** Returns this node's own view of its trust level. It does nothing that this level forbids (R8.1-2). */
+/** Returns this node's own view of its trust level. The node refuses any operation that this level forbids (R8.1-2). */
 export function ownTrust(node: Node, now: Now): number {
   const { config } = node;
   const { manifest, attestations } = config;

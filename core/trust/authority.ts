@@ -1,4 +1,4 @@
-/** The keys that govern a cluster, attest trust levels and publish models. All of them follow the decisions (R8.1-4). */
+/** Determines which keys may govern a cluster, attest trust levels and publish models under its decisions (R8.1-4). */
 import type { Peer } from '../kernel/peers.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import { termsOf } from './genesis.ts';
@@ -8,7 +8,6 @@ export function isOperatorInOffice({ genesis }: Pick<NodeConfig, 'genesis'>, key
   return genesis.operators.includes(key);
 }
 
-/** The part of a configuration that determines the attestors. */
 export type Attestors = Pick<NodeConfig, 'genesis' | 'attestors' | 'decided'>;
 
 export function isAttestor(config: Attestors, key: Peer): boolean {
@@ -20,8 +19,8 @@ export function isPublisher(config: NodeConfig, key: Peer): boolean {
 }
 
 /**
- * Operators in office have every role. For other keys, a decision overrides the configuration. The configuration never
- * gives a role to a removed operator, because it may have been written before the removal.
+ * Operators in office have every role. For other keys, a decision overrides the configuration. A removed operator gets
+ * no role from the configuration, which may predate the removal.
  */
 function hasRole(
   config: Pick<NodeConfig, 'genesis'>,

@@ -13,15 +13,15 @@ interface Succession {
   /** In time order. The last term is current. */
   readonly terms: readonly Term[];
   readonly removed: readonly Peer[];
-  /** If present, a certificate of an earlier term counts only for these nodes, and until these dates. */
+  /** If present, a certificate signed by former operators is valid only for these nodes, and only until these dates. */
   readonly recorded?: readonly RecordedAdmission[];
 }
 type RecordedAdmission = Pick<Certificate, 'subject' | 'untilWallUs'>;
 const successions = new WeakMap<Genesis, Succession>();
 
 /**
- * Returns the genesis record with the current operators. Its hash is unchanged, and signatures from earlier terms stay
- * valid, except for removed nodes.
+ * Returns the genesis record with the current operators and an unchanged hash. Earlier operators' signatures stay
+ * valid, except on the certificates of removed nodes.
  */
 export function withOperatorTerms(
   genesis: Genesis,
@@ -43,7 +43,7 @@ export function withRecordedAdmissions(genesis: Genesis, recorded: readonly Reco
   return next;
 }
 
-/** Returns true if a certificate is dated in an earlier term, but was not recorded during that term. */
+/** Returns true if a certificate is dated in an earlier operator term, but was not recorded during that term. */
 export function isBackdated(genesis: Genesis, { subject, fromWallUs, untilWallUs }: Certificate): boolean {
   const recorded = successions.get(genesis)?.recorded;
   if (recorded === undefined || fromWallUs >= presentSinceWallUs(genesis)) return false;
@@ -55,12 +55,10 @@ export function termAt(genesis: Genesis, wallUs: number): Pick<Genesis, 'operato
   return successions.get(genesis)?.terms.findLast(({ fromWallUs }) => wallUs >= fromWallUs) ?? genesis;
 }
 
-/** Returns the start of the current term. */
 export function presentSinceWallUs(genesis: Genesis): number {
   return successions.get(genesis)?.terms.at(-1)?.fromWallUs ?? 0;
 }
 
-/** Returns all terms, oldest first. */
 export function termsOf(genesis: Genesis): readonly Pick<Genesis, 'operators' | 'threshold'>[] {
   return successions.get(genesis)?.terms ?? [genesis];
 }

@@ -6,12 +6,12 @@ import { isAttestor } from './authority.ts';
 
 const NO_CEILING = 4;
 
-/** Returns the highest level that a node may have, whatever it presents and whatever an index node says about it. */
+/** Returns the highest trust level that rulings allow a node, regardless of its attestations or any index node's report. */
 export function ceilingOf({ ruled }: NodeConfig, subject: Peer): number {
   return ruled?.get(subject)?.ceiling ?? NO_CEILING;
 }
 
-/** Returns those of a node's verified attestations that still count, limited to its ceiling, plus its ruling's grant. */
+/** Returns a node's still valid attestations, capped at its trust ceiling, plus any level that a ruling granted. */
 export function attestationsInForce(
   config: NodeConfig,
   subject: Peer,

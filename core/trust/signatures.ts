@@ -17,7 +17,7 @@ export function countSigners(
   return signers.size;
 }
 
-/** Returns true if a document meets the signature threshold of any term, past or present. */
+/** Returns true if a document has enough signatures from the current operators, or from any earlier set of operators. */
 export function isSignedByOperators(
   pure: Pure,
   genesis: Genesis,

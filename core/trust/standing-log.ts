@@ -30,11 +30,11 @@ const conductShape = record({ observedUs: integer, awayUs: integer });
 export const standingLogShape = record({
   speakers: table(peer, issuedShape),
   conduct: table(peer, conductShape),
-  /** Each node's computed level and its expiry, updated on every change. Level 0 means that it lost its attested level. */
+  /** Each node's computed trust level and its expiry. Level 0 means that the node has forfeited even its attested level. */
   earned: table(peer, record({ level: upTo(4), untilWallUs: integer })),
   /** Nodes whose documents must be gossiped to other index nodes, with the remaining number of sends. */
   pending: table(peer, integer),
-  /** When to next tell nodes their levels. `countedUs` is the time up to which uptime has been counted. */
+  /** When to next send nodes their trust levels. `countedUs` is the time up to which uptime has been counted. */
   nextTellUs: integer,
   countedUs: integer,
 });
@@ -115,7 +115,6 @@ export function subjectsOf(pure: Pure, log: StandingLog): Peer[] {
   return [...subjects].sort((left, right) => pure.rank(left) - pure.rank(right));
 }
 
-/** Returns every node that was ever vouched for. */
 export function vouchedIn({ speakers }: StandingLog): Set<Peer> {
   const vouched = new Set<Peer>();
   for (const { vouches } of speakers.values()) for (const { subject } of vouches) vouched.add(subject);
@@ -133,7 +132,6 @@ export function hasVouchedTooOften(
   return spoken !== undefined && countInForce(spoken, wallUs) > rules.maxVouches;
 }
 
-/** Computes a node's trust level from the log. */
 export function standingIn(
   log: StandingLog,
   subject: Peer,

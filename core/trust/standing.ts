@@ -9,7 +9,7 @@ export interface BackedVouch {
   readonly vouch: Vouch;
   /** The voucher's attested level. Levels earned through vouches do not count, so trust is not transitive. */
   readonly voucherLevel: number;
-  /** Expiry of that attestation. `runBy` is the voucher's organisation. */
+  /** Expiry of the voucher's attestation. `runBy` is the voucher's organisation. */
   readonly rootUntilWallUs: number;
   readonly runBy: string;
   /** Number of nodes that the voucher currently vouches for. */
@@ -17,7 +17,6 @@ export interface BackedVouch {
   readonly isGuilty: boolean;
 }
 
-/** The evidence that determines a node's trust level. */
 export interface TrustEvidence {
   /** The attested level. */
   readonly attested: number;
@@ -34,7 +33,7 @@ export interface TrustEvidence {
 
 export interface Standing {
   readonly level: number;
-  /** The level may drop at this time. */
+  /** The time at which the trust level must be recomputed, because it may drop. */
   readonly untilWallUs: number;
   /** Human-readable reasons why the level was raised or not. */
   readonly why: readonly string[];
@@ -129,7 +128,7 @@ function findUnmetRequirement(
   return uptimePpm < leastPpm ? `up for ${uptimePpm} of ${leastPpm} ppm of the time` : null;
 }
 
-/** Returns when the last vouch of this level expires, or the first if `count` is 0. */
+/** Returns the latest expiry among the vouches for this trust level, or the earliest expiry if `count` is 0. */
 function lastUntil(backing: readonly BackedVouch[], level: number, count: number): number {
   let firstUs = NEVER_US;
   let lastUs = 0;

@@ -3,7 +3,7 @@ import type { Fact } from '../../sim/record/frame.ts';
 /** A pod's history, reconstructed from the recorded facts. */
 export interface PodHistory {
   readonly name: string;
-  /** Replicas by host, with the time stored and the source node. `by` is null if the owner wrote to that host. */
+  /** Replicas by host, with when each was stored and which node sent it. `by` is null if the owner wrote to that host. */
   readonly copies: Map<string, { readonly sinceUs: number; readonly by: string | null }>;
   /** Removed replicas, in time order. */
   readonly gone: { readonly node: string; readonly atUs: number; readonly why: string }[];
@@ -106,7 +106,8 @@ export class Histories {
     if (model === undefined) byNode.set(fact.node, (model = { version: null, facts: [] }));
     const isUnfit = fact.what === 'model-refused' && /^version \w+ does not fit /.test(fact.why);
     const isOver = (isUnfit || fact.what === 'model-gone') && versionIn(fact.why) === model.version;
-    // A starting node reports a stored model as running before it checks that the model fits. Drop that report.
+    // A starting node reports a stored model as running before it checks that the model fits. If it does not, drop the
+    // report.
     if (isOver && isUnfit && model.facts.at(-1)?.what === 'model-runs') model.facts.pop();
     model.facts.push(fact);
     if (fact.what === 'model-runs') model.version = versionIn(fact.why);

@@ -6,7 +6,6 @@ export interface Latencies {
   readonly p95Us: number | null;
 }
 
-/** Latencies of the requests answered in one time bucket. */
 export interface LatencyBucket extends Latencies {
   readonly count: number;
   readonly slowest: { readonly id: string; readonly endedUs: number; readonly spanUs: number } | null;

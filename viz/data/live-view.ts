@@ -14,7 +14,6 @@ import {
   type View,
 } from './view.ts';
 
-/** Answers dashboard queries from a live federation's `FrameSource`. */
 export class LiveView implements View {
   readonly summary = null;
   readonly id = randomBytes(8).toString('hex');

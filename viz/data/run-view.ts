@@ -26,7 +26,6 @@ export class RunView implements View {
   private readonly frameTimesUs: readonly number[];
   private readonly frameOffsets: readonly number[];
   private readonly folder: string;
-  /** Loaded on first use and cached. */
   private facts: Promise<Recorded<Fact>> | null = null;
   private ofPods: Promise<readonly PodStory[]> | null = null;
   private decided: Promise<Decisions> | null = null;
@@ -132,10 +131,7 @@ export class RunView implements View {
     return this.frameTimesUs.at(-1) ?? 0;
   }
 
-  /**
-   * Returns Infinity if facts.jsonl is complete, or else the time of its last fact.
-   * @throws ViewError if the run has no facts.jsonl
-   */
+  /** Returns the time of the last fact if facts.jsonl is truncated, else Infinity. Throws ViewError if the file is missing. */
   async factsUntilUs(): Promise<number> {
     const { items: facts, isTorn } = await this.readFacts();
     const wanted = this.written?.facts ?? (isTorn || this.summary === null ? Infinity : 0);
@@ -184,10 +180,7 @@ export class RunView implements View {
     return events.sort((left, right) => left.atUs - right.atUs);
   }
 
-  /**
-   * Replays the recorded facts up to a time.
-   * @throws ViewError if the run has no facts.jsonl
-   */
+  /** Replays the recorded facts up to a time. Throws ViewError if the run has no facts.jsonl. */
   async histories(untilUs: number): Promise<Histories> {
     const histories = new Histories();
     for (const fact of (await this.readFacts()).items) {
@@ -247,7 +240,6 @@ function headerIn(path: string, value: Record<string, unknown>): FrameHeader {
   return value as unknown as FrameHeader;
 }
 
-/** The contents of a JSON Lines file. */
 interface Recorded<T> {
   readonly items: readonly T[];
   readonly isTorn: boolean;

@@ -31,10 +31,7 @@ export class TraceFile {
     this.longestUs = index.endedUs.reduce((most, us, row) => Math.max(most, us - index.askedUs[row]), 0);
   }
 
-  /**
-   * Opens and indexes the file. A missing file counts as empty.
-   * @throws ViewError if it has a malformed line other than a truncated last one
-   */
+  /** Opens and indexes the file, if any. Throws ViewError for a malformed line other than a truncated last line. */
   static async open(path: string): Promise<TraceFile> {
     const index = await indexTraces(path);
     return new TraceFile(existsSync(path) ? await open(path) : null, index);

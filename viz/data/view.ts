@@ -3,7 +3,6 @@ import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts
 import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { OPEN } from '../words/outcomes.ts';
 
-/** A request without its steps. */
 export type RequestRow = Omit<RequestStory, 'steps'>;
 
 /** The output of `watershed why`. */

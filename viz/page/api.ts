@@ -99,7 +99,6 @@ function queryOf(values: Readonly<Record<string, string | number | undefined>>):
   return query;
 }
 
-/** Fetches latency percentiles of all requests answered up to a time. */
 export async function fetchLatencies(untilUs: number): Promise<Latencies> {
   return (await fetchJson(`api/latencies?until=${Math.floor(untilUs)}`)) as Latencies;
 }

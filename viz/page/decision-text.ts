@@ -21,7 +21,6 @@ import {
 } from './proposal-status.ts';
 import { countOf } from '../words/sentences.ts';
 
-/** Formats how long a rule or change lasts. */
 export function describeTerm(us: number | null): string {
   return us === null || us === Number.MAX_SAFE_INTEGER ? 'permanent' : formatSpan(us);
 }

@@ -1,4 +1,3 @@
-/** DOM building blocks for the dashboard's lists. */
 import { countOf } from '../words/sentences.ts';
 import type { Store } from './store.ts';
 

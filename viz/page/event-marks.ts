@@ -45,7 +45,6 @@ const SHAPES: Readonly<Record<TimelineEvent['kind'], string>> = {
 const MEMBERS: readonly TimelineEvent['kind'][] = ['joined', 'dead', 'left', 'back', 'down', 'up'];
 /** Markers of the same kind are merged if they are closer than this, in px. */
 const PITCH = 10;
-/** Maximum number of events in a tooltip. */
 const MAX_TOOLTIP_EVENTS = 8;
 
 function gatherEvents(events: readonly TimelineEvent[], x: (timeUs: number) => number): EventMark[] {

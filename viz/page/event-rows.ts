@@ -3,7 +3,6 @@ import { buttonOf, element, textOf } from './elements.ts';
 import { EVENT_LABELS } from './event-marks.ts';
 import type { TimelineEvent, ShownFault, Subject } from './store.ts';
 
-/** An event or an injected fault in the event list. */
 export interface EventRow {
   readonly atUs: number;
   readonly kind: TimelineEvent['kind'] | 'fault';

@@ -6,7 +6,6 @@ import { element, buttonOf } from './elements.ts';
 /** Symbols that distinguish the verdicts without relying on colour. */
 const SIGNS: Readonly<Record<string, string>> = { pass: '✓', violated: '✕', stalled: '‖', live: '●' };
 
-/** Draws the header: the scenario name, the data source and the verdict. */
 export function drawHeader(store: Store): void {
   const { header, summary } = store;
   document.title = `${header.name} – Watershed`;

@@ -14,10 +14,7 @@ const NOTABLE_EVENTS: readonly TimelineEvent['kind'][] = [
 /** Delay after a fault starts, so that its effects are visible. */
 const LATER_US = 1_000_000;
 
-/**
- * Chooses the time at which the dashboard opens. In order of preference: the first violation, the worst moment during a
- * fault, a notable event, or the peak load.
- */
+/** Chooses the opening time: the first violation, else the worst moment of a fault, else a notable event, else peak load. */
 export function chooseInitialTime(store: Store): number {
   const { happenings, frames, faults } = store;
   const violation = happenings.find(({ kind }) => kind === 'violation');

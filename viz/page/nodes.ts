@@ -48,7 +48,6 @@ export function podsIn(frame: Frame | null, node: number): NonNullable<Frame['po
   return frame?.pods?.find(([of]) => of === node);
 }
 
-/** Returns a node's tooltip lines, starting with its name. */
 export function describeNode(
   header: FrameHeader,
   node: number,

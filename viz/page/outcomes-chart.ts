@@ -101,7 +101,6 @@ function formatBin(spanUs: number): string {
   return seconds < 3_600 ? `${seconds / 60} min` : `${seconds / 3_600} h`;
 }
 
-/** Returns a bin's tooltip lines. */
 export function describeBin(store: Store, bin: Bin): string[] {
   const { series, startUs } = store;
   const lines = [`${formatClock(bin.fromUs - startUs)} – ${formatClock(bin.untilUs - startUs)}`];

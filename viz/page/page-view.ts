@@ -4,7 +4,6 @@ import type { Store } from './store.ts';
 export interface PageView {
   /** Identifies the view in the URL. */
   readonly id: string;
-  /** The tab's text. */
   readonly label: string;
   /** Returns true if there is data for this view; otherwise its tab is hidden. Called again for each new frame. */
   isFor(store: Store): boolean;

@@ -12,7 +12,6 @@ const COMFORTABLE_SECONDS = 45;
 const PLAY = '<svg viewBox="0 0 16 16" aria-hidden="true"><path d="M4 2.5v11l9-5.5z"/></svg>';
 const PAUSE = '<svg viewBox="0 0 16 16" aria-hidden="true"><path d="M4 2.5h3v11H4zM9 2.5h3v11H9z"/></svg>';
 
-/** Playback controls: play and pause, speed, the clock and keyboard shortcuts. */
 export class Player {
   private readonly store: Store;
   private readonly play = buttonOf('play', { test: 'play' });

@@ -1,4 +1,3 @@
-/** Computes the status of proposals and rules at a given time. */
 import type {
   Decisions,
   ProposalHistory,
@@ -8,10 +7,7 @@ import type {
   TallyRecord,
 } from '../../sim/record/decisions.ts';
 
-/**
- * `later`: not proposed yet. `contested`: the decision log has a conflicting entry at the same position. `overruled`:
- * the operators chose the conflicting entry.
- */
+/** `later`: not proposed yet. `contested`: a conflicting log entry exists. `overruled`: the conflicting entry won. */
 export type ProposalStatus =
   | 'later'
   | 'discussed'
@@ -24,7 +20,7 @@ export type ProposalStatus =
   | 'overruled'
   | 'dropped';
 
-/** Returns the log entry that has decided the proposal by `atUs`, or null. Voting extensions do not count. */
+/** Returns the log entry that decided the proposal by `atUs`, or null. Entries that only extend the vote do not count. */
 export function findDecidingEntry({ entries }: ProposalHistory, atUs: number): EntryRecord | null {
   const heard = entries.filter((entry) => entry.atUs <= atUs && entry.outcome !== 'extended');
   return heard.findLast((entry) => entry.stands || !isSettled(entry, atUs)) ?? null;

@@ -1,4 +1,3 @@
-/** Filters and actions shared by the request lists. */
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import type { RequestRow } from '../data/view.ts';
 import { drawDropdown } from './choice.ts';

@@ -1,9 +1,6 @@
 type Item = HTMLElement | SVGElement;
 
-/**
- * Implements a roving tabindex: the items form one tab stop, and two keys move the focus between them. Returns a
- * function to call after the items are redrawn.
- */
+/** Makes the items one tab stop, navigated with two keys (roving tabindex). Call the returned function after each redraw. */
 export function rovingFocus(
   parent: Element,
   selector: string,

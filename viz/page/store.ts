@@ -61,7 +61,7 @@ const MAX_FRAMES = 7_200;
 export class Store {
   readonly header: FrameHeader;
   readonly summary: RunSummary | null;
-  /** Faults with their actual times, which the plan cannot give for faults triggered by an event. */
+  /** Faults with their actual times. A fault that an event triggers has no planned time. */
   readonly faults: readonly ShownFault[];
   private readonly events: readonly RunEvent[];
   private readonly trustEvents: readonly RunEvent[];
@@ -83,7 +83,6 @@ export class Store {
   view = '';
   /** View options that are stored in the URL, e.g. `outcome` → `OVERLOADED`. */
   options: Readonly<Record<string, string>> = {};
-  /** The subject shown in the inspector. */
   selection: Subject | null = null;
   /** The selected request's trace, once loaded. */
   story: RequestStory | null = null;
@@ -119,12 +118,10 @@ export class Store {
     return this.header.source === 'live';
   }
 
-  /** The time of the last frame. */
   get endUs(): number {
     return this.frames.at(-1)?.timeUs ?? this.startUs + this.header.periodUs;
   }
 
-  /** The end of the timeline. */
   get untilUs(): number {
     return this.isLive ? this.endUs : Math.max(this.header.durationUs, this.endUs);
   }
@@ -256,7 +253,7 @@ export class Store {
     const { selection, openBefore } = this;
     if (isSame(selection, subject)) return;
     if (isSame(openBefore.at(-1) ?? null, subject)) openBefore.pop();
-    // Consecutive selections of the same kind are not stacked, so that Back returns to their list.
+    // Consecutive selections of the same kind are not stacked, so that Back returns to the list that they came from.
     else if (selection !== null && selection.kind !== subject?.kind) openBefore.push(selection);
     this.open(subject, story);
   }

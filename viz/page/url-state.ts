@@ -11,10 +11,7 @@ const OWN = ['run', 'view', 't', 'select'];
 /** Older URLs have no `view` parameter, and give the selection as e.g. `node=france/front`. */
 const EARLIER_KINDS = ['request', 'pod', 'model', 'node', 'agent', 'cluster', 'link', 'pod-request'];
 
-/**
- * Synchronises the store with the URL fragment in both directions, so that links can be shared. Example:
- * `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`. If the URL has no time, `chooseInitialTime` picks one.
- */
+/** Two-way sync of the store with the URL fragment, e.g. `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`. */
 export async function syncWithUrl(store: Store, views: ViewSwitch): Promise<void> {
   const isMomentNamed = await applyUrl(store, views);
   if (!isMomentNamed && !store.isLive) {

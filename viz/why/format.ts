@@ -10,7 +10,6 @@ export function at(timeUs: number): string {
   return formatClock(timeUs, true);
 }
 
-/** Groups names by reason. */
 export function groupByReason<T>(
   items: readonly T[],
   reasonOf: (item: T) => string,

@@ -4,7 +4,6 @@ import { explainListing } from './listing.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
 const LEVELS = ['none', 'experimental', 'peer', 'community', 'verified'];
-/** Maximum number of history entries shown. */
 const MOST_STEPS = 24;
 
 /** Explains a node's availability, its trust level, and why requests skipped it. */

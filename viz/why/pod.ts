@@ -2,7 +2,6 @@ import type { Fact } from '../../sim/record/frame.ts';
 import { placementOf, replicationOf, type Histories, type PodHistory } from '../data/histories.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
-/** Maximum number of removed replicas shown. */
 const MAX_REMOVED = 6;
 
 export function explainPod(pod: PodHistory | undefined, histories: Histories, copies: number): string[] {
@@ -101,7 +100,6 @@ function describeRemoved({ gone }: PodHistory): string[] {
   ];
 }
 
-/** Maximum number of reads by other users shown. */
 const MAX_READS = 12;
 
 function describeReads({ given }: PodHistory): string[] {

@@ -113,7 +113,8 @@ function describeAttempt(
   const [here, there] = [naming.clusterOf(step.node), naming.clusterOf(step.about ?? step.node)];
   if (here !== there && there !== null) return `${who} forwards it to ${about}.`;
   if (step.stage === 'federation') {
-    // Bridges come from an index lookup. If no candidate was skipped, that lookup found no local compute node.
+    // The candidate bridges come from an index lookup. If no candidate was skipped, the lookup found no local compute
+    // node.
     const home = naming.labelOf(story.cluster);
     const nobody =
       step.struck.length === 0 ? `No node in ${home} offers the model` : `No candidate is left in ${home}`;

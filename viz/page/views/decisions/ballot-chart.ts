@@ -121,7 +121,7 @@ interface Milestone {
   readonly text: string;
 }
 
-/** Returns markers for the voting deadline, its extension and the decisions. */
+/** Returns markers for the end of the voting period, its extended end, and the decisions. */
 function milestonesOf({ closesUs, extendedUs, entries }: ProposalHistory): Milestone[] {
   return [
     { atUs: closesUs, text: 'voting closes' },
@@ -152,7 +152,6 @@ function describe({ title, tallies, entries }: ProposalHistory): string {
   return `Ballots on ${title}: finally ${yes} yes and ${no} no of ${electorate}, with a quorum of ${votesNeeded} and ${yesNeeded} yes needed`;
 }
 
-/** Returns the chart's data as a table. */
 export function listBallots(proposal: ProposalHistory): HTMLTableElement {
   return tableOf(
     'Ballots in order of arrival',

@@ -91,7 +91,7 @@ function drawOverrides(refused: readonly SettingRecord[]): HTMLElement[] {
   return [message];
 }
 
-/** @param held council decisions that apply to the cluster */
+/** Draws the decided settings. `held` lists the council decisions that apply to the cluster. */
 function drawSettings(
   own: readonly SettingRecord[],
   held: readonly SettingRecord[],

@@ -14,7 +14,6 @@ import './decisions.css';
 import { drawCurrentRules } from './current-rules.ts';
 import { drawProposals } from './proposal-list.ts';
 
-/** Minimum delay between fetches. */
 const PAUSE_MS = 1_000;
 const MOST_ROWS = 300;
 /** Store changes that trigger a full redraw. */

@@ -20,7 +20,6 @@ export interface Link extends LinkState {
 
 /** A link is drawn as lossy above this loss rate. */
 const LOSSY_SHARE = 0.02;
-/** Maximum number of links drawn. */
 export const MAX_LINKS = 150;
 const LEAST_WIDTH = 0.8;
 const MOST_WIDTH = 5;
@@ -34,17 +33,13 @@ function linksOf(header: FrameHeader, layout: MapLayout): Link[] {
 
 type Groups = Selection<SVGGElement, Link, SVGGElement, unknown>;
 
-/** Draws the links between clusters and updates them for each frame. */
 export class Links {
   private readonly header: FrameHeader;
   private readonly links: readonly Link[];
   private readonly parent: Selection<SVGGElement, unknown, null, undefined>;
   private groups!: Groups;
   private readonly scale: number;
-  /**
-   * The lowest non-zero and the highest envelope rate seen. Line widths are scaled between them, because keep-alive
-   * traffic would otherwise hide the differences caused by requests.
-   */
+  /** The lowest non-zero and highest envelope rates. Line widths span this range, so keep-alives do not hide requests. */
   private quietest = Infinity;
   private busiest = 0;
 

@@ -196,7 +196,7 @@ export class Lists {
     return [4, 3, 2, 1].flatMap((level) => {
       const those = nodes.filter((one) => one.level === level);
       if (those.length === 0) return [];
-      // List a node individually only if its level has an explanation or differs from its claim.
+      // List a node individually only if its trust level has an explanation or differs from the level that it claims.
       const told = those.filter(({ why, claimed }) => why !== '' || claimed !== level);
       return [
         headingOf(TRUST_LABELS[level], those.length, 'node'),

@@ -104,7 +104,6 @@ function widen(least: number, most: number, limit: number): [number, number] {
   return [Math.max(least - margin, -limit), Math.min(most + margin, limit)];
 }
 
-/** Sorts nodes by type, gateways first. */
 function orderByType(header: FrameHeader, nodes: readonly number[]): number[] {
   const rank = (node: number): number => mainTypeRank(header.nodes[node].types);
   return [...nodes].sort((left, right) => rank(left) - rank(right) || left - right);

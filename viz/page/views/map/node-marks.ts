@@ -35,7 +35,6 @@ export function nameOfType(rank: number): string {
 
 type Group = Selection<SVGGElement, Mark, SVGGElement, unknown>;
 
-/** Draws the markers for a cluster's nodes. `updateMarks` sets their state. */
 export function drawMarks(
   parent: Selection<SVGGElement, unknown, null, undefined>,
   header: FrameHeader,

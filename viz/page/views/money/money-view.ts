@@ -14,7 +14,6 @@ import { flowsOf } from './flows.ts';
 import { drawGauge } from './lifeline-gauge.ts';
 import './money.css';
 
-/** Minimum delay between fetches. */
 const PAUSE_MS = 1_000;
 
 const MAIN = `

@@ -25,7 +25,6 @@ const TOP = 8;
 /** Minimum bucket width and minimum distance between ticks, in px. */
 const PART_WIDTH = 12;
 const TICK_PITCH = 20;
-/** Minimum delay between fetches. */
 const PAUSE_MS = 500;
 
 type Part = LatencyBucket & { readonly fromUs: number; readonly untilUs: number };
