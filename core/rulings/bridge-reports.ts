@@ -1,6 +1,6 @@
 /**
  * Tells peered clusters which local bridges are demoted. Those clusters cannot verify this cluster's rulings, so they
- * avoid a bridge for as long as any bridge of this cluster reports it as demoted.
+ * avoid a bridge while any bridge of this cluster reports it as demoted.
  */
 import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
