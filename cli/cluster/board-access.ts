@@ -1,9 +1,10 @@
 /** How a command reaches a cluster's board: through a gateway, or through a node's folder on this machine. */
 import { list } from '../../core/kernel/shape.ts';
 import { genesisShape } from '../../core/schema/admission-documents.ts';
-import { hashBytes, LiveIds, type Identity } from '../../live/base/identity.ts';
+import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../../live/base/json-shape.ts';
-import { authorize, MAX_CLOCK_ERROR_MS } from '../../live/base/signed-request.ts';
+import { memberIdIn } from '../../live/base/relay-path.ts';
+import { authorizeAt } from '../../live/base/signed-request.ts';
 import { CallFailed, fetchFrom, readCard } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import { Agenda } from '../../live/cluster/agenda.ts';
@@ -38,20 +39,18 @@ export function accessOf({ gateway, folder, key }: AccessOptions): Call {
 }
 
 async function callGateway(url: string, key: Identity, path: string, body?: object): Promise<Fields> {
-  const { id } = await readCard(url, key);
+  const id = memberIdIn(url) ?? (await readCard(url)).id;
   const text = body === undefined ? '' : JSON.stringify(body);
   const method = body === undefined ? 'GET' : 'POST';
-  const untilMs = Date.now() + MAX_CLOCK_ERROR_MS;
-  const terms = { method, target: path, gateway: id, key: '', untilMs, bodyHash: hashBytes(text) };
   const response = await fetchFrom(url, path, {
     method,
-    headers: { authorization: authorize(key, terms), 'content-type': 'application/json' },
+    headers: { authorization: authorizeAt(key, id, method, path, text), 'content-type': 'application/json' },
     ...(body !== undefined && { body: text }),
     signal: AbortSignal.timeout(CALL_MS),
   });
   const fields = fieldsOf(await response.json().catch(() => ({})), url);
   if (response.ok) return fields;
-  if (response.status === 403)
+  if (fields['code'] === 'NOT_ADMITTED' && response.status === 403)
     throw new CallFailed(`${url} refuses: this key is not that of an operator in office; check --key`);
   throw new CallFailed(`${url} refuses: ${detailOf(fields)}`);
 }

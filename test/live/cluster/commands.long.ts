@@ -109,6 +109,7 @@ describe('a cluster of separately configured nodes', function () {
     expect(await waits(cy, paris, '1 of 2 signatures (operator 1)')).to.contain('trust level community');
     await must('cluster', 'sign', ...as(cy), '--approve', lyon.fingerprint);
     await lyon.until(true);
+    france.hosts.push(lyon);
     expect(documentsOf(lyon).parameters)
       .to.deep.equal(documentsOf(paris).parameters)
       .and.include({ heartbeatUs: 300_000 });
@@ -161,7 +162,7 @@ describe('a cluster of separately configured nodes', function () {
 
   it('adopts a charter and removes an operator, who can then sign nothing', async () => {
     const file = join(hosts.root, 'charter.json');
-    const validators = france.hosts.flatMap(({ name }) => ['--validator', name]);
+    const validators = [lyon, paris, nice].flatMap(({ name }) => ['--validator', name]);
     await must('charter', file, ...validators, ...as(ann));
     for (const key of keys) await must('charter', file, '--sign', ...as(key));
     await decide(1, [bo, cy, ann], '--remove', '1', '--track', 'emergency');
