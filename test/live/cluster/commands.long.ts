@@ -165,7 +165,7 @@ describe('a cluster of separately configured nodes', function () {
     const validators = [lyon, paris, nice].flatMap(({ name }) => ['--validator', name]);
     await must('charter', file, ...validators, ...as(ann));
     for (const key of keys) await must('charter', file, '--sign', ...as(key));
-    await decide(1, [bo, cy, ann], '--remove', '1', '--track', 'emergency');
+    await decide(1, [bo, cy], '--remove', '1', '--track', 'emergency');
     await eventually('refusal', async () =>
       (await cli('cluster', 'sign', ...as(ann))).said.includes('operator in office'),
     );
