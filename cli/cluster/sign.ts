@@ -136,7 +136,7 @@ async function ask(view: BoardView, items: readonly Item[], options: SignOptions
   const { board } = view;
   if (items.length === 0) {
     const firstMs = Math.min(...expiriesOn(board).map(({ untilMs }) => untilMs));
-    const next = firstMs === Infinity ? '' : ` The first document expires on ${dateOf(firstMs * 1_000)}.`;
+    const next = firstMs === Infinity ? '' : `\nThe first document expires on ${dateOf(firstMs * 1_000)}.`;
     printLine(`Nothing waits for signatures.${next}`);
     return [];
   }
@@ -151,8 +151,8 @@ async function ask(view: BoardView, items: readonly Item[], options: SignOptions
   }
   printLine();
   if (!isAsking) {
-    printLine('Compare each fingerprint with the one that the applicant or the other cluster sees.');
-    printLine(`To sign, repeat this command with: --key FOLDER --approve ${items[0]!.code}`);
+    printLine('Compare each fingerprint with the one that the other side sees.');
+    printLine(`To sign, repeat this command with:\n  --key FOLDER --approve ${items[0]!.code}`);
   }
   return chosen;
 }
