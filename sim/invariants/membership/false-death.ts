@@ -7,16 +7,15 @@ import { Guarantee } from '../invariant.ts';
 
 /** The highest packet loss under which the invariant applies. */
 const MOST_LOSS_PPM = 20_000;
-/** Time for suspicions caused by a link fault to clear. */
+/** Time for the suspicions that a link fault caused to clear. */
 const AFTERMATH_US = 300_000_000;
 
-/** Applies if neither node has ever had a fault and their cluster's links have had none recently (R5.2-2). */
+/** Checks that no healthy node is declared dead. Neither node may ever have had a fault, nor their links recently (R5.2-2). */
 export class FalseDeathCheck extends Guarantee {
   readonly name = 'no-false-death';
   readonly promise = 'a member that never stopped, froze or was partitioned is never declared dead';
   readonly watches = { notes: [NOTE_DEAD], ticks: true } as const;
   private readonly harmed = new Set<number>();
-  /** Time of the last fault on each cluster's internal links. */
   private readonly linkHarmUs = new Map<number, number>();
 
   override onTick(world: World): void {

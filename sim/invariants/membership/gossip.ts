@@ -14,7 +14,6 @@ import { PendingReplies } from '../support/pending-replies.ts';
 const MOST_JUDGED = 12;
 /** The largest incarnation increase that a node accepts from others. */
 const MOST_LEAP = 2 ** 26;
-/** Maximum number of members stored on disk. */
 const MOST_KNOWN = 16;
 /** The peer number of a node's own disk. */
 const DISK = -1;
@@ -95,7 +94,7 @@ export class MemberGossipCheck extends InternalCheck {
     const isLast = kind === MEMBERS && (this.body as Members).isLast;
     if (isLast) this.checkKnown(world, machine, table);
     if (kind !== FIND_MEMBERS && !(isLast && (this.body as Members).wantsBack)) return;
-    // A leaving node changes its checksums with its goodbye at the end of the same step.
+    // A leaving node announces its departure at the end of the same step, which changes its checksums.
     if (table.find(from) >= 0 && !membership.isLeaving && !hasSums(table, this.body as Members))
       this.owed.add(world, machine, MEMBERS, from, 'has a different member table but does not send it to');
   }
@@ -145,7 +144,7 @@ export class MemberGossipCheck extends InternalCheck {
     return 'but does not gossip it';
   }
 
-  /** Checks that checksums differ exactly when tables do, because tables are exchanged only then. */
+  /** Checks that checksums differ exactly when tables differ, because a checksum mismatch is what triggers an exchange. */
   private checkSums(
     world: World,
     machine: Machine,
@@ -200,7 +199,7 @@ function areAlike(one: MemberTable, other: MemberTable): boolean {
     if (there < 0 || !other.isLiveAt(there) || one.incarnationAt(row) !== other.incarnationAt(there))
       return false;
     if (one.untilWallUsAt(row) !== other.untilWallUsAt(there)) return false;
-    // A suspicion can raise the incarnation on old types and addresses until the suspect refutes it.
+    // Until it is refuted, a suspicion can pair a higher incarnation with a member's outdated types and address.
     if (one.typesAt(row) !== other.typesAt(there) || one.addressAt(row) !== other.addressAt(there))
       return false;
   }

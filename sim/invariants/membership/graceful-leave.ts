@@ -11,7 +11,7 @@ import { InternalCheck } from '../invariant.ts';
 /** The first stage of leaving, as numbered in the core: the node finishes its work before it tells other members. */
 const DRAINING = 0;
 
-/** R5.1-3. */
+/** Checks that a leaving node drains its work and announces its departure (R5.1-3). */
 export class GracefulLeaveCheck extends InternalCheck {
   readonly name = 'leaving-done';
   readonly promise =
@@ -67,8 +67,8 @@ export class GracefulLeaveCheck extends InternalCheck {
     }
     this.unsaid.delete(from);
     this.checked++;
-    // Without a goodbye, other members would suspect the node and wait for it. A node with an expired admission cannot
-    // send one.
+    // Without a goodbye message, members would suspect the node. Only a node whose admission has expired cannot send
+    // one.
     const isAdmitted = world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(0);
     // A node that was frozen may have run out of time for its goodbyes.
     const hasTime = world.nowUs - unsaid.atUs < leaveUs / 2;

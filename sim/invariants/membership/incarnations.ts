@@ -6,7 +6,7 @@ import type { World } from '../../world/world.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';
 import { InternalCheck, mayLoseData } from '../invariant.ts';
 
-/** R5.2-2. */
+/** Checks how members raise their incarnation numbers and refute suspicions (R5.2-2). */
 export class IncarnationsCheck extends InternalCheck {
   readonly name = 'incarnation-own';
   readonly promise =
@@ -27,7 +27,7 @@ export class IncarnationsCheck extends InternalCheck {
     if (items.length !== 1 || items[0].peer !== to || items[0].state === ALIVE) return;
     if (membership === null || membership.isLeaving || machine.adversary !== null) return;
     const { incarnation } = items[0];
-    // A node must write a higher incarnation to disk before it can refute one above its own.
+    // To refute a suspicion with a higher incarnation than its own, a node must first write a new incarnation to disk.
     if (machine.wire !== null || incarnation > membership.table.incarnationAt(0)) return;
     this.doubt = { event: world.events, by: from, incarnation };
   }

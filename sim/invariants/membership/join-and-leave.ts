@@ -32,7 +32,7 @@ interface Application {
   inVain: number;
 }
 
-/** R5.1-2, R5.1-3. */
+/** Checks that nodes follow their operators' orders to join and leave (R5.1-2, R5.1-3). */
 export class JoinAndLeaveCheck extends InternalCheck {
   readonly name = 'orders-followed';
   readonly promise =

@@ -29,7 +29,7 @@ interface Round {
   nacks: number;
   /** Number of live members when the relays were asked, or else when the probe began. */
   live: number;
-  /** The expected Lifeguard health score (0 is healthy). An answer in `answerEvent` lowers it once that event is complete. */
+  /** The expected Lifeguard health score (0 is healthy). A probe reply in `answerEvent` lowers it once that event is complete. */
   score: number;
   answerEvent: number;
   /** Number of probes started. `lastTurns` has the turn in which each member was last probed. */
@@ -37,7 +37,6 @@ interface Round {
   readonly lastTurns: Map<number, number>;
 }
 
-/** A message that a node must send in the current event. */
 interface Due {
   readonly event: number;
   readonly node: number;
@@ -180,7 +179,7 @@ export class ProbingCheck extends InternalCheck {
     this.violate(world, `${spec.name} ${what} ${world.machines[due.to].spec.name} when it is asked to`);
   }
 
-  /** Checks the outcome of the previous probe and the timing of the new one. */
+  /** Checks the outcome of the previous probe and the timing of the new probe. */
   private begin(world: World, machine: Machine, membership: Membership, target: number): void {
     let round = this.rounds[machine.index];
     if (round?.membership === membership) this.end(world, machine, round);

@@ -15,7 +15,7 @@ export class ReconnectionCheck extends InternalCheck {
   readonly promise =
     'in each anti-entropy round a member also contacts a dead or missing member, and an isolated member tries all its contacts in turn';
   readonly watches = { sent: [FIND_MEMBERS], ticks: true } as const;
-  /** A node that has contacted a live member in this event, but no lost one yet. */
+  /** A node that has contacted a live member in this event, and must still contact a lost member. */
   private due: { readonly event: number; readonly machine: Machine } | null = null;
 
   /** For each isolated member: since when it has been alone, and the nodes that it has contacted since. */
@@ -86,7 +86,7 @@ function toldOf({ node }: Machine): number[] {
   return [...told];
 }
 
-/** Returns true if the node contacted an unknown node in this step. That node may be known by the end of the step. */
+/** Returns true if the node contacted a non-member in this step. The target may have become a member later in the step. */
 function asksStranger(world: World, machine: Machine): boolean {
   const { membership, config } = machine.node;
   return membership!.nextStrangerUs === world.stepper.clockOf(machine).monoUs + config.parameters.joinUs;

@@ -39,7 +39,6 @@ class Line {
   /** Capacity, a power of two. */
   room = 4;
   rows = new Float64Array(this.room * WIDTH);
-  /** Total number of heartbeats added. */
   count = 0;
   /** The last delivered heartbeat: its duration, the sender's boot and the receiver's boot. 0 if there is none yet. */
   tripUs = 0;
@@ -77,7 +76,7 @@ class Line {
   }
 }
 
-/** Nearby nodes are tried first, so round-trip estimates affect routing (R3-4, R5.2-4). */
+/** Checks round-trip estimates, which affect routing because nearby nodes are tried first (R3-4, R5.2-4). */
 export class RoundTripEstimateCheck extends InternalCheck {
   readonly name = 'round-trips-true';
   readonly promise =
@@ -154,7 +153,7 @@ export class RoundTripEstimateCheck extends InternalCheck {
     const backLife = rows[at + 4];
     if (backLife === 0) return;
     if (backLife === machine.lives) this.note(this.sessions, machine, from, us + rows[at + 3]);
-    // A node recognises an echo from before its restart only if the timestamp is in the future.
+    // A node recognises an echoed timestamp as predating its restart only if the timestamp is in its future.
     else if (world.stepper.clockOf(machine).monoUs > echoUs + heldUs) this.believeAny(machine, from);
   }
 

@@ -32,7 +32,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
   } as const;
   /** Keyed by accuser and suspect. */
   private readonly suspicions = new Map<number, Suspicion>();
-  /** Every accusation ever made, with the same keys. Only these may count as confirmations. */
+  /** Every accusation ever made, keyed like `suspicions`. Only real accusations may count as confirmations. */
   private readonly accusations = new Set<number>();
   /** The event in which a node receives gossip. `membersBefore` is its member count before that. */
   private newsEvent = -1;

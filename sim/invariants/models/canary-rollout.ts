@@ -50,7 +50,7 @@ import { Trials } from './canary-trials.ts';
 const AGAIN_US = 40 * SECOND_US;
 const ANSWERS_US = 1.9 * SECOND_US;
 
-/** A node's poll to find out which nodes would try a version before it. */
+/** A node's poll to find out which other nodes would try a version first. */
 interface Poll {
   /** The times of the first and the latest poll. */
   readonly atUs: number;
@@ -65,13 +65,13 @@ class Trying {
   readonly polls = new Map<string, Poll>();
   /** Until when other nodes rely on this node's copy, by version. */
   readonly promised = new Map<string, number>();
-  /** Models that an operator told the node to update. It tries these without polling. */
+  /** Models that an operator told the node to update. The node tries their new versions without polling. */
   readonly ordered = new Set<string>();
-  /** Versions whose holders it has searched for. */
+  /** Versions for which the node has searched for holders. */
   readonly sought = new Set<string>();
   /** The version last seen running, by model. */
   readonly currents = new Map<string, Omit<CurrentRecord, 'name'>>();
-  /** Trial verdicts that it must publish, by version. */
+  /** Trial verdicts that the node must publish, by version. */
   readonly verdicts = new Map<string, boolean>();
   readonly trials = new Trials();
   readonly spells = new ConditionTimers();
@@ -135,7 +135,7 @@ export class CanaryRolloutCheck extends InternalCheck {
     }
   }
 
-  /** A false yes makes other nodes wait needlessly, and a false no leads to two canaries. */
+  /** Checks a node's reply to a canary poll. A false yes makes other nodes wait needlessly, and a false no causes two canaries. */
   private checkWill(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
     const { currents, registry, signing } = machine.node.models!;
     const { id: running = '', isTrial = false } = currents.get(model) ?? {};
@@ -210,7 +210,8 @@ export class CanaryRolloutCheck extends InternalCheck {
       const models = modelsOf(machine);
       if (models === null) continue;
       const trying = this.trying.of(machine);
-      // A node that knows no others has nobody to ask: its pull counts as a search.
+      // A node that knows no other compute nodes cannot search for holders, so starting a download counts as its
+      // search.
       if (models.pull !== null && liveMembersOf(world, machine, 'compute').length === 0)
         trying.sought.add(models.pull.id);
       const isAtEase = healthyForUs(world, machine) > 0;
@@ -249,7 +250,7 @@ function findUndue(
   const label = labelOfVersion(world, id);
   const due = findDue(world, machine, name, previous);
   const isAlone = liveMembersOf(world, machine, 'compute').length === 0;
-  // A node that runs no version and finds no holder of the previous one may take the untried version.
+  // A node that runs no version and finds no holder of the previous version may install the untried version.
   const isLastResort =
     previous === '' &&
     (isAlone || sought.has(due)) &&

@@ -18,7 +18,6 @@ class Trial {
   }
 }
 
-/** A version on trial, and the one that ran before. */
 export interface Pair {
   readonly id: string;
   readonly previous: string;
@@ -84,8 +83,8 @@ export class Trials {
 }
 
 /**
- * Returns true if the version fails more often, or is slower given enough jobs. Time is scaled by the larger of the
- * input and output token ratios, which favours the new version.
+ * Returns true if the new version fails more often or, given enough jobs, is slower. To allow for different job sizes,
+ * times are scaled by the larger of the input and output token ratios, which favours the new version.
  */
 function isWorse(
   { trialWorsePpm, trialSlowPpm, trialJobs }: Parameters,

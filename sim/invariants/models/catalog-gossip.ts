@@ -17,7 +17,6 @@ import { liveMembersOf, modelsOf } from './expected-versions.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 const KEEPERS = ['compute', 'bridge', 'gateway'];
-/** Stands for any receiver. */
 const ANYBODY = -1;
 
 /** Signatures of the documents that a node must send in the current step. */
@@ -29,7 +28,7 @@ interface Owed {
   signatures: readonly string[];
 }
 
-/** A withdrawal has no effect on a node that it does not reach (R7.1-1, R7.2-2). */
+/** Checks the gossip of model catalogs, because a withdrawal has no effect on a node that it does not reach (R7.1-1, R7.2-2). */
 export class CatalogGossipCheck extends InternalCheck {
   readonly name = 'models-told';
   override readonly subject = 'releases';
@@ -95,7 +94,7 @@ export class CatalogGossipCheck extends InternalCheck {
     if ((this.sums.get(sum) ?? known) !== known)
       this.violate(world, `${machine.spec.name} has the same checksum for different model catalogs`);
     this.sums.set(sum, known);
-    // A bridge picks one reachable peer, so a message is certainly due only if it has something for each of them.
+    // A bridge picks one reachable peer at random, so a message is required only if the bridge has news for every peer.
     const heard = bordersOf(world, machine).filter(({ isHeard }) => isHeard);
     const names = [...registry.channels.keys()];
     const isDue = heard.every(

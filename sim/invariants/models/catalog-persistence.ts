@@ -9,14 +9,13 @@ import { hadFullDisk, InternalCheck, mayLoseData } from '../invariant.ts';
 
 /** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;
-/** Maximum number of versions in a node's catalog. */
 const MOST_TOLD = 64;
 /** Seconds between checks of a node. */
 const ROUND = 4;
 /** Time for a healthy disk to complete its writes. */
 const KEPT_US = 5_000_000;
 
-/** After a crash, a node resumes its version and still knows the verdicts and the version that is due (R7.2-1, R7.2-2). */
+/** Checks that after a crash a node would still know its version, the trial verdicts and the due version (R7.2-1, R7.2-2). */
 export class CatalogPersistenceCheck extends InternalCheck {
   readonly name = 'models-remembered';
   override readonly subject = 'releases';
@@ -86,8 +85,8 @@ export class CatalogPersistenceCheck extends InternalCheck {
 }
 
 /**
- * Describes an update that the node did not apply, or returns null. The newest pointer, the earliest withdrawal and a
- * bad verdict win.
+ * Describes an update that the node did not apply, or returns null. Merging must keep the newest channel pointer, the
+ * earliest withdrawal and any failed trial.
  */
 function findMissed(machine: Machine, news: ModelNews): string | null {
   const { registry } = machine.node.models!;

@@ -10,14 +10,14 @@ import { isCompleteAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } f
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 
-/** Requests to a bridge to fetch a version: the last one, the last from its own cluster, and the local nodes still waiting. */
+/** A bridge's pending fetch of a version: its last request, its last request from home, and the local nodes that wait. */
 interface Wish {
   atUs: number;
   ownUs: number;
   readonly waiting: Set<number>;
 }
 
-/** R7.2-1, R5.2-4. */
+/** Checks how nodes serve model chunks, and how bridges fetch and cache versions (R7.2-1, R5.2-4). */
 export class ChunkServingCheck extends InternalCheck {
   readonly name = 'copies-handed';
   override readonly subject = 'releases';

@@ -19,7 +19,7 @@ import { PerBoot } from '../support/per-boot.ts';
 class Fetching {
   /** By version: the holders that have replied since they were last asked, and so may be asked again. */
   readonly offered = new Map<string, Set<number>>();
-  /** Versions of which it has requested a chunk or page. */
+  /** Versions of which the node has requested a chunk or a page of hashes. */
   readonly begun = new Set<string>();
   /** The last search for holders. `isAgain`: an earlier search failed. `isNarrow`: no bridge was asked. */
   search: {
@@ -32,7 +32,7 @@ class Fetching {
   offeredIn = -1;
 }
 
-/** R7.2-1. */
+/** Checks that model downloads make progress and fetch only missing chunks (R7.2-1). */
 export class DownloadProgressCheck extends InternalCheck {
   readonly name = 'pulls-proceed';
   override readonly subject = 'releases';

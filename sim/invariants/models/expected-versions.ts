@@ -70,7 +70,7 @@ export function mayRun(world: World, machine: Machine, id: string): boolean {
   return isApproved && requiredMemoryBytes <= memoryFor(world, machine);
 }
 
-/** Returns true if the version needs no trial: it is the first, it is the publisher's previous one, or it has a good verdict. */
+/** Returns true if the version needs no trial: it is the model's first, is the publisher's fallback, or has passed a trial. */
 export function isProvenAt(machine: Machine, model: string, id: string): boolean {
   const pointer = machine.node.models!.registry.channels.get(model);
   return pointer?.previous === '' || pointer?.previous === id || isGoodAt(machine, id) === true;
@@ -81,7 +81,7 @@ export function findDue(world: World, machine: Machine, model: string, running: 
   const pointer = machine.node.models!.registry.channels.get(model);
   if (pointer === undefined) return running;
   const [mayNew, mayOld] = [pointer.id, pointer.previous].map((id) => mayRun(world, machine, id));
-  // A node that runs no version has no fallback, so it does not start with an untried one.
+  // A node that runs no version has no fallback, so it does not start with an untried version.
   if (mayNew && !(running === '' && mayOld && !isProvenAt(machine, model, pointer.id))) return pointer.id;
   const isBetter = isGoodAt(machine, pointer.previous) === true || !mayRun(world, machine, running);
   return mayOld && isBetter ? pointer.previous : running;

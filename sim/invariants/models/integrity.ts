@@ -23,7 +23,7 @@ import { ownPeerOf } from '../support/node-conditions.ts';
 import { Guarantee } from '../invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
-/** A partial model is never used or offered (R7.2-1). The simulator created each version, so it knows the true chunks. */
+/** Checks against the simulator's own chunks that an incomplete model is never used or offered (R7.2-1). */
 export class ModelIntegrityCheck extends Guarantee {
   readonly name = 'models-whole';
   override readonly subject = 'releases';

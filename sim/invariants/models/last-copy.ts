@@ -3,7 +3,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee, isCovered, mayLoseData } from '../invariant.ts';
 
-/** Nodes never remove the last copy in a region that is promised one (R7.2-1). Wiped or corrupt disks are excused. */
+/** Checks that nodes never remove the last copy in a region that must keep one (R7.2-1). Lost or corrupt disks are exempt. */
 export class LastCopyCheck extends Guarantee {
   readonly name = 'last-copy-kept';
   override readonly subject = 'releases';
@@ -48,7 +48,7 @@ export class LastCopyCheck extends Guarantee {
     if (isThere || removed.length === 0) return;
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
     const isRotten = removed.some(([index]) => mayLoseData(world, world.machines[index].spec.name));
-    // A node that claims to be in another region keeps no copy for this one.
+    // A node that claims to be in another region keeps no copy for its true region.
     const isLiar = removed.some(
       ([index]) => world.machines[index].node.config.manifest.region !== world.machines[index].spec.region,
     );

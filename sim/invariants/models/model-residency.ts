@@ -5,7 +5,7 @@ import type { World } from '../../world/world.ts';
 import { Guarantee, isCovered } from '../invariant.ts';
 import { KnownPeerings } from '../federation/peering-history.ts';
 
-/** Checks against the publisher's regions and the signed peerings, regardless of what nodes believe (R7.2-1, R5.2-4). */
+/** Checks where model chunks go against the publisher's regions and the signed peerings (R7.2-1, R5.2-4). */
 export class ModelResidencyCheck extends Guarantee {
   readonly name = 'copies-allowed';
   override readonly subject = 'releases';

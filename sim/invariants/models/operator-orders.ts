@@ -24,7 +24,6 @@ import { hasRoomFor } from './disk-space.ts';
 
 /** How long a node waits for others to confirm that they keep a copy. */
 const REMOVAL_US = 3 * SECOND_US;
-/** Maximum number of pending orders at a node. */
 const MOST_WAITING = 16;
 
 /** An order that has not been answered. */
@@ -35,7 +34,7 @@ interface Open extends ModelOrder {
   /** The running version and the publisher's pointer sequence when the order arrived. */
   readonly id: string;
   readonly sequence: number;
-  /** For a removal: promised regions in which no node has confirmed a copy. `unasked` lists the nodes not yet asked. */
+  /** For a removal: regions that must keep a copy, but where no node has confirmed one. `unasked`: the nodes not yet asked. */
   unsure: readonly string[];
   unasked: readonly number[];
 }
@@ -49,7 +48,7 @@ class Ordered {
   readonly wanted = new Map<string, boolean>();
 }
 
-/** R7.2-1. */
+/** Checks that nodes carry out operators' orders to pull, update and remove models (R7.2-1). */
 export class ModelOperatorOrdersCheck extends InternalCheck {
   readonly name = 'model-orders-kept';
   override readonly subject = 'releases';
@@ -78,7 +77,8 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
     } else {
       const { order, model } = body as ModelOrder;
       const current = models.currents.get(model);
-      // A node that runs no version may still store one for its region, and a removal is then about that one.
+      // A node that runs no version may still store a version for its region. A removal then applies to the stored
+      // version.
       const id = current?.id || (order === REMOVE ? (current?.previous ?? '') : '');
       const sequence = models.registry.channels.get(model)?.sequence ?? 0;
       const keptIn = order === REMOVE ? (world.library!.find(id)?.entry.keptIn ?? []) : [];

@@ -7,10 +7,7 @@ import { READY } from '../support/node-conditions.ts';
 import { Guarantee } from '../invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
-/**
- * Applies to nodes that have received the withdrawal, by their own clocks (R7.2-2). Delivery to all nodes is a liveness
- * goal, which faults may delay.
- */
+/** Checks that a node that has received a withdrawal obeys its deadline, by the node's own clock (R7.2-2). */
 export class ModelRevocationCheck extends Guarantee {
   readonly name = 'revoked-not-served';
   override readonly subject = 'releases';

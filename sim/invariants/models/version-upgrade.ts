@@ -41,7 +41,7 @@ class Following {
   readonly outdated = new Map<string, number>();
 }
 
-/** Uses each node's own catalog, so the check also holds in a network partition (R7.2-1, R7.2-2). */
+/** Checks upgrades against each node's own catalog, so that the check also holds in a network partition (R7.2-1, R7.2-2). */
 export class VersionUpgradeCheck extends InternalCheck {
   readonly name = 'versions-followed';
   override readonly subject = 'releases';
@@ -158,7 +158,7 @@ export class VersionUpgradeCheck extends InternalCheck {
     return isOver ? `runs ${label} but keeps the previous version` : '';
   }
 
-  /** Checks that a node fetches and adopts the due version when it is the canary or has waited long enough for one. */
+  /** Checks that a node fetches and adopts the due version once it is the canary, or has waited long enough for the canary. */
   private checkTurn(
     world: World,
     machine: Machine,

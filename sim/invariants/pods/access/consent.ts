@@ -11,12 +11,12 @@ import { podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import type { Machine } from '../../../world/machine.ts';
 
-/** Slack for one tick plus the extra thousandth of a lease that a node waits for the lease to expire. */
+/** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
 const MARGIN_US = 1_100_000;
 
 /**
- * Checks against the consent that owners really gave and the withdrawals confirmed to them (R6.2-1, R6.2-4). Consent
- * has two locks: the owner has understood the proposal, and the use is authorised.
+ * Checks pod use against the consent that owners really gave and the withdrawals confirmed to them (R6.2-1, R6.2-4).
+ * Consent has two steps ("locks"): the owner confirms understanding the proposal, and then the use is authorised.
  */
 export class PodConsentRequiredCheck extends Guarantee {
   readonly name = 'access-consented';
@@ -38,7 +38,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     }
   }
 
-  /** Once a majority of pod hosts store a withdrawal, all leases that miss it expire within one lease period (R6.2-4). */
+  /** Once a majority of pod hosts store a withdrawal, all leases granted without it expire within one lease period (R6.2-4). */
   override onTick(world: World): void {
     if (world.scenario.faults.some(({ kind }) => kind === 'lostWrite' || kind === 'wipe')) return;
     for (const { index, pod, withdrawAskedUs, withdrawnUs } of world.consentFlows.all) {
@@ -135,7 +135,7 @@ export class PodConsentRequiredCheck extends Guarantee {
         'agent' in one ? world.owners.agents[one.agent].consentFlows : one.consentFlows,
       );
       const flow = flows.find((one) => one.pod === pod);
-      // R6.1-4: a host stores the results of an agent's steps, and they can reveal the pod.
+      // An agent's host stores the results of its steps, which can reveal the pod's data (R6.1-4).
       if (isResultExposed && world.sealedContents.sealsOf(hash).length > 0)
         this.violate(
           world,

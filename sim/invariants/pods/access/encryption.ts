@@ -9,12 +9,12 @@ import { refsIn } from '../../../base/contents.ts';
 import { Guarantee } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** Network messages and disk writes that refer to contents. Accelerator requests stay in memory and are excluded. */
+/** Network messages and disk writes that refer to blobs. Accelerator requests stay in memory and are excluded. */
 const NAMING: readonly number[] = KINDS.flatMap((entry) =>
   entry !== undefined && entry.hasRefs && entry.kind <= STORE ? [entry.kind] : [],
 );
 
-/** Covers all keys, and contents written under a policy that requires encryption (R6.1-4). */
+/** Checks the protection of all pod keys, and of blobs written under a policy that requires encryption (R6.1-4). */
 export class PodEncryptionCheck extends Guarantee {
   readonly name = 'sealed-pods';
   override readonly subject = 'pods';
@@ -89,7 +89,7 @@ export class PodEncryptionCheck extends Guarantee {
     }
   }
 
-  /** Returns the write that created a content if the content must be encrypted, or null. */
+  /** Returns the write that created a blob if the blob must be encrypted, or else null. */
   private writeToSeal(hash: string): PodRequest | null {
     const write = this.lineage.writeOf(hash);
     const policy = write?.pod.policies[write.policyVersion - 1];

@@ -86,7 +86,8 @@ export class GrantLimitsCheck extends Guarantee {
     const { entries, circle } = host.node.pods!;
     const shares = `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length}`;
     this.uses.set(signature, uses.set(use, { host, shares }));
-    // A new policy or host count redivides the uses, and a host may not know the uses that others served before.
+    // A new policy or host count divides the uses afresh, and a host may not know how many uses other hosts served
+    // before.
     const known = [...uses.values()].filter((one) => one.host === host || one.shares === shares).length;
     if (known > terms.uses)
       this.violate(

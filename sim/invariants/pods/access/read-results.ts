@@ -49,7 +49,7 @@ export class ReadResultsCheck extends InternalCheck {
     else this.checkPart(world, machine, pod, envelope.origin, body as PodConsented);
   }
 
-  /** Checks that a gateway returns the contents as they were written, without keys. */
+  /** Checks that a gateway returns the blobs as they were written, without keys. */
   private checkShown(world: World, { spec, adversary }: Machine, { copy, keys }: PodFound): void {
     if (adversary !== null) return;
     this.checked++;
@@ -61,7 +61,7 @@ export class ReadResultsCheck extends InternalCheck {
       this.violate(world, `${spec.name} returns a pod with altered contents or with its keys`);
   }
 
-  /** Proposers and delegates must see the consent records that involve them, because they act on those. */
+  /** Proposers and delegates must see the consent records that involve them, because they need those records to act. */
   private checkPart(
     world: World,
     machine: Machine,

@@ -16,7 +16,7 @@ import { mayBeExpired } from '../policy/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
 
 const [EXPLICIT, EMERGENCY] = [0, 3];
-/** Maximum receipts per reader. If a host has fewer in total, an overload error has another cause. */
+/** Maximum receipts per reader. If a host has fewer receipts than this in total, they cannot explain an overload error. */
 const MOST_OF_ONE = 128;
 /** Interval at which a host repeats a replica offer. */
 const TOLD_US = 1_000_000;
@@ -50,7 +50,7 @@ interface Pending {
 interface Use {
   readonly pod: OwnedPod;
   readonly host: Machine;
-  /** True if the receipt was on two disks at that time. Otherwise only the host's own copy is guaranteed. */
+  /** True if the receipt was on two disks when the read was served. Otherwise only the host's own copy is guaranteed. */
   readonly isDouble: boolean;
 }
 
@@ -68,7 +68,7 @@ export class PodReceiptsCheck extends Guarantee {
   private readonly losses = new DiskLosses();
   /** Keyed by `keyOf`, least recently asked first. */
   private readonly asked = new Map<string, Asked>();
-  /** Keyed by host and request. `fresh` has the reads since the last tick, and `settled` the receipts of unserved reads. */
+  /** Keyed by host and request. `fresh` has the reads since the last tick. `settled` has receipts whose read was never served. */
   private readonly given = new Map<string, Use>();
   private readonly fresh = new Set<string>();
   private readonly settled = new Set<string>();
@@ -191,8 +191,8 @@ export class PodReceiptsCheck extends Guarantee {
   }
 
   /**
-   * Returns true if the host knows a live host that may have a replica or was just offered one. That host must store
-   * the receipt before the read is served, unless it is leaving.
+   * Returns true if the host knows another live host that may have a replica or was just offered one. Unless the other
+   * host is leaving, it must store the receipt before the read is served.
    */
   private awaitsAnother(world: World, host: Machine, pod: OwnedPod, { dot }: Receipt): boolean {
     const hosts = hostsOf(world, host);
@@ -267,8 +267,8 @@ export class PodReceiptsCheck extends Guarantee {
       return;
     }
     if (isDouble ? this.losses.isBeyondOne(world) : host.diskLostUs >= 0) return;
-    // A host that leaves or may no longer keep the pod hands it over, possibly to a single host whose disk is then
-    // lost.
+    // A host that leaves or loses the right to keep the pod hands it over, possibly to one host that then loses its
+    // disk.
     const able = world.machines.filter(
       ({ cluster, spec }) =>
         cluster === host.cluster &&

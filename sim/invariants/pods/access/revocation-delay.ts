@@ -28,7 +28,7 @@ interface Given {
   readonly untilUs: number;
 }
 
-/** A model may start on a fetched pod while the lease lasts, so a policy or consent change must wait for that (R6.2-4). */
+/** Checks that policy and consent changes wait until no model may still start on an already fetched pod (R6.2-4). */
 export class RevocationDelayCheck extends InternalCheck {
   readonly name = 'uses-awaited';
   override readonly subject = 'pods';

@@ -12,7 +12,7 @@ import type { Machine } from '../../../world/machine.ts';
 /** Errors that reveal that a pod is elsewhere or deleted. */
 const TELLING: readonly number[] = [1, 2];
 
-/** Checks replies against the requester's identity and the real proposals and delegations (R6.2-1, R6.2-4). */
+/** Checks that replies reveal a pod's consent records only to the people whom they involve (R6.2-1, R6.2-4). */
 export class UsagePrivacyCheck extends Guarantee {
   readonly name = 'uses-private';
   override readonly subject = 'pods';

@@ -9,7 +9,7 @@ import { allows, nameOf } from './data-residency.ts';
 import { mayBeExpired } from './retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 
-/** The converse of data residency (R6.1-2): a policy applied to the wrong region also rejects permitted readers. */
+/** Checks that readers in allowed regions are not rejected, as they would be if a policy were misapplied (R6.1-2). */
 export class AllowedReadersCheck extends Guarantee {
   readonly name = 'pods-in-reach';
   override readonly subject = 'pods';

@@ -13,7 +13,7 @@ const SKEW_US = 31_000_000;
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
 
-/** Uses the nodes' true regions, not the ones that they claim (R6.1-1 to R6.1-3). */
+/** Checks where pod data goes, by the nodes' true regions and not the regions that they claim (R6.1-1 to R6.1-3). */
 export class DataResidencyCheck extends Guarantee {
   readonly name = 'pods-at-home';
   override readonly subject = 'pods';
@@ -24,7 +24,7 @@ export class DataResidencyCheck extends Guarantee {
     notes: [kinds.NOTE_POD_ASTRAY],
     ticks: true,
   } as const;
-  /** Since when a running node has stored a content in a forbidden region, keyed by node and content. */
+  /** Since when a running node has stored a blob in a forbidden region, keyed by node and blob. */
   private readonly stays = new Map<string, number>();
   /** Since when a host has known that its replica must move, keyed by host, boot, pod and policy. */
   private readonly astraySinceUs = new Map<string, number>();
@@ -66,7 +66,7 @@ export class DataResidencyCheck extends Guarantee {
         const pod = this.lineage.podOf(hash);
         if (pod === undefined) continue;
         this.checked++;
-        // Policies are only ever added, so a region that all of them allow has no entry in `stays`.
+        // The list of policies only grows, so a region that every policy allows has no entry in `stays` to clear.
         if (isAllowedByAll(pod, spec.region)) continue;
         this.checkReport(world, world.machines[index], pod);
         const key = `${index} ${hash}`;
@@ -114,11 +114,11 @@ export class DataResidencyCheck extends Guarantee {
 }
 
 /**
- * Returns the policies that nodes may act on: the last one confirmed to the owner, any requested since, and those of
- * requests that may still be in progress.
+ * Returns the policies that nodes may act on: the last policy confirmed to the owner, any policy requested since, and
+ * the policy of each request that may still be in progress.
  *
- * That includes requests with an unknown outcome, timed-out reads, and writes that moved to another gateway on the
- * third attempt, since the first gateway may continue them for the maximum clock skew.
+ * A request may still be in progress if its outcome is unknown, if it is a read that timed out, or if it is a write
+ * that moved to another gateway. The first gateway may continue it for as long as the maximum clock skew.
  */
 export function applicablePolicies({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
   if (policies.length === 1) return policies;

@@ -11,7 +11,7 @@ import { nameOf } from './data-residency.ts';
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
 const AGAIN_US = 60_000_000;
 
-/** Includes the disks of adversaries, which the simulator can inspect although other nodes cannot (R6.2-2). */
+/** Checks that no disk holds a pod once its deletion is certified, including the disks of adversaries (R6.2-2). */
 export class DeletionCertificatesCheck extends Guarantee {
   readonly name = 'deletion-true';
   override readonly subject = 'pods';

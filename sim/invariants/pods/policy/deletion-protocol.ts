@@ -20,10 +20,7 @@ interface Heard {
   readonly deletions: Map<string, { readonly named: Set<number>; readonly confirmedIn: Map<number, number> }>;
 }
 
-/**
- * Checks certificates against the confirmations behind them, because a false one is otherwise visible only if data
- * remains on a disk (R6.2-2).
- */
+/** Checks certificates against the hosts' confirmations. Otherwise a false certificate shows only if data remains (R6.2-2). */
 export class DeletionProtocolCheck extends InternalCheck {
   readonly name = 'deletions-confirmed';
   override readonly subject = 'pods';

@@ -20,7 +20,7 @@ import { endOf } from './retention-period.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, KEPT, PEER, SKEW_US, VERIFIED } from '../../support/constants.ts';
 
-/** Checks against the policy that a host knew at the time, and against true trust levels (R6.1-3, R6.1-5, R5.3-2, R8.1-2). */
+/** Checks each host against the policy that it knew at the time and true trust levels (R6.1-3, R6.1-5, R5.3-2, R8.1-2). */
 export class PolicyEnforcementCheck extends InternalCheck {
   readonly name = 'pods-guarded';
   override readonly subject = 'pods';

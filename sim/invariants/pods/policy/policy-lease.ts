@@ -126,7 +126,7 @@ export class PolicyLeaseCheck extends InternalCheck {
     }
   }
 
-  /** After a disk loss, a host must relearn the policies first, because requests in flight may predate a policy that it lost. */
+  /** A host that lost its disk must first relearn the policies, because a request in flight may predate a lost policy. */
   private checkUntaught(world: World, machine: Machine, what: string): void {
     const { diskLosses, diskLostUs, index, spec, cluster } = machine;
     if (diskLosses === 0 || mayRegress(world, spec.name) || this.taughtAfter.get(index) === diskLosses)
@@ -251,7 +251,7 @@ function awaitedUntil({ podOwners }: World, { pod }: PodOffer): number {
   return write === undefined || write.code === OK ? 0 : (write.body as PodWrite).notAfterWallUs;
 }
 
-/** Returns true if the host and its granters are a majority. Exactly half counts if it includes the lowest-ranked host. */
+/** Returns true if the host and those that granted it leases are a majority, or half including the lowest-ranked host. */
 function isMajority(world: World, machine: Machine, granters: readonly Machine[]): boolean {
   const { pure, pods, self } = machine.node;
   const circle = pods?.circle ?? [];

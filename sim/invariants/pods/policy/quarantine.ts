@@ -25,7 +25,7 @@ import { InternalCheck, mayLoseData, mayRegress } from '../../invariant.ts';
 import { copyOn, podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { endOf } from './retention-period.ts';
 
-/** A host that can reach all others leaves its quarantine within this time. */
+/** A host that can reach all other hosts leaves quarantine within this time. */
 const RECONCILED_US = 20 * SECOND_US;
 
 interface Watch {
@@ -34,16 +34,16 @@ interface Watch {
   /** The host's boot, and its clock, when it was last seen ready. */
   lives: number;
   wallUs: number;
-  /** The hosts that it must hear from before it may serve again. */
+  /** The other hosts that this host must hear from before it may serve again. */
   awaited: number[];
-  /** When each other host last sent it all its metadata. */
+  /** When each other host last sent its complete metadata to this host. */
   readonly heardUs: Map<number, number>;
-  /** When it was last seen outside quarantine, or with a reason to stay in it. */
+  /** When the host was last seen outside quarantine, or with a reason to stay in quarantine. */
   excusedUs: number;
   isClockConfirmed: boolean;
 }
 
-/** R6.2-2: long absences and clock jumps. The check measures absences itself, and does not rely on the host's own record of them. */
+/** Checks quarantine after long absences and clock jumps (R6.2-2). It measures absences itself, ignoring the host's record. */
 export class PodQuarantineCheck extends InternalCheck {
   readonly name = 'pods-quarantined';
   override readonly subject = 'pods';
@@ -95,7 +95,7 @@ export class PodQuarantineCheck extends InternalCheck {
         isQuarantined &&
         seeds.length === 0 &&
         world.stepper.clockOf(machine).monoUs >= readyUs &&
-        // Late answers and metadata without room are not merged, and grant no lease.
+        // A reply grants no lease if it is late, or if the host has no room to merge its metadata.
         [...peerHosts.values()].every(({ grantedUs }) => grantedUs >= 0) &&
         podHostsOf(world, machine.cluster).every(isHeard);
       if (!isDue) watch.excusedUs = world.nowUs;
@@ -158,7 +158,7 @@ function unheard({ machines }: World, { awaited }: Watch): string {
   return `before it has heard from ${awaited.map((peer) => machines[peer].spec.name).join(', ')}`;
 }
 
-/** Returns true if the host's clock jumped while it ran, and no other pod host has a clock fault that could confirm it. */
+/** Returns true if the host's clock jumped while it ran, and no other pod host has a clock fault that could mask the jump. */
 function hasJumpedAlone(world: World, machine: Machine, { firstUs }: Watch): boolean {
   const others = podHostsOf(world, machine.cluster).filter((host) => host !== machine);
   const faults = world.scenario.faults.flatMap((fault) => (fault.kind === 'clock' ? [fault] : []));

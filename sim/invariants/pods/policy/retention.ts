@@ -16,7 +16,7 @@ import { endOf } from './retention-period.ts';
 /** A healthy host erases expired data within this time. */
 const ERASED_US = 60_000_000;
 
-/** Uses each host's own clock (R6.1-5). */
+/** Checks that expired pod data is erased and never served, by each host's own clock (R6.1-5). */
 export class PodRetentionCheck extends Guarantee {
   readonly name = 'retention-kept';
   override readonly subject = 'pods';

@@ -1,9 +1,9 @@
-/** Finds a pod's data on disks, using the simulator's own record of which key encrypts which content. */
+/** Finds a pod's data on disks, using the simulator's own record of which key encrypts which blob. */
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 
-/** Returns true if the disk has the content, in plaintext or encrypted. */
+/** Returns true if the disk has the blob, in plaintext or encrypted. */
 export function hasCopy(
   { sealedContents }: Pick<World, 'sealedContents'>,
   { platter }: Machine,
@@ -17,7 +17,7 @@ export function hasKey({ platter }: Machine, { id }: OwnedPod): boolean {
   return false;
 }
 
-/** Returns true if the content is recoverable from all disks together: in plaintext, or encrypted with the key on some disk. */
+/** Returns true if the blob is recoverable from all disks together: in plaintext, or encrypted with its key on some disk. */
 export function isReadable({ sealedContents, machines }: World, hash: string): boolean {
   if (machines.some(({ platter }) => platter.holds(hash))) return true;
   return sealedContents.sealsOf(hash).some((sealed) => {
@@ -27,7 +27,7 @@ export function isReadable({ sealedContents, machines }: World, hash: string): b
   });
 }
 
-/** Returns true if the content is recoverable from this machine alone. */
+/** Returns true if the blob is recoverable from this machine alone. */
 export function canRead({ sealedContents }: World, { platter }: Machine, hash: string): boolean {
   const isOpen = (sealed: string): boolean =>
     platter.holds(sealed) && platter.keys.has(sealedContents.sealed.get(sealed)!.keyId);

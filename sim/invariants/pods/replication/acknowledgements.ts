@@ -49,7 +49,7 @@ import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
 import { mayBeExpired } from '../policy/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 
-/** A withdrawal of everything is identified by its time, and other withdrawals by their target. */
+/** Marks a withdrawal of all consents, which is identified by its time. Other withdrawals are identified by their target. */
 const EVERYTHING = 'everything';
 /** Messages are forgotten after this time, when no reply can come any more. */
 const FORGOTTEN_US = 120_000_000;
@@ -91,7 +91,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
     this.told.delete(key);
     let copy: PodCopy | null = null;
     let policies: PodMetadata | null = null;
-    // If the receiver's disk may lose data, it can vouch only for the part that was sent.
+    // If the receiver's disk may lose data, its acknowledgement covers only the part of the replica that was sent.
     if (kind === POD_COPY)
       copy =
         (mayRegress(world, world.machines[to].spec.name) ? undefined : this.offered.get(body as object)) ??

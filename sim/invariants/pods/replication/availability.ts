@@ -16,7 +16,7 @@ const SETTLED_US = 3 * SECOND_US;
 const [PROMPT_US, SMALL_BYTES] = [3 * SECOND_US, 1_000_000];
 /** A request with a shorter deadline may legitimately time out. */
 const ENOUGH_US = 9 * SECOND_US;
-/** A limit on open requests that is this low may really be reached. */
+/** A limit on open requests at or below this number may really be reached, which excuses a rejection. */
 const FEW_REQUESTS = 64;
 
 const DOES: Readonly<Record<number, string>> = {
@@ -49,9 +49,9 @@ export class PodAvailabilityCheck extends Guarantee {
   private readonly steady = new Map<number, StableHosts>();
   /** The last tick at which each cluster was examined. Several owner groups may share a cluster. */
   private readonly lookedUs = new Map<number, number>();
-  /** Keyed by request. Null if the request went to several gateways, since a host answers only the last. */
+  /** Keyed by request. Null if the request went to several gateways, because a host replies only to the last gateway. */
   private readonly errands = new Map<string, PodOperation | null>();
-  /** Failures since the last tick. They are reported only if the cluster is still stable at the next one. */
+  /** Failures since the last tick. They are reported only if the cluster is still stable at the next tick. */
   private failed: { readonly errand: PodOperation; readonly what: string }[] = [];
 
   override onHandled(world: World, envelope: Envelope): void {

@@ -18,7 +18,7 @@ import { COMMUNITY } from '../../support/constants.ts';
 const AGENT_USE = 1;
 /** Below these counts, a host has room for one more concurrent version, version or receipt. */
 const [MOST_SIBLINGS, MOST_VERSIONS, MOST_RECEIPTS] = [7, 250, 100];
-/** The same for consent records: all proposals, proposals per proposer, and withdrawals. */
+/** Below these counts, a host has room for another consent record: proposals, proposals per proposer, and withdrawals. */
 const [MOST_MATTERS, MOST_OF_ONE, MOST_WITHDRAWALS] = [15, 3, 30];
 /** An expired consent record takes up space for this long. */
 const KEPT_US = 2 * CLOCKS_APART_US + 30_000_000;
@@ -145,8 +145,8 @@ function isReadDue(world: World, errand: PodOperation, policy: OwnedPolicy, up: 
 }
 
 /**
- * Returns true if this is the reader's first use and all hosts are up. Limited uses are divided among the hosts, so
- * only then is one certain to be available.
+ * Returns true if this is the reader's first use and all hosts are up. A grant's limited uses are divided among the
+ * hosts, so otherwise no reachable host may have a use left.
  */
 function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Machine[]): boolean {
   const hosts = world.machines.filter(

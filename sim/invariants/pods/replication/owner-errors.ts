@@ -34,7 +34,7 @@ import { podHostsOf } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
 
-/** A host's deadline is earlier than its gateway's by less than this. */
+/** Upper bound on how much earlier a host's deadline is than its gateway's. */
 const WAY_BACK_US = SECOND_US;
 /** Maximum ticks that a gateway may wait for a timed-out host while another is available. */
 const MOST_IDLE = 3;
@@ -59,7 +59,7 @@ interface Asking {
   asked: Peer[];
   answers: Answer[];
   left: Machine | undefined;
-  /** Hosts asked in earlier rounds that had a timeout. The current round may have begun among them. */
+  /** Hosts that were asked in earlier rounds in which a timeout occurred. The current round may have begun with one of them. */
   readonly before: Peer[];
   /** True if the gateway's decision may depend on more than `answers`. */
   isBlurred: boolean;
@@ -69,7 +69,7 @@ interface Asking {
   idleTicks: number;
 }
 
-/** One host being down or full must not fail a request. A host redirects with NO_CAPABLE_NODE (R5.3-1, R3-4). */
+/** Checks gateway failover: one down or full host must not fail a request. NO_CAPABLE_NODE is a redirect (R5.3-1, R3-4). */
 export class OwnerErrorsCheck extends InternalCheck {
   readonly name = 'owners-advised';
   override readonly subject = 'pods';
@@ -147,7 +147,7 @@ export class OwnerErrorsCheck extends InternalCheck {
     // After fetching a key from a host, the gateway sends the encrypted write to the same host.
     const isSame = kind === POD_WRITE && last.kind === POD_KEY && last.to === to && !last.isRefused;
     if (!isSame && !last.isRefused) asking.isBlurred = true;
-    // Within a round, the next host is asked as soon as one rejects the request.
+    // Within a round, the next host is asked as soon as the previous host rejects the request.
     const isNewRound = asked.includes(to) || (last.isRefused && last.event !== world.events);
     if (!isSame && isNewRound) {
       const dueUs = world.nowUs + (body as PodWrite).timeLeftUs + WAY_BACK_US;

@@ -15,8 +15,9 @@ import { NO_CAPABLE_NODE } from '../../support/constants.ts';
 type Referral = readonly Machine[];
 
 /**
- * A live host must stand in for a primary that is down (R3-1). Hosts share one order per pod and redirect only to an
- * earlier host. So if a set of hosts can only have redirected to each other, the earliest of them redirected wrongly.
+ * Checks that a live host stands in for a primary that is down (R3-1). All hosts rank themselves in the same order for
+ * a pod, and redirect only to a higher-ranked host. If a set of hosts can only have redirected to each other, the
+ * highest-ranked one was therefore wrong.
  */
 export class PrimaryRoutingCheck extends InternalCheck {
   readonly name = 'primaries-found';

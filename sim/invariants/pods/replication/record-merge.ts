@@ -42,7 +42,7 @@ export class RecordMergeCheck extends InternalCheck {
     sent: [kinds.STORE, kinds.REFUSED],
     handled: [kinds.POD_WRITE, kinds.POD_KEY, kinds.POD_COPY],
   } as const;
-  /** The state of each write at each host: always definitely rejected, or possibly accepted earlier. */
+  /** The state of each write at each host: `open`, `refused` (every attempt was rejected) or `doubtful` (possibly accepted). */
   private readonly asked = new Map<string, 'open' | 'refused' | 'doubtful'>();
   /** A host's own writes that it lost from disk and received back from other hosts. */
   private readonly brought = new Set<string>();
@@ -216,10 +216,7 @@ export class RecordMergeCheck extends InternalCheck {
     return this.counted.get(series) ?? 0;
   }
 
-  /**
-   * Checks that a host's counters outlive its replica. If it gets the pod back, it must not reuse or skip numbers or
-   * exceed a grant.
-   */
+  /** Checks that a host keeps its counters after dropping a replica, so that it cannot later reuse numbers or exceed a grant. */
   private checkPast(
     world: World,
     { peer, spec, node }: Machine,

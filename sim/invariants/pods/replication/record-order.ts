@@ -74,7 +74,7 @@ function findLostConsent(
   return null;
 }
 
-/** A newer decision replaces an older one, but only the owner may replace the owner's. */
+/** Returns true if a consent decision was lost. A newer decision may replace it, but only the owner may overrule the owner. */
 function isWordLost(owner: number, before: Word | null, after: Word | null): boolean {
   if (before === null) return false;
   if (after === null) return true;

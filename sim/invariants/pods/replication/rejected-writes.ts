@@ -12,7 +12,7 @@ const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];
 /** Time for delayed messages to reach a host after the owner got the error. */
 const WATCHED_US = 60_000_000;
 
-/** An error code tells the owner whether the outcome is definite (R5.3-1). */
+/** Checks that a write that was rejected with a definite error never takes effect (R5.3-1). */
 export class RejectedWritesCheck extends Guarantee {
   readonly name = 'refusals-definite';
   override readonly subject = 'pods';

@@ -1,6 +1,6 @@
 /**
- * Expected and actual replica counts. Holding encrypted data needs trust level `peer`, holding plaintext `community`,
- * and being the primary `verified` (R8.1-2).
+ * Computes expected and actual replica counts. A host needs trust level `peer` to hold encrypted data, `community` to
+ * hold plaintext, and `verified` to be the primary (R8.1-2).
  */
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
@@ -25,12 +25,12 @@ export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
   return null;
 }
 
-/** Returns true for a definite error, which is any but UNKNOWN_OUTCOME (11) and INTERNAL (12). */
+/** Returns true for a definite error, i.e. any error except UNKNOWN_OUTCOME (11) and INTERNAL (12). */
 export function isRefused({ code }: PodRequest): boolean {
   return code > OK && code !== 11 && code !== 12;
 }
 
-/** Returns the size of a replica that merges all disks, including concurrent versions and those under legal hold. */
+/** Returns the size of the merge of all replicas on disk, including concurrent versions and versions under legal hold. */
 export function bytesOf({ machines }: World, { id }: OwnedPod): number {
   const all: Version[] = [];
   // Two partitioned hosts may each have created a version for one write. Both take space.

@@ -17,7 +17,7 @@ const WAITING_US = 12_000_000;
 /** Interval at which keys are resent. */
 const HANDED_US = 1_000_000;
 
-/** One host's view of another. */
+/** One pod host's view of another. */
 interface Heard {
   readonly other: Machine;
   /** How long the other host has been continuously reachable. `silentUs` is the time since its last message. */
@@ -49,7 +49,7 @@ export class ReplicaRepairCheck extends InternalCheck {
         ? (body as PodOffer).pod
         : world.podOwners.findPod((body as PodCopied).policy.terms)?.id;
     if (id === undefined) return;
-    // Keys go along only with a copy that is pushed for a pending write, not with one that answers another host.
+    // Keys accompany only a replica that is pushed for a pending write, and not a replica that is sent as a reply.
     if (kind === POD_COPY && (body as PodCopied).byWallUs > 0 && world.events !== this.answeredIn)
       this.checkKeys(world, world.machines[from], id, world.machines[to]);
     const key = `${from} ${id} ${to}`;
@@ -86,7 +86,7 @@ export class ReplicaRepairCheck extends InternalCheck {
     const key = `${to} ${pod} ${from}`;
     this.toldUs.set(key, nowUs);
     this.answeredIn = events;
-    // Revision 0 confirms a key, not the copy.
+    // An acknowledgement with revision 0 confirms a key and not the replica.
     if (keeping === KEPT && revision > 0) this.untaken.delete(key);
   }
 
@@ -118,7 +118,7 @@ export class ReplicaRepairCheck extends InternalCheck {
       row >= 0 &&
       membership!.table.stateAt(row) === ALIVE &&
       !isLeaving &&
-      // A host in quarantine neither sends nor takes copies (R6.2-2).
+      // A quarantined host neither sends nor accepts replicas (R6.2-2).
       isQuarantined !== true &&
       !pods!.isQuarantined &&
       silentUs < 3 * config.parameters.podRenewUs;
@@ -174,7 +174,7 @@ export class ReplicaRepairCheck extends InternalCheck {
       copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId === 0);
     const keyOf = ({ other }: Heard): string => `${machine.peer} ${pod.id} ${other.peer}`;
     const isTold = (one: Heard): boolean => (this.toldUs.get(keyOf(one)) ?? -1) >= sinceUs;
-    // A host that accepts nothing is still asked, but does not count. The wait restarts whenever an absent host
+    // A host that accepts nothing still gets offers, but counts as no replica. The wait restarts when an absent host
     // returns.
     const lastCameUs = world.nowUs - Math.min(...there.map(({ thereUs }) => thereUs));
     const idleUs = (one: Heard): number =>

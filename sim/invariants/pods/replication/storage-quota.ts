@@ -3,7 +3,7 @@ import { Guarantee } from '../../invariant.ts';
 import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
+/** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class StorageQuotaCheck extends Guarantee {
   readonly name = 'pods-fit';
   override readonly subject = 'pods';

@@ -9,14 +9,14 @@ import { InternalCheck } from '../../invariant.ts';
 import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** The version vector returned to a writer decides which versions its next write replaces (R6.1-6). */
+/** Checks the version vector returned to a writer, which decides which versions its next write replaces (R6.1-6). */
 export class WriteContextCheck extends InternalCheck {
   readonly name = 'writes-seen';
   override readonly subject = 'pods';
   readonly promise =
     'the version vector returned for a write covers that write and nothing else that the writer had not seen';
   readonly watches = { sent: [POD_WRITTEN, STORE] } as const;
-  /** Writes that a host numbered after concurrent writes that their writers had not seen. */
+  /** Writes that a host numbered after a concurrent write, i.e. one that the writer had not seen. */
   private readonly beside = new Set<string>();
 
   override onSent(world: World, envelope: Envelope): void {

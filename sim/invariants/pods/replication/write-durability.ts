@@ -37,7 +37,7 @@ export class WriteDurabilityCheck extends Guarantee {
   private hostsSinceUs = 0;
   /** Pods already reported as under-replicated. */
   private readonly short = new Set<OwnedPod>();
-  /** Pods that a host was asked to delete while it knew of no legal hold. Such a deletion overrides a hold that others know. */
+  /** Pods that a host was asked to delete while it knew of no legal hold. The deletion overrides holds known to other hosts. */
   private readonly unguarded = new Set<OwnedPod>();
 
   override onHandled({ machines, podOwners }: World, { from, to, body }: Envelope): void {
@@ -94,7 +94,7 @@ export class WriteDurabilityCheck extends Guarantee {
 
   private check(world: World, pod: OwnedPod, last: PodRequest): void {
     const { hash } = last.content!;
-    // A host that may no longer hold the pod drops it, even if only one eligible host remains.
+    // A host that is no longer allowed to hold the pod drops it, even if only one eligible host remains.
     const mayHave = ({ spec }: Machine): boolean =>
       applicablePolicies(world, pod).every((policy) => allows(policy, spec.region));
     let kept = this.kept.get(pod);
@@ -149,7 +149,7 @@ export class WriteDurabilityCheck extends Guarantee {
   }
 }
 
-/** Returns true if a host that lost synced writes may have reused a number that other hosts know as overwritten. */
+/** Returns true if a host that lost synced writes may have reused a version number that other hosts regard as overwritten. */
 function mayBeMisnumbered(world: World, { id }: OwnedPod, { endedUs }: PodRequest): boolean {
   const seen = world.machines
     .flatMap((host) => copyOn(host, id)?.versions ?? [])
