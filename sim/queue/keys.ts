@@ -2,7 +2,6 @@ import { promisify } from 'node:util';
 import { gunzipSync, gzip, gzipSync } from 'node:zlib';
 import type { Redis } from './packages.ts';
 
-/** Prefix of all Redis keys. */
 export const PREFIX = 'watershed';
 
 /** Expiry of keys that are no longer refreshed. */
@@ -64,7 +63,6 @@ export async function sendAnswer(redis: Redis, asker: string, answer: Answer): P
 /** A worker's result for one run. */
 export interface Answer {
   readonly at: number;
-  /** The worker's name. */
   readonly by: string;
   readonly digest: string;
   readonly result: unknown;

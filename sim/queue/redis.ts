@@ -61,7 +61,6 @@ export function parseRedisUrl(text: string, environment = process.env): RedisAdd
   };
 }
 
-/** Maximum backoff between reconnection attempts. */
 const MAX_BACKOFF_MS = 5_000;
 
 /** Replies that a server sends during a failover or a restart. Redis 6 prefixes them with other text if they come from a script. */
@@ -106,7 +105,8 @@ export async function connect(
     reconnectOnError: ({ message }: Error) => {
       if (!wasReady || !FAILOVER_REPLY.test(message)) return false;
       reportOutage('is not accepting writes, as in a failover');
-      // BullMQ's copies of this connection share this handler. If one of them failed, this connection will not emit `ready` again.
+      // BullMQ's copies of this connection share this handler. If only a copy failed, this connection will not emit
+      // `ready`.
       setTimeout(() => redis.status === 'ready' && void confirmRecovery(), RECHECK_MS).unref();
       return patience.maxRetriesPerRequest === null ? RECONNECT_AND_RESEND : RECONNECT;
     },

@@ -18,7 +18,7 @@ import { nameWorker } from './workers.ts';
 /** A run is reassigned if its worker sends no heartbeat for this long. */
 const LEASE_MS = 10_000;
 
-/** A run fails after losing this many workers, because it may be what crashes them. */
+/** A run fails after this many workers have died during it, because the run itself may be crashing them. */
 const MAX_STALLS = 5;
 
 /** Interval at which a worker checks that a run's submitter is still alive. */

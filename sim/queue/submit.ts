@@ -20,7 +20,6 @@ import { loadPackages, type JobData, type Queue, type Redis } from './packages.t
 import { connect, explain, isOutage, type RedisAddress } from './redis.ts';
 import { listWorkers } from './workers.ts';
 
-/** The Redis server, and a callback for status messages. */
 export interface QueueConnection {
   readonly place: RedisAddress;
   readonly tell: (news: string) => void;
@@ -35,10 +34,7 @@ export interface RunBatch {
 /** Interval for checking on workers and lost runs. */
 const POLL_MS = 2_000;
 
-/**
- * Minimum limit on runs in flight. The limit is twice the workers' slots, which keeps them busy and is fair to other
- * submitters.
- */
+/** Floor for the limit on runs in flight. The limit is twice the workers' slots, to keep them busy but leave room for others. */
 const MIN_IN_FLIGHT = 8;
 /** Limit on runs in flight if the server does not list its clients. */
 const DEFAULT_IN_FLIGHT = 64;
@@ -100,7 +96,6 @@ class Submission {
   private readonly open = new Map<number, boolean>();
   private readonly answered = new Map<number, { readonly digest: string; readonly by: string }>();
   private lookedMs = -Infinity;
-  /** The last message shown about missing workers. */
   private said = '';
 
   constructor(

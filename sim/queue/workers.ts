@@ -5,7 +5,7 @@ export interface Workers {
   readonly count: number;
   /** Total number of concurrent runs. */
   readonly slots: number;
-  /** Other builds for which workers are connected. */
+  /** The other builds of Watershed that connected workers run. */
   readonly others: readonly string[];
   /** Other databases of the same server in which workers wait. They cannot see this database's runs. */
   readonly otherDatabases: readonly number[];

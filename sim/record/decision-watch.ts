@@ -46,7 +46,7 @@ export class DecisionWatch {
     );
     stories.look(world.nowUs, WALL_EPOCH_US + world.nowUs, ofTellers);
     stories.findPrices(members.map(({ node }) => node));
-    // A node that sees a fork rolls back to before it, so lag is not meaningful.
+    // A node that sees a fork rolls its log back to before the fork, so lag is not meaningful.
     if (stories.isContested) return [];
     const most = Math.max(...archives.map(({ chain }) => chain.height));
     return held.flatMap(({ machine, archive }) => {

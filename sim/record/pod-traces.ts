@@ -7,7 +7,6 @@ import { namePodRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 
-/** The trace of a pod request so far. */
 interface PartialTrace {
   readonly steps: StoryStep[];
   /** The hosts that rejected the request, with reasons. */

@@ -71,7 +71,6 @@ export class ProposalHistories {
   private readonly delegations: { readonly atUs: number; readonly delegation: Delegation }[] = [];
   private readonly decided = new Map<string, Decided>();
   private readonly rules: RulesSnapshot[] = [];
-  /** Prices of proposed tariffs, by tariff hash. */
   private readonly prices = new Map<string, ToldPrices>();
   private rulesUntilWallUs = 0;
   private chain: Chain | null = null;
@@ -184,7 +183,7 @@ export class ProposalHistories {
       if (proposal !== null) this.knownOf(atUs, chain, name, proposal);
     for (const [name, { ballot, delegation, poll, decision, comment }] of fresh) {
       if (decision !== null) {
-        // An entry that follows a contested one was already recorded as part of a log.
+        // An entry that follows a contested entry was already recorded as part of a log.
         if (decision.entry.before === chain.head) this.takeEntry(atUs, chain, decision.entry);
         continue;
       }

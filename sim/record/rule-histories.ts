@@ -15,7 +15,6 @@ export interface Naming {
   readonly parameters: Parameters;
   operatorOf(operator: Peer): string;
   nodeOf(node: Peer): string;
-  /** Converts wall-clock time to run time. */
   timeOf(wallUs: number): number;
 }
 
@@ -65,7 +64,7 @@ function describeSetting(
   return {
     ...describeChange(naming, chain, rulesAt(chain, chain.effects, fromWallUs - 1), change),
     proposal,
-    // An entry is dated by its polls, which precede the agreement on it.
+    // An entry's date comes from its ballot lists, which are signed before validators agree on the entry.
     fromUs: Math.max(atUs, naming.timeOf(fromWallUs)),
     untilUs: untilWallUs === NEVER_US ? null : naming.timeOf(untilWallUs),
   };

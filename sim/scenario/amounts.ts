@@ -1,4 +1,4 @@
-/** Reads typed amounts of money, for command lines, tariff files and scenarios. */
+/** Parses amounts of money as users type them, for command lines, tariff files and scenarios. */
 import { isAmbiguous, numbersOf } from './numbers.ts';
 
 const SIGNS: Readonly<Record<string, string>> = { '€': 'EUR', '£': 'GBP' };
@@ -15,7 +15,7 @@ export function splitAmount(text: string): { readonly number: string; readonly c
   return { number, currency: SIGNS[before + after] ?? (before + after).toUpperCase() };
 }
 
-/** The amounts that a text can mean, each spelled so that it has one meaning: `1400EUR` and `1.40EUR` for `1.400 €`. */
+/** Returns an unambiguous spelling of each possible reading of an amount: `1400EUR` and `1.40EUR` for `1.400 €`. */
 export function suggestAmounts(text: string): string[] {
   const { number, currency } = splitAmount(text);
   return numbersOf(number).map(

@@ -100,7 +100,7 @@ export function choiceField<const T extends readonly [string, ...string[]]>(abou
   return z.enum(choices, { error: oneOf(choices) }).meta({ description: about });
 }
 
-/** Also mentions commas, because YAML reads 1,000 in a list as two values. */
+/** The message also mentions commas, because YAML reads 1,000 in a list as two values. */
 const RISING = 'a value no smaller than the previous quantile, and no commas inside numbers';
 
 export function listField<T extends z.ZodType>(about: string, item: T, least = 0, expected = 'a list') {

@@ -32,7 +32,7 @@ export function jsonSchemaText(file: keyof typeof SCHEMA_FILES): string {
   return `${JSON.stringify({ $schema, title, ...body }, null, 2)}\n`;
 }
 
-/** zod extracts every repeated subschema. Shorter ones than this are inlined again for readability. */
+/** zod extracts every repeated subschema. Subschemas shorter than this are inlined again for readability. */
 const LEAST_CHARACTERS = 40;
 const REF = /#\/definitions\/\w+/g;
 

@@ -1,11 +1,11 @@
 /**
- * The reader of typed numbers for command lines, tariff files and scenarios. It works on the text, because `1.200` means 1200 in some
- * countries and 1.2 in others, and a parsed number no longer shows how it was typed.
+ * Parses numbers as users type them, for command lines, tariff files and scenarios. It needs the original text, because
+ * `1.200` means 1200 in some countries and 1.2 in others.
  */
 
 const AMBIGUOUS = /^[1-9]\d{0,2}[.,]\d{3}$/;
 const PLAIN = /^(\d+|\d*[.,]\d+)$/;
-/** Thousands with one separator throughout, and an optional fraction after a different one. */
+/** Matches a number with one kind of thousands separator, and an optional fraction after a different separator. */
 const GROUPED = /^([1-9]\d{0,2}([\s'’_.,])\d{3}(?:\2\d{3})*)(?:(?!\2)[.,](\d+))?$/u;
 
 /** True if the only separator could mark either thousands or a fraction. */
@@ -13,7 +13,7 @@ export function isAmbiguous(text: string): boolean {
   return AMBIGUOUS.test(text);
 }
 
-/** The numbers that a text can mean, with a decimal point and no grouping: two for `1,500`, one for `1,5`, none for `1,5,0`. */
+/** Returns each possible reading of a number in plain notation. `1,500` has two readings, `1,5` has one, and `1,5,0` has none. */
 export function numbersOf(written: string): string[] {
   if (written.startsWith('-')) return numbersOf(written.slice(1)).map((number) => `-${number}`);
   if (isAmbiguous(written))

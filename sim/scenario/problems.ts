@@ -138,7 +138,7 @@ export function describe(value: unknown): string {
   return JSON.stringify(value.length > 60 ? `${value.slice(0, 59)}…` : value);
 }
 
-/** Spellings of a number or an amount that was typed with separators. */
+/** Suggests unambiguous spellings for a number or an amount that was typed with separators. */
 function suggestNumbers(expected: string, text: string): string[] {
   if (expected.startsWith(AN_AMOUNT) || expected === ONE_AMOUNT)
     return suggestAmounts(text).filter((amount) => /\d[A-Z]{3}$/.test(amount));

@@ -4,7 +4,6 @@ import { readParameters } from './parameters-schema.ts';
 import type { ResolvedChange } from './resolved-governance.ts';
 import { readTrackFields } from './track-fields.ts';
 
-/** The context for resolving the names in a proposal to a cluster, region or council. */
 export interface ProposalContext {
   /** The number that the next admitted operator will get. */
   readonly newcomer: number;

@@ -14,7 +14,6 @@ import type { SourcePath } from './source.ts';
 import { formatDuration } from './units.ts';
 
 export const CURRENCY = 'EUR';
-/** The name of the initial tariff. */
 const FIRST_NAME = 'first';
 const ALL_PPM = 1_000_000;
 
@@ -62,7 +61,7 @@ interface Written {
   readonly value: Economy;
 }
 
-/** Returns the economy of each cluster. Its own values override the top-level ones, and its lists extend them. */
+/** Returns the economy of each cluster. A cluster's own values override the top-level values, and its lists are appended. */
 export function resolveEconomy(
   forAll: Item<Economy> | null,
   { tariffNoticeUs, lifelineRequests }: Parameters,
@@ -166,7 +165,7 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Tariff
     announcedUs: 0,
   };
   checkTariff(last, merged, place, ground);
-  // Nodes would reject such an initial tariff and bill nothing. A scenario may test the rejection of later tariffs.
+  // Nodes would reject such an initial tariff and bill nothing. Later tariffs may be invalid, to test their rejection.
   if (last.lifelineRequests < ground.leastLifeline)
     ground.problems.add(
       place,

@@ -20,7 +20,7 @@ export interface Governing {
   readonly assemblies: readonly ResolvedAssembly[];
 }
 
-/** Returns the governance of each cluster. Its own values override the top-level ones, and its lists extend them. */
+/** Returns the governance of each cluster. A cluster's own values override the top-level values, and its lists are appended. */
 export function resolveGovernance(
   forAll: Item<FederationGovernance> | null,
   economies: ReadonlyMap<string, ResolvedEconomy>,

@@ -11,7 +11,6 @@ export interface VotingBody extends ResolveContext {
   readonly homes: readonly string[];
   /** The validator (teller) node of each founding operator. */
   readonly tellers: readonly string[];
-  /** All nodes of the body's clusters. */
   readonly own: readonly ResolvedNode[];
   readonly isCouncil: boolean;
   /** The region's name, if the body is a region. */

@@ -85,7 +85,7 @@ export function resolveScope(
   };
 }
 
-/** If a proposal changes the protocol and none sets `clusters`, adds proposals that require readiness of all clusters. */
+/** If a proposal changes the protocol and no proposal sets `clusters`, adds proposals that make it wait for all clusters. */
 function askClusters(
   written: readonly { readonly proposal: WrittenProposal }[],
   at: number,
@@ -122,7 +122,7 @@ function resolveTracks(
     problems.add(place.at('tracks'), `${names.size} tracks`, `at most ${MAX_TRACKS}`);
   return [...names].map((name) => {
     const usual = usualTracks.find((track) => track.name === name) ?? { ...PLAIN, name, decides: [] };
-    // Settings for one track override settings for all tracks, even those of a more specific section.
+    // Settings for one track override settings for all tracks, even if those come from a more specific section.
     const said = [...all.map(({ value }) => value), ...all.map(({ value }) => value.tracks?.[name])];
     const written = Object.assign({}, ...said) as WrittenTrack;
     const own = all.findLast(({ value }) => value.tracks?.[name] !== undefined)?.place.at('tracks', name);

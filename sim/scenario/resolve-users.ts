@@ -69,7 +69,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
   }));
 }
 
-/** The gateway is a node of the users' cluster, or a group of one node. */
+/** Resolves the users' gateway, which must be a node of their cluster or a group with a single node. */
 function resolveGateway(
   word: string | undefined,
   place: SourcePath,

@@ -177,7 +177,6 @@ function checkKeys(source: Source, known: readonly string[], problems: Problems)
   ]);
 }
 
-/** Reads the sections that are allowed in an included file. */
 function readLibrary(reader: SectionReader) {
   const inside = reader.single('insideRegion', librarySchema.shape.insideRegion);
   return {

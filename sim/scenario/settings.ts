@@ -69,8 +69,9 @@ function contains(outer: Target, inner: Target): boolean {
 }
 
 /**
- * Returns the files with the settings applied. Each setting goes into the file that has the longest prefix of its path: the scenario
- * or an included file. A setting that would overwrite any part of an earlier one is reported as a problem.
+ * Returns the files with the `--set` overrides applied. Each override goes into the file (the scenario or an included
+ * file) that contains the longest prefix of its path. An override that overlaps an earlier override is reported as a
+ * problem.
  */
 export function applySettings(
   sources: readonly Source[],

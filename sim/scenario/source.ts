@@ -22,7 +22,6 @@ export interface Source {
   readonly text: string;
   readonly document: Document;
   readonly lines: LineCounter;
-  /** The file as plain values. */
   readonly data: Readonly<Record<string, unknown>>;
   /** The `--set` overrides applied to this file, each with its resolved path and its original text. */
   readonly settings?: readonly { readonly at: Path; readonly typed: string }[];
@@ -120,10 +119,7 @@ export function problemOfFile(file: string, found: string, expected: string, hin
   return { file, line: 0, column: 0, found, expected, hint, excerpt: '', length: 0 };
 }
 
-/**
- * Parses YAML that must be a map of sections. On failure, the result has problems and no source. Problems that
- * accompany a source are duplicate keys.
- */
+/** Parses YAML that must be a map of sections. On failure there is no `source`. Duplicate keys give problems and a source. */
 export function parseSource(file: string, written: string): { source?: Source; problems: Problem[] } {
   // YAML (section 5.4) treats a lone carriage return as a line break, but the parser does not.
   const text = written.replace(/\r(?!\n)/g, '\n');
@@ -162,7 +158,7 @@ export function parseSource(file: string, written: string): { source?: Source; p
   };
   if (misread !== null) return { problems: [tell(misread)] };
   try {
-    // Most files have no such number, and need no second walk.
+    // Most files have no ambiguous number such as `1.200`, and need no second traversal.
     if (/\d\.\d\d0/.test(text)) keepAmbiguousNumbers(document);
     const data = document.toJS({ maxAliasCount: 1_000 }) as Record<string, unknown>;
     return {

@@ -1,4 +1,4 @@
-/** The shares in voting rules, which may be written as fractions, and warnings about percentages that are easily misread. */
+/** Parses the shares in voting rules, which may be written as fractions, and warns about misleading percentages. */
 import { MAJORITY_PPM, TWO_THIRDS_PPM, type Track } from '../../core/governance/rules/tracks.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { SHARE } from './units.ts';
@@ -49,7 +49,7 @@ const NEAR_MISSES = [
   { fraction: '2/3', votes: '2 votes of 3', abovePpm: TWO_THIRDS_PPM, mostPpm: 670_000 },
 ];
 
-/** Warnings about shares of a track that probably do not decide as their author meant. */
+/** Returns warnings about a track's thresholds that probably differ from what their author meant. */
 export function findShareWarnings({ name, quorumPpm, yesPpm, passPpm }: Track): string[] {
   const warnings = Object.entries({ quorum: quorumPpm, yes: yesPpm, passes: passPpm }).flatMap(
     ([word, ppm]) =>

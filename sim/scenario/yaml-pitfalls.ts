@@ -1,4 +1,4 @@
-/** Input that YAML parses differently from what the author meant. The report names the cause instead of the symptom. */
+/** Detects input that YAML parses differently from what the author meant, so that errors can name the cause. */
 import {
   isAlias,
   isMap,
@@ -42,10 +42,7 @@ export function findTypo(text: string, at: number): [found: string, expected: st
   return null;
 }
 
-/**
- * Turns numbers such as `100.000` and `1.200` back into the text that was typed. YAML drops their zeros, and the schema could then not tell
- * them from `100` and `1.2`.
- */
+/** Restores numbers such as `100.000` and `1.200` to their typed text, because YAML would reduce them to `100` and `1.2`. */
 export function keepAmbiguousNumbers(document: Document): Document {
   visit(document, {
     Scalar: (key, node) => {

@@ -67,7 +67,7 @@ function measureDecisions(all: readonly DecisionReport[], fates: readonly Propos
   return measures;
 }
 
-/** How often votes went against the wish of the majority, with the denominators of these shares. */
+/** Returns the share of votes whose result contradicted the operators' private majority, with the number of such votes. */
 function measureVotes(votes: readonly DecisionReport[], fates: readonly ProposalFate[]): Measures {
   const passed = (some: readonly DecisionReport[]): number =>
     some.filter(({ outcome }) => outcome === 'passed').length;
@@ -138,7 +138,7 @@ const PHASE_NAMES = {
 /** Percentages and times end in a unit after a comma. Counts have no unit. */
 const HAS_UNIT = /, (%|s$)/;
 
-/** Returns the values that a measure can take. Income can exceed costs, and payments can exceed income. */
+/** Returns a metric's possible range. Some percentages have no upper bound: income can exceed costs, and payments income. */
 export function rangeOf(name: string): Range {
   if (name.endsWith('costs covered, %')) return [-Infinity, Infinity];
   return [0, name.endsWith(', %') ? 100 : Infinity];

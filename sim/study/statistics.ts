@@ -3,7 +3,7 @@ export interface Estimate {
   readonly mean: number;
   /** Half the width of the 95 % confidence interval, by Student's t; null for a single run. */
   readonly margin: number | null;
-  /** The confidence interval, clipped to the possible values; null for a single run, or if all runs are alike. */
+  /** The confidence interval, clipped to the possible values. Null for a single run, or if all runs gave the same value. */
   readonly interval: Range | null;
   /** True if there are several runs and all gave the same value. The margin is then 0, which does not make the mean exact. */
   readonly isAlike: boolean;
@@ -52,10 +52,10 @@ export function estimateDifference(
   );
 }
 
-/** The smallest number of differences with the same sign that a two-sided sign test accepts at 5 %: 2 / 2⁶ is 3.1 %. */
+/** The fewest same-signed differences that are significant at 5 % in a two-sided sign test: 2 / 2⁶ is 3.1 %. */
 const SIGN_TEST_RUNS = 6;
 
-/** Returns true if a difference is significant at 5 %. Student's t needs spread, so identical differences get a sign test. */
+/** Returns true if a difference is significant at 5 %. Student's t needs variance, so identical differences get a sign test. */
 export function isSignificant({ count, mean, margin, isAlike }: Estimate): boolean {
   return margin !== null && Math.abs(mean) > margin && (!isAlike || count >= SIGN_TEST_RUNS);
 }

@@ -11,7 +11,7 @@ import { writeTables, type LabelledRows, type RunLabel, type TableOptions } from
 /** One of the scenarios that a study compares. Its name is a file or its settings, e.g. `clusters.leeds.nodes.gateway=1`. */
 export interface Variant extends RunLabel {
   readonly scenario: ResolvedScenario;
-  /** Resolves the scenario for a seed. Needed if the seed changes more than the `seed` field: a `swarm` samples its faults from it. */
+  /** Resolves the scenario for a seed. This is needed for a scenario with `swarm`, whose faults depend on the seed. */
   readonly under?: (seed: number) => ResolvedScenario;
 }
 
@@ -20,7 +20,7 @@ export interface Seeds {
   readonly to: number;
 }
 
-/** A list of scenarios that may be resolved on demand. An array is one. */
+/** A list of scenarios, such as an array. Other implementations may resolve each scenario on demand. */
 interface ScenarioList {
   readonly length: number;
   at(i: number): ResolvedScenario | undefined;
@@ -96,7 +96,7 @@ export class Study {
     const scenarioAt = (variant: number, at: number): ResolvedScenario =>
       withSeed(this.variants[variant], this.seeds.from + at);
     const missing: (readonly [variant: number, at: number])[] = [];
-    // Seed by seed, so that a partial study still compares all variants.
+    // Order the runs seed by seed, so that a partial study still compares all variants.
     for (const at of this.results[0].keys())
       for (const variant of this.variants.keys()) {
         this.keys[variant][at] = keyOfPart(scenarioAt(variant, at), this.build);

@@ -70,8 +70,8 @@ export function writeTables(
 }
 
 /**
- * Removes every old table before it moves in a new one, so a failure halfway cannot leave a mix. `runs.csv` is removed first and
- * moved in last: if it exists, the set is complete.
+ * Removes all old tables before moving in any new table, so that a failure cannot leave a mix. `runs.csv` is removed
+ * first and moved in last, so its presence shows that the set is complete.
  */
 function publish(staging: string, folder: string): void {
   for (const file of FILES) rmSync(join(folder, file), { force: true });

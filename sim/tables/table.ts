@@ -49,7 +49,6 @@ const UNITS = [
 
 const RUN = text<unknown>('run', 'Run id: scenario name, seed and scenario hash', (_, { run }) => run);
 
-/** Returns a table's columns, preceded by `run`. */
 export function columnsOf<Row>({ columns }: Table<Row>): Column<Row>[] {
   return [RUN as Column<Row>, ...columns];
 }

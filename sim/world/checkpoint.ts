@@ -53,7 +53,6 @@ function copyWorld(world: World, watcher: Watcher | null): World {
 class Copier {
   private readonly copies = new Map<unknown, unknown>();
 
-  /** Specifies the copy to use for an object. */
   put(original: object | null, copy: unknown): void {
     if (original !== null) this.copies.set(original, copy);
   }

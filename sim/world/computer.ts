@@ -1,9 +1,7 @@
 import type { Machine } from './machine.ts';
 import type { ResolvedComputer } from '../scenario/resolved.ts';
 
-/** An inference job on a computer's CPU. */
 interface Work {
-  /** Index of the machine that owns the job. */
   readonly machine: number;
   /** Remaining CPU time. */
   leftUs: number;

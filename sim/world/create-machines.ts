@@ -29,7 +29,7 @@ export function createMachines(
   const configs = configureNodes(scenario, cast, identities, (signer, hash) => identities.mint(signer, hash));
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const regions = new Map(scenario.regions.map(({ path }, i) => [path, i]));
-  // Optimized `map` returns a different V8 array kind, which would deoptimize all code that reads the machines.
+  // Once optimized, `map` returns a different V8 array kind, which would deoptimize all code that reads the machines.
   return Array.from(scenario.nodes, (spec, i) => {
     const cluster = clusters.get(spec.cluster)!;
     const region = regions.get(spec.region)!;

@@ -95,7 +95,7 @@ export class Machine implements Clock {
   /** Identifies the node in keyed random sampling. */
   readonly key: number;
   readonly spec: ResolvedNode;
-  /** The boot number that the node was last given. */
+  /** The boot number that the node was last given. It can differ from `lives` after a disk loss. */
   bootCount = 0;
   /** The true number of boots. */
   lives = 0;
@@ -277,7 +277,6 @@ export class Machine implements Clock {
     return this.oddities.backups;
   }
 
-  /** True if any fault is active on this machine. */
   get isHarmed(): boolean {
     return this.odd !== null && this.odd.faults.length > 0;
   }

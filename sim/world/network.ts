@@ -38,7 +38,7 @@ const DELAY = 1;
 const LOSS = 2;
 const DUPLICATE = 3;
 const EXTRA = 4;
-/** Maximum delay before the duplicate of a user's request, which models a double tap or a client retry. */
+/** Maximum delay of a duplicated user request, which models a double tap or a client retry. */
 const MAX_RESEND_US = 2_000_000;
 
 /**
@@ -116,10 +116,9 @@ export class Network {
   }
 
   /**
-   * Applies a link's faults to an envelope. Returns its delay after `enterUs`, or `LOST`, `CUT`, `OVERFLOWED` or `HELD`.
-   *
-   * `usualUs` and `secondUsualUs` are the fault-free delays of the envelope and of a possible duplicate. `sizeBytes`
-   * includes referenced contents.
+   * Applies a link's faults to an envelope. Returns its delay after `enterUs`, or `LOST`, `CUT`, `OVERFLOWED` or
+   * `HELD`. `usualUs` and `secondUsualUs` are the fault-free delays of the envelope and of a possible duplicate.
+   * `sizeBytes` includes referenced blobs.
    */
   pass(
     link: Link,
@@ -183,7 +182,7 @@ export class Network {
     );
   }
 
-  /** Returns a negative fate, or 0 if the envelope passes. Each fault that would have dropped it counts it as affected. */
+  /** Returns a negative drop code, or 0 if the envelope passes. Every fault that would drop the envelope counts it as affected. */
   private fateOn(link: Link, { kind, from, to }: Envelope, word: number): number {
     let fate = 0;
     for (const harm of link.harms) {

@@ -116,7 +116,7 @@ export function joinSums(parts: readonly PartSums[]): string {
 function join(sums: readonly Sum[]): Digest {
   const joined = new Digest();
   const none = new Digest();
-  // Every sum includes the initial value, which must be counted only once.
+  // Every part's sum includes the digest's initial value, which must be counted only once.
   for (const { high, low } of sums) joined.add(high, low).subtract(none.high, none.low);
   return joined;
 }

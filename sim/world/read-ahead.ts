@@ -30,7 +30,6 @@ export class ReadAhead {
     this.identities = identities;
   }
 
-  /** Prefetches for the next `count` events. */
   look(slots: Int32Array, count: number, kinds: Uint8Array): void {
     const { machines, rows, pool, identities, woken, nodes, senders, receivers, hearers } = this;
     let alarms = 0;

@@ -125,7 +125,7 @@ export class Stepper {
     this.deliver(machine, slot);
   }
 
-  /** Advances a running job, and sends its next piece. Returns false if it has ended, so that its INFERRED is due. */
+  /** Advances a running job and sends its next piece. Returns false if the job has ended and its INFERRED reply is due. */
   private advanceJob(machine: Machine, slot: number, job: RunningJob): boolean {
     const { nowUs, transport, events } = this.world;
     const { computer, peer } = machine;

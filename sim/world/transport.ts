@@ -27,7 +27,7 @@ export class Transport {
   readonly pool = new EnvelopePool();
   private readonly world: World;
   private readonly part: Part | null;
-  /** The random words of released envelopes, by slot. */
+  /** The random number that was sampled for each envelope released from a hold, by slot. */
   private readonly letGo = new Map<number, number>();
 
   constructor(world: World, part: Part | null) {
@@ -77,7 +77,10 @@ export class Transport {
     this.pushArrival(machine.peer, leftUs + network.delayUs(machine.region, region, word), envelope);
   }
 
-  /** Simulates "connection refused" from a stopped node: the caller learns of it after one round trip. Faulty links stay silent. */
+  /**
+   * Simulates "connection refused" from a stopped node. The caller learns of it after one round trip, unless the link
+   * is faulty.
+   */
   refuseConnection(machine: Machine, { kind, from, origin }: Envelope): void {
     const { network, machines, nowUs } = this.world;
     const asker = machines[from];
@@ -149,7 +152,6 @@ export class Transport {
     return peer < machines.length ? machines[peer].cluster : this.world.people(peer).clusterOf(peer);
   }
 
-  /** See `World.census`. */
   census(schedule: Schedule): PendingCounts {
     const { network, machines } = this.world;
     const found = { travelling: 0, held: 0, waiting: 0 };
@@ -192,7 +194,7 @@ function transferUs({ bandwidthBytesPerSecond }: Machine, sizeBytes: number): nu
   return Math.ceil((sizeBytes * 1_000_000) / bandwidthBytesPerSecond);
 }
 
-/** Returns an envelope's size including the contents that it references. */
+/** Returns an envelope's size including the blobs that it references. */
 function bytesOf(envelope: Envelope): number {
   let { sizeBytes } = envelope;
   for (const content of refsIn(envelope.kind, envelope.body)) sizeBytes += content.sizeBytes;

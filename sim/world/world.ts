@@ -62,7 +62,7 @@ const PLAN = 16;
 const FAULT_SOURCE = -1;
 const TICK_SOURCE = 0x7fffffff;
 
-/** With fewer machines, the data fits in the CPU cache and prefetching only costs about 10 % (`bench heartbeats`). */
+/** Prefetching starts at this many machines. Below it, the data fits in the CPU cache and prefetching costs about 10 %. */
 const PREFETCH_THRESHOLD = 5_000;
 
 /** Warm-up before a scenario with `start: settled`. The bundled scenarios converge in about 1 s. */

@@ -19,7 +19,6 @@ export interface FaultContext extends ResolveContext {
   readonly faultNames: readonly string[] | null;
 }
 
-/** A fault without its timing fields. */
 export type EffectOf<F extends ResolvedFault> = F extends unknown ? Omit<F, keyof Lasting> : never;
 
 /** One resolver for each fault kind. For invalid input, a resolver records a problem and may return no effects. */

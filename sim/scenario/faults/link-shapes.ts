@@ -22,8 +22,8 @@ export function apartOf(sides: readonly (readonly string[])[]): Shape | null {
 }
 
 /**
- * Builds Jepsen's "majorities ring". Each cluster receives only from a majority that consists of itself and its nearest
- * neighbours, so every cluster sees a different majority. Returns null for fewer than three names.
+ * Builds Jepsen's "majorities ring", in which every cluster receives only from a different majority: itself and its
+ * nearest neighbours. Returns null for fewer than three names.
  */
 export function ringOf(names: readonly string[]): Shape | null {
   if (names.length < 3) return null;

@@ -24,7 +24,7 @@ const shareOfSpeed = shareField(
 
 const EXACT_JUMP = 'a positive or negative time of at most 7d, e.g. -30s';
 const MAX_JUMP_US = 7 * 86_400_000_000;
-/** A duration that may be negative, µs. */
+/** A duration that may be negative, parsed to µs. */
 const jumpField = (about: string) =>
   z
     .string({ error: EXACT_JUMP })

@@ -16,7 +16,6 @@ import type { SourcePath } from '../source.ts';
 import { formatDuration } from '../units.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 
-/** The nodes, models and pods that orders can refer to. */
 interface OrderContext extends ResolveContext {
   readonly models: Items<Model>;
   readonly pods: readonly ResolvedPods[];

@@ -12,7 +12,6 @@ export interface Links extends Shape {
 const WAYS = ['between', 'within', 'isolate', 'apart', 'halves', 'ring'] as const;
 type Way = (typeof WAYS)[number] | 'from';
 
-/** A link selector from the scenario, with the context needed to resolve it. */
 interface Written {
   readonly on: OnLinksWritten;
   readonly place: SourcePath;
@@ -21,7 +20,7 @@ interface Written {
   readonly bridge: readonly string[];
 }
 
-/** Resolves the link selector of one fault. `within` gives one result per cluster, and other selectors give one in all. */
+/** Resolves the link selector of one fault. `within` gives one result per cluster, and any other selector a single result. */
 export function resolveLinks(on: OnLinksWritten, place: SourcePath, stage: FaultContext): Links[] {
   const ways: Way[] = WAYS.filter((way) => on[way] !== undefined);
   if (on.from !== undefined || on.to !== undefined) ways.push('from');

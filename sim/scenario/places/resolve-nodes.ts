@@ -190,7 +190,7 @@ function costsOf({ message = 0, request = 0, framing = 0 }: NonNullable<Template
   return { messageUs: message, requestUs: request, framingBytes: framing };
 }
 
-/** Checks that exactly the compute nodes declare GPU memory, and exactly the pod hosts declare storage (R4-2). */
+/** Checks that compute nodes and no others declare GPU memory, and that pod hosts and no others declare storage (R4-2). */
 function checkTypes(fields: Fields, types: readonly string[], problems: Problems): void {
   const { all } = fields;
   const place = fields.placeOf('types');

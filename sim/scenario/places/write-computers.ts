@@ -16,7 +16,6 @@ export function writeCosts({ messageUs, requestUs, framingBytes }: ResolvedCosts
   };
 }
 
-/** Overrides that apply to every node group. */
 interface NodeOverrides {
   readonly costs?: ResolvedCosts | undefined;
   readonly room?: Pick<ResolvedNode, 'slots' | 'queueLimit'> | undefined;
