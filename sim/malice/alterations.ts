@@ -47,7 +47,7 @@ function listAlterations(shape: Shape, value: unknown, isSigned: boolean, choice
     case 'list': {
       const items = value as unknown[];
       if (items.length === 0) return [];
-      // Only one item is entered, so that a long list does not crowd out the fields beside it.
+      // Alter only one item of a list, so that a long list does not crowd out the other fields.
       const at = choices.draw(items.length - 1);
       const inner = listAlterations(shape.item, items[at], isSigned, choices);
       const changed = inner.map((alter) => () => items.with(at, alter()));
@@ -62,7 +62,7 @@ function listAlterations(shape: Shape, value: unknown, isSigned: boolean, choice
   }
 }
 
-/** Returns the neighbours of a value and the limits of its shape. Content references are left alone. */
+/** Returns values close to `value`, and the extreme values of its shape. Blob references are not altered. */
 function listOtherValues(shape: Shape, value: unknown, { peers }: Choices): readonly unknown[] {
   switch (shape.tag) {
     case 'integer': {

@@ -15,7 +15,6 @@ import { membersCarriedBy } from './told-members.ts';
 const FAR_FUTURE_US = 2 ** 51;
 /** Maximum number of overheard certificates kept for reuse. */
 const MAX_HELD = 32;
-/** Number of forgery methods in `forge`. */
 const FORGERIES = 5;
 
 /**

@@ -13,10 +13,7 @@ import { alterSigned, type Choices } from './alterations.ts';
 import { choicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
 import { MessageNoise } from './message-noise.ts';
 
-/**
- * The messages that the forger records. Before you add one, make sure that the invariants that watch it do not
- * take an adversary's documents for genuine.
- */
+/** The kinds that the forger records. Add a kind only if its invariants can tell forged documents from genuine ones. */
 const FORGED_KINDS: readonly number[] = [
   GOVERNANCE_GOSSIP,
   LEDGER_GOSSIP,
@@ -32,9 +29,9 @@ const KEPT = 64;
 const NOISE_PER_TICK = 4;
 
 /**
- * A node that records the signed documents that it sends and receives, and sends them again later: either
- * unchanged, so that they are stale and out of order, or with one field altered. If the node is a teller, it also
- * signs offers of altered entries. It sends `MessageNoise` too. Receivers must ignore all of these.
+ * A node that records the signed documents that it sends and receives, and resends them later: either unchanged, so
+ * that they are stale and out of order, or with one field altered. If the node is a validator, it also proposes altered
+ * log entries under its own signature. It sends `MessageNoise` too. Receivers must ignore all of this.
  */
 export class DocumentForger implements MaliciousBehaviour {
   readonly tickUs = 100 * MS_US;
@@ -68,7 +65,7 @@ export class DocumentForger implements MaliciousBehaviour {
     const { draw } = choices;
     const kinds = [...this.recorded.keys()].sort((left, right) => left - right);
     const messages = this.recorded.get(kinds[draw(kinds.length - 1)])!;
-    // Receivers check the latest documents most deeply, because those are still open.
+    // Prefer the latest documents. They are still undecided, so receivers check them most thoroughly.
     const envelope = draw(1) === 0 ? messages.at(-1)! : messages[draw(messages.length - 1)];
     const altered = draw(2) === 0 ? null : alterSigned(KINDS[envelope.kind]!.body, envelope.body, choices);
     scene.send({ ...envelope, body: altered ?? envelope.body });

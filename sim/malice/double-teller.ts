@@ -10,7 +10,7 @@ import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
  */
 export class DoubleTeller implements MaliciousBehaviour {
   readonly tickUs = 0;
-  /** The latest offer received, which provides an alternative entry to vote for. */
+  /** The latest proposed log entry received, which gives the node an alternative entry to vote for. */
   private offered: Offer | null = null;
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {

@@ -14,7 +14,7 @@ const UNKNOWN = 'unknown';
 
 type Fields = Partial<Omit<Change, 'what'>>;
 
-/** A change with none of its fields is invalid for every kind. These are the other ways to get each kind wrong. */
+/** Lists invalid field values for each kind of change. A change without any fields is always invalid, and is not listed. */
 function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fields[]>> {
   const notSwitch = [{ name: UNKNOWN, value: 2 }];
   return {
@@ -57,7 +57,7 @@ function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fiel
 export interface OverheardChain {
   readonly id: string;
   readonly charter: Charter;
-  /** The name of the proposal that it heard last, or ''. */
+  /** The hash of the last proposal that the thief overheard, or ''. */
   proposal: string;
 }
 

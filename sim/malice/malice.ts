@@ -36,7 +36,7 @@ export interface NetworkFilter {
 /** Everything that a malicious role can see and do in the world. */
 export interface AdversaryContext {
   readonly self: Peer;
-  /** From the scenario: the share of opportunities that the role attacks, and the region that it claims. */
+  /** From the scenario: the share of opportunities in which the role misbehaves, and the region that it claims. */
   readonly sharePpm: number;
   readonly region: string;
   /** The node's true region, and the genesis document of the cluster that it belongs to or wants to join. */
@@ -52,7 +52,6 @@ export interface AdversaryContext {
   readonly second: number;
   /** The true wall clock time, for dating documents. */
   readonly wallUs: number;
-  /** Hash functions for documents. */
   readonly pure: Pure;
   addressOf(peer: Peer): string;
   /** Returns true for a node, and false for a person or a device. */
@@ -75,7 +74,7 @@ export interface AdversaryContext {
   touch(): void;
 }
 
-/** Returns a sequence of random choices that depends only on the scene and on the number of the occasion. */
+/** Returns a sequence of random choices that depends only on the arguments. */
 export function choicesOf(scene: AdversaryContext, occasion: number): Choices {
   let draws = 0;
   return {

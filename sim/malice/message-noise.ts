@@ -5,10 +5,7 @@ import { MEMBERSHIP } from '../../core/schema/message-classes.ts';
 import { alterSigned, inventValue, pick, type Choices } from './alterations.ts';
 import { NOISE_BOOT, type AdversaryContext } from './malice.ts';
 
-/**
- * Messages between nodes, except those that prove liveness. A receiver rightly acts on these whatever they contain, and
- * the invariants must see them.
- */
+/** All kinds between nodes except liveness messages, on which receivers rightly act whatever their contents. */
 const NOISY_KINDS = KINDS.flatMap((entry) =>
   entry === undefined || entry.kind >= STORE || entry.class === MEMBERSHIP || entry.kind === EXPORTS
     ? []

@@ -24,13 +24,13 @@ const READ_US = 5 * SECOND_US;
 /** The operators' records about a subscriber. */
 export interface Account {
   readonly payer: Payer;
-  /** In date order. The first opens the account, and each later one supersedes the previous. */
+  /** In date order. The first subscription opens the account, and each later one supersedes its predecessor. */
   readonly subscriptions: readonly Subscription[];
   readonly payments: Payment[];
   readonly rebates: Spending[];
   /** The latest bill and the number of rebates known at that time. Null before the first bill. */
   bill: { readonly wallUs: number; readonly micros: number; readonly rebates: number } | null;
-  /** The unpaid part of that bill. */
+  /** The unpaid part of the latest bill. */
   owesMicros: number;
   /** Deduplicated usage records from the gateways. */
   uses: readonly Use[];

@@ -22,8 +22,8 @@ export interface ConsentRound {
 }
 
 /**
- * The owner's sampled response to the first round. Later rounds are always authorised. The last three values authorise
- * in advance: permanently, through a delegate, or through a delegate in an emergency.
+ * The owner's sampled response to the first round. Later rounds are always authorised. `standing`, `delegated` and
+ * `emergency` mean that the owner has authorised the use in advance.
  */
 export type Fate = Answer | 'standing' | 'delegated' | 'emergency';
 type Answer = 'execute' | 'clarify' | 'reject' | 'modify' | 'defer';

@@ -40,13 +40,12 @@ import { isGone } from './pod-actions.ts';
 const POLL_US = 2_000_000;
 /** Delay before the owner decides on a deferred proposal. */
 const DEFERRED_US = 5_000_000;
-/** Time after which a proposer gives up. */
 const TIMEOUT_US = 60_000_000;
 
 /** Wire value of a rejection at the second lock (the decision). */
 const REJECTED = 3;
 
-/** Every third proposer asks only for existing data. `CLOCKS_APART_US` allows for wall-clock skew. */
+/** Every third proposer asks only for data that already exists. `CLOCKS_APART_US` allows for wall-clock skew. */
 const ASKS_FOR_PRESENT = 3;
 const CLOCKS_APART_US = 16_000_000;
 
@@ -281,7 +280,7 @@ export class ConsentFlows implements Actor {
       if (!left.includes(FIRST_LOCK)) first.understoodUs = nowUs;
       if (!left.includes(SECOND_LOCK)) this.noteAuthorised(flow, first);
     }
-    // Include the preceding blanket withdrawal, or a host that lacks it would treat the pattern as withdrawn.
+    // Include the last withdrawal of all consents. A host that lacks it would treat this authorisation as withdrawn.
     const { owner, revokedTo } = flow.pod;
     const withdrawals = revokedTo > 0 ? [this.withdrawalOfAll(flow.pod)] : [];
     this.requests.say(flow, 'allow', owner, { patterns: [flow.pattern], withdrawals });

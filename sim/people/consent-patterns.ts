@@ -55,13 +55,13 @@ export function endOf({ wanted, lastsUs }: Pick<ConsentFlow, 'wanted' | 'lastsUs
   return Math.min(wanted.untilWallUs, wallUs + lastsUs);
 }
 
-/** Returns the locks that still need an explicit response under the flow's pattern. */
+/** Returns the consent steps (locks) that still need an explicit response despite the advance authorisation. */
 export function locksLeft({ fate }: ConsentFlow): readonly Lock[] {
   if (fate === 'standing') return [];
   return fate === 'delegated' ? [SECOND_LOCK] : [FIRST_LOCK, SECOND_LOCK];
 }
 
-/** Returns the terms of a delegate's response. It lasts as long as requested, even beyond the pattern, except in an emergency. */
+/** Returns the terms of a delegate's response. Except in an emergency, it may outlast the advance authorisation. */
 export function wordUnder(world: World, flow: ConsentFlow): Partial<Word> & { readonly by: Peer } {
   const wallUs = WALL_EPOCH_US + world.nowUs;
   const { emergencyUs } = world.scenario.parameters;

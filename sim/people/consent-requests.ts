@@ -26,7 +26,6 @@ export type ConsentAct =
   | 'receipts'
   | 'take';
 
-/** An open request from either party of a consent flow. */
 export interface PendingRequest {
   readonly index: number;
   readonly pod: OwnedPod;

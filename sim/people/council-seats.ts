@@ -4,10 +4,7 @@ import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
 import { SEATS_TRACK } from '../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 
-/**
- * Returns the regional decisions that this operator must submit to the council: their own election and, if they are
- * seated, recalls.
- */
+/** Returns the regional decisions that an operator must submit to the council: its own election and, once seated, recalls. */
 export function findSeatChanges(council: Chain, region: Chain, operator: Peer): Change[] {
   const track = council.rules.tracks.find(({ name }) => name === SEATS_TRACK);
   const isSeated = council.rules.seats.some((seat) => seat.operator === operator);

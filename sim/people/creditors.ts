@@ -20,11 +20,9 @@ import type { Machine } from '../world/machine.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 
-/** Interval for polling statements and payments. */
 const POLL_US = 5_000_000;
 const ALL_PPM = 1_000_000;
 
-/** The state of one cluster's claim against another. */
 interface Claim {
   readonly cluster: number;
   readonly debtor: number;
@@ -38,15 +36,14 @@ interface Claim {
   /** The next statement's number, and the bridge to query. */
   number: number;
   place: number;
-  /** The last statement that the creditor's levy has paid for. */
+  /** The number of the last statement that was paid from the creditor's own solidarity levy. */
   levied: number;
   /** Reply key of the pending request, or '' if there is none. */
   saidAs: string;
-  /** The amount last entered. */
+  /** The amount of the last payment entered in the ledger. */
   micros: number;
 }
 
-/** A payment from one cluster to another. */
 export interface Remitted {
   readonly atUs: number;
   readonly from: number;
@@ -66,7 +63,6 @@ export class Creditors implements Actor {
     this.claims = world.scenario.peerings.flatMap((peering) => this.claimsOf(peering));
   }
 
-  /** Creates the claims of both sides of a peering. */
   private claimsOf({ between, price, pays }: ResolvedPeering): Claim[] {
     const { machines, identities, operators, scenario } = this.world;
     if (price === undefined) return [];

@@ -5,7 +5,7 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
-/** The number of members that an operator gives a ruling to. The rest must learn it from them. */
+/** The number of members that receive a demotion from the operator. The other members must learn of it from these. */
 const CONTACTS = 2;
 
 /** Has an operator sign a ruling that limits a node to a level, and submit it to other members of the cluster. */

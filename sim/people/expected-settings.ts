@@ -9,7 +9,6 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Scope } from './scopes.ts';
 
-/** A decided change and its period of validity. */
 export interface Effect {
   readonly what: number;
   readonly name: string;
@@ -137,7 +136,7 @@ export class DecidedSettings {
     return this.scopes.length > 0 && this.isOff(spec.cluster, NODE, node.pure.idOf(node.self), nowUs);
   }
 
-  /** Returns true if such a decision has ever been in force. */
+  /** Returns true if a decision to remove the node has ever been in force. */
   wasRemoved({ spec, node }: Machine, nowUs: number): boolean {
     const wallUs = WALL_EPOCH_US + nowUs;
     const id = node.pure.idOf(node.self);
@@ -205,7 +204,7 @@ export class DecidedSettings {
 
 function isJoined(effects: readonly Effect[], { name, charter }: Scope, wallUs: number): boolean {
   const { scope } = charter!.document.charter!;
-  // Joining a council replaces the previous one.
+  // Joining a council replaces the previous council.
   const place = name === 'council' ? 'council ' : `${scope}@`;
   const last = effects.findLast(
     (one) => one.what === JOIN && one.name.startsWith(place) && isOn(one, wallUs),
@@ -347,7 +346,10 @@ function seatsAt(founders: readonly Seat[], effects: readonly Effect[], wallUs: 
   return seats;
 }
 
-/** Returns the operators past probation, or all if there are none. If two share a validator, only the later appointer votes. */
+/**
+ * Returns the operators who may vote: those past probation, or all if there are none. If two operators share a
+ * validator, only the one who appointed it last may vote.
+ */
 function votersAmong(
   seats: readonly Seat[],
   appointed: ReadonlyMap<string, string>,

@@ -2,10 +2,7 @@
 const ROOTS = 10;
 const MAX_STEPS = 1 << 14;
 
-/**
- * Returns log-logistically distributed incomes in ascending order. The exponent is fitted to the Gini coefficient
- * `inequalityPpm`, as far as the population size allows.
- */
+/** Returns log-logistic incomes in ascending order, whose Gini coefficient is as close to `inequalityPpm` as `count` allows. */
 export function incomesOf(count: number, meanMicros: number, inequalityPpm: number): number[] {
   const roots = Array.from({ length: count }, (_, i) => rootOf((i + 0.5) / (count - i - 0.5)));
   let steps = 0;

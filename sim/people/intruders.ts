@@ -123,7 +123,7 @@ const FORGERIES: readonly Forgery[] = [
     () => ({ authorisation: DELEGATED }),
     ({ reader }) => reader,
   ),
-  // A standing authorisation without a proposer, and a pattern of the explicit kind.
+  // A standing authorisation that names no proposer, and an advance authorisation that wrongly has the explicit kind.
   under(() => ({ proposer: null })),
   under(() => ({ authorisation: EXPLICIT })),
   // A pattern signed by the intruder, and an unsigned proposal.

@@ -12,7 +12,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
 const DAY_US = 24 * 3_600 * 1_000_000;
-/** An owner tries one gateway this often before turning to the next. */
+/** Number of attempts at one gateway before an owner tries the next gateway. */
 const TRIES_PER_GATEWAY = 4;
 const TOKENS_PER_TRY = 100;
 
@@ -60,7 +60,7 @@ export class KeyOwners {
   revokeAll(cluster: number): void {
     for (const key of this.keys) {
       if (key.cluster !== cluster || key.isRevoking) continue;
-      // Start at another gateway than the one that took the grant.
+      // Submit the revocation to a different gateway than the grant.
       Object.assign(key, { isRevoking: true, isSettled: false, tries: key.tries + TRIES_PER_GATEWAY });
     }
   }

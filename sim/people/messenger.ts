@@ -18,7 +18,7 @@ const FAILOVER_US = 5 * SECOND_US;
 /** A document that an operator resubmits until the cluster has it. */
 export interface Delivery {
   readonly paper: SignedDocument;
-  /** When to submit it next, and when to give up. */
+  /** When to submit the document next, and when to give up. */
   dueUs: number;
   readonly untilUs: number;
   /** Offset from the operator's current node. A key thief submits forgeries to a different node. */
@@ -69,7 +69,6 @@ export class Messenger {
     return nextUs;
   }
 
-  /** Returns the messages that are due. */
   speak(nowUs: number): OutgoingMessage[] {
     if (this.waitsSinceUs !== null && nowUs >= this.waitsSinceUs + FAILOVER_US) this.turnToNext(nowUs);
     this.deliveries = this.deliveries.filter(({ untilUs }) => nowUs < untilUs);

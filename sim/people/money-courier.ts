@@ -5,7 +5,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 
 /** Delay before trying another node after a timeout or rejection. */
 const FAILOVER_US = 5 * SECOND_US;
-/** One node may lack a prerequisite or disk space. After this many rejections, the document is considered invalid. */
+/** A document counts as invalid only after this many rejections, since one node may lack a prerequisite or disk space. */
 const MAX_REFUSALS = 4;
 
 interface Delivery {
@@ -14,7 +14,6 @@ interface Delivery {
   refusals: number;
 }
 
-/** A document that was finally rejected, with the reason. */
 export interface RefusedMoney {
   readonly atUs: number;
   readonly document: LedgerDocument;
@@ -46,7 +45,6 @@ export class MoneyCourier {
     return nextUs;
   }
 
-  /** Returns the next batch. */
   speak(nowUs: number): readonly LedgerDocument[] {
     if (this.told.length > 0) this.place++;
     this.told = [];

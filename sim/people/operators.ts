@@ -22,7 +22,6 @@ const TO_APPROVE = 3;
 const TO_RESTORE = 4;
 const TASKS = 5;
 
-/** Receives the replies to an order. */
 export type Listener = (envelope: Readonly<Envelope>) => void;
 
 /** Simulates the operators who admit nodes and order them to join or leave. */
@@ -35,7 +34,6 @@ export class Operators implements Population {
   private readonly heldUntilUs = new Map<number, number>();
   readonly firstPeer: Peer;
   private readonly world: World;
-  /** The cluster of each operator. */
   private readonly clusters = new Map<Peer, number>();
   private readonly listeners = new Map<string, Listener>();
   /** The node index of each pending renewal, by reply key. */
@@ -75,10 +73,7 @@ export class Operators implements Population {
     return this.hasAdmitted(index) && this.world.nowUs < untilUs + graceUs;
   }
 
-  /**
-   * Returns true if the node is admitted and has not been ordered to leave. A joining node counts only once it has
-   * joined, because a lost join order is not retried.
-   */
+  /** Returns true if the node is admitted, was not told to leave, and has really joined (a lost join order is not retried). */
   isMember(machine: Machine): boolean {
     const { index, node } = machine;
     if (!this.isAdmitted(machine) || this.dismissed.has(index)) return false;
@@ -210,7 +205,6 @@ export class Operators implements Population {
     this.send(this.operatorOf(machine), machine, kind, body, listener);
   }
 
-  /** Sends an order to a node from a specific operator. */
   orderBy(operator: Peer, machine: Machine, kind: number, body: unknown, listener: Listener): void {
     this.send(operator, machine, kind, body, listener);
   }
@@ -290,7 +284,7 @@ export class Operators implements Population {
       WALL_EPOCH_US + (this.termUsOf(machine) === null ? YEAR_US : nowUs + this.termUsOf(machine)!);
     this.admitUntil(machine, untilWallUs);
     const { genesis } = machine.node.config;
-    // The current operators sign, as the node knows them, and the certificate starts with their term of office.
+    // The operators known to the node sign the certificate, which is valid from the start of their term of office.
     const fromWallUs = presentSinceWallUs(genesis);
     const signers = this.inWorld(machine.node, genesis.operators.slice(0, genesis.threshold));
     const terms = { subject: machine.peer, fromWallUs, untilWallUs };

@@ -47,7 +47,7 @@ export class Opinions {
     return are === habit || also?.some((one) => one === habit) === true;
   }
 
-  /** Returns the operator who controls this one's vote: itself, its ringleader, its briber or its Sybil owner. */
+  /** Returns the operator who controls this operator's vote: itself, its ringleader, its briber or its Sybil owner. */
   controllerOf(number: number): number {
     const { are, operators, whom, pays } = this.peopleOf(number);
     if (are === 'colluding') return operators[0];
@@ -97,7 +97,7 @@ export class Opinions {
     return places.sort((one, other) => distances[one] - distances[other]);
   }
 
-  /** Samples turnout, which falls with the number of `others` (recent ballots). Null means an extended vote, which all attend. */
+  /** Samples whether an operator votes. Turnout falls with `others` (recent ballots). With null, for an extended vote, all do. */
   takesPart(number: number, { name }: ResolvedProposal, others: number | null): boolean {
     const { are, votesPpm } = this.peopleOf(number);
     if (are === 'absent' || (are === 'delegating' && votesPpm === 0)) return false;
@@ -107,7 +107,6 @@ export class Opinions {
     return this.draw(number, TURNOUT, keyOfName(name), 0) < share;
   }
 
-  /** Samples whether an operator comments on a proposal. */
   comments(number: number, { name }: ResolvedProposal): boolean {
     const { commentsPpm = 0 } = this.peopleOf(number);
     return this.draw(number, COMMENT, keyOfName(name), 0) < commentsPpm / 1_000_000;

@@ -31,7 +31,6 @@ interface Task {
 
 /** Executes the scenario's timed orders of operators, publishers and owners. */
 export class Orders implements Actor {
-  /** Number of executed orders, by kind. */
   readonly counts = new Map<string, number>();
   readonly keyOwners: KeyOwners;
   private readonly world: World;
@@ -165,7 +164,7 @@ export class Orders implements Actor {
     return this.world.machines.filter((one) => one.cluster === cluster && nodes.includes(one.spec.name));
   }
 
-  /** Sends the latest peering to the cluster's bridges that lack it, or the previous version to all of them if `isStale` is set. */
+  /** Sends the latest peering to the cluster's bridges that lack it. With `isStale`, sends every bridge the previous version. */
   private updateBridges(between: readonly [string, string], cluster: number, isStale: boolean): void {
     const { world } = this;
     const { name } = world.scenario.clusters[cluster];

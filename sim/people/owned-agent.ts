@@ -13,9 +13,8 @@ export interface OwnedAgent {
   readonly group: number;
   /** The plan. Pod owners' permissions are added before it is sent. */
   plan: Plan;
-  /** True if the owner has validly consented to this plan. */
   readonly isConsented: boolean;
-  /** Consent flows with the owners of the pods that it reads. The agent starts once all have consented. */
+  /** Consent flows with the owners of the pods that the agent reads. The agent starts once all have consented. */
   readonly consentFlows: readonly ConsentFlow[];
   isAsking: boolean;
   /** The task, for tracking the provenance of its prompts. */

@@ -21,7 +21,6 @@ export interface PodRequest {
   /** The requester: the owner or another reader. */
   readonly person: Peer;
   readonly n: number;
-  /** True if the owner has consented to the request. */
   readonly isConsented: boolean;
   /** The consent flow that authorised the request, if any. */
   readonly flow: ConsentFlow | null;
@@ -80,7 +79,7 @@ export interface OwnedPod {
   readonly contexts: Dot[][];
   /** The number of the latest blanket consent withdrawal, or 0. */
   revokedTo: number;
-  /** The access receipts that the owner has fetched. `taken` is the last one from each host. */
+  /** The access receipts that the owner has fetched. `taken` has the last receipt from each host. */
   readonly log: Receipt[];
   taken: readonly Dot[];
   /** When deletion was first requested, and when it was certified. Infinity until then. */

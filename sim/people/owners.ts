@@ -34,7 +34,6 @@ const GRACE_US = 30_000_000;
 const BEGIN_US = 20_000_000;
 /** Extra time to start if other people's consent is needed. */
 const ASKING_US = 70_000_000;
-/** Maximum delay before an owner stops or revokes an agent. */
 const LATEST_INTERRUPTION_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
 
@@ -132,10 +131,7 @@ export class Owners implements Population {
     }
   }
 
-  /**
-   * Fails over to the next gateway. A start is resent only if every earlier attempt was refused, because otherwise the
-   * agent may already be running.
-   */
+  /** Fails over to the next gateway. A start is resent only if all earlier attempts were refused, or the agent might run twice. */
   onConnectionRefused(envelope: Envelope): void {
     if (envelope.originBoot === CONSENT_FLOW_BOOT) this.world.consentFlows.onConnectionRefused(envelope);
     const agent = this.agentOf(envelope);

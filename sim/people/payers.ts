@@ -27,7 +27,7 @@ const MILLION = 1_000_000;
 export interface Forgone {
   readonly user: Peer;
   readonly atUs: number;
-  /** The price that it would have had. */
+  /** The price that the request would have had. */
   readonly micros: number;
   /** Either the price exceeded the request's value to the user, or the budget was exhausted. */
   readonly why: 'too dear' | 'no money';
@@ -39,7 +39,6 @@ export class Payers {
   private readonly byUser = new Map<Peer, Payer>();
   /** The tariffs that each cluster's gateways last showed. */
   private readonly tariffs: (readonly TariffInForce[])[];
-  /** A cache for `useIdsOf`. */
   private readonly useIds = new WeakMap<RequestSpec, readonly string[]>();
 
   constructor(world: World) {
@@ -107,10 +106,7 @@ export class Payers {
     );
   }
 
-  /**
-   * Decides whether a user sends a request. Its sampled value, which grows with income, and the budget must both cover
-   * the price.
-   */
+  /** Decides whether a user sends a request. Both the budget and the request's sampled value to the user must cover the price. */
   asks(user: Peer, cluster: number, want: RequestSpec, draw: () => number): boolean {
     const payer = this.byUser.get(user);
     if (payer === undefined) return true;

@@ -79,7 +79,7 @@ export function stepToward({ policies, requests }: OwnedPod): 'read' | 'write' |
   return last.act === 'read' ? 'write' : 'rule';
 }
 
-/** Advances by one gateway per earlier failure, because a gateway may be in a forbidden region or cut off. */
+/** Returns the gateway to try first. Each earlier failure skips a gateway, which may be in a forbidden region or unreachable. */
 export function firstGatewayOf({ pod: { requests }, act, toward }: PodRequest): number {
   if (toward > 0) return requests.filter((one) => one.toward === toward && one.code !== OK).length;
   return act === 'write'

@@ -52,9 +52,8 @@ import type { World } from '../world/world.ts';
 const RETRY_US = 3_000_000;
 const GRACE_US = 3_000_000;
 const FOLLOW_UP_US = 5_000_000;
-/** Delay between the steps of a policy change. */
 const NEXT_STEP_US = 100_000;
-/** An owner acknowledges the receipts once there are this many. */
+/** An owner acknowledges the access receipts once this many have accumulated. */
 const MANY_USES = 64;
 
 /** Salts for an operation's random samples. */
@@ -207,7 +206,7 @@ export class PodOwners implements Population {
   /** Handles a rejection. If a write was retried, an earlier attempt may have succeeded, so its outcome is unknown. */
   private refuse(request: PodRequest, code: ErrorCode): void {
     if (code === NOT_READY) {
-      // The gateway may stay unready for long, so the next retry uses another.
+      // The gateway may stay unready for a long time, so the next retry uses another gateway.
       request.gateway++;
       return;
     }

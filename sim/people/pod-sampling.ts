@@ -20,7 +20,6 @@ export function usesSecondDevice(group: Group, person: number, n: number): boole
   return isDrawn(group, person, DEVICE, n, group.pods.secondDevicePpm);
 }
 
-/** Samples whether an owner writes again immediately after a write. */
 export function isWrittenAgain(group: Group, person: number, n: number): boolean {
   return isDrawn(group, person, AGAIN, n, group.pods.againPpm);
 }

@@ -6,10 +6,9 @@ import type { ResolvedAssembly, ResolvedGovernance } from '../scenario/resolved-
 import type { ResolvedCluster, ResolvedScenario } from '../scenario/resolved.ts';
 import { signCharter, type SignedDocument } from './signed-governance.ts';
 
-/** The boot number of a node that has never restarted. */
 const FIRST_BOOT = 1;
 
-/** Keys the random draw of how long before the run a charter was signed: up to 2^32 µs, or 72 minutes. */
+/** The sampling key for how long before the run a charter was signed: up to 2^32 µs, or 72 minutes. */
 const CHARTER_DATE = keyOfName('charter date');
 
 /** A voting body with its own decision log: a cluster, a region or a council. */
@@ -42,7 +41,6 @@ export class Scope {
     return this.charter?.name ?? CLUSTER;
   }
 
-  /** Returns the name of an operator by its number in this scope. */
   nameOf(number: number): string {
     return this.members[number - 1] ?? `operator ${number} of ${this.name}`;
   }

@@ -17,7 +17,6 @@ export interface SignedDocument {
   readonly document: GovernanceDocument;
 }
 
-/** A document without its signatures. */
 type Terms<T> = Omit<T, 'signature' | 'signatures'>;
 
 export function signCharter(identities: Identities, terms: Terms<Charter>): SignedDocument {

@@ -20,13 +20,11 @@ function sharePpmOf({ renewalPpm, jobsPpm, levyPpm }: Tariff, purpose: Purpose):
   return purpose === 'infrastructure' ? renewalPpm : MILLION - renewalPpm - jobsPpm - levyPpm;
 }
 
-/** One expense. */
 export interface Spent extends Pick<ResolvedSpending, 'purpose' | 'isImport' | 'fairMicros'> {
   readonly atUs: number;
   readonly micros: number;
 }
 
-/** Simulates a cluster's spending. */
 export class SpendingPlan {
   readonly spent: Spent[] = [];
   /** Levy funds that have not yet paid for another cluster's usage. */

@@ -34,7 +34,7 @@ import { signMoney } from './signed-money.ts';
 
 /** Task 0 submits documents. The following tasks are bills, then expenses. */
 const BRING = 0;
-/** Draws about a payment are keyed by this plus its number, to keep them apart from other draws about the payer. */
+/** Offset of the sampling keys for mistyped payments, which keeps them apart from other samples about the payer. */
 const MISTAKES = 1_000;
 /** A mistyped payment is reversed within this time. */
 const NOTICED_S = 30;
@@ -92,7 +92,7 @@ export class Treasurer {
     if (closesUs === null) return [sign(WALL_EPOCH_US, NEVER_US)];
     const endWallUs = WALL_EPOCH_US + closesUs;
     if (closesUs === 1 || world.payers.namesEndAhead(subscriber)) return [sign(WALL_EPOCH_US, endWallUs)];
-    // Mirrors `ledger subscribe --end`.
+    // Close the account in the same way as `ledger subscribe --end`.
     return [sign(WALL_EPOCH_US, NEVER_US), sign(endWallUs - 1, endWallUs)];
   }
 
@@ -196,7 +196,7 @@ export class Treasurer {
       },
       ...{ subscriber: right.subscriber, wallUs: right.wallUs + afterUs, reason: 'mistyped' },
     };
-    // If both are due together, the reversal goes first, so that nodes see both orderings.
+    // If the payment and its reversal are due together, the reversal goes first, so that nodes meet both orders.
     this.bring({ reversal: signMoney(world.identities, 'reversal', terms, [speaker]) }, atUs + afterUs);
     this.bring({ payment }, atUs);
   }
@@ -232,7 +232,6 @@ export class Treasurer {
     this.planBringing();
   }
 
-  /** Schedules the next submission. */
   private planBringing(): void {
     const atUs = this.courier.nextUs(this.world.nowUs);
     if (atUs >= this.wakeUs) return;
@@ -257,7 +256,7 @@ export class Treasurer {
 
   private bringDue(): void {
     const { world, courier, speaker } = this;
-    // Ignore a stale wake-up that an earlier one has replaced.
+    // Ignore a wake-up that has been replaced by an earlier wake-up.
     if (world.nowUs !== this.wakeUs) return;
     this.wakeUs = Infinity;
     const documents = courier.speak(world.nowUs);

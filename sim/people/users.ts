@@ -40,13 +40,13 @@ export interface UserRequest {
   lastHeardUs: number;
   /** True once a gateway has acknowledged the request. */
   isHeld: boolean;
-  /** When the first piece of a stream arrived, or its answer if that came first. Null if neither has. */
+  /** When the first piece of a stream arrived, or the whole answer if that came first. Null until then. */
   firstTokenUs: number | null;
   /** When the user will cancel the request, or null. */
   readonly cancelAtUs: number | null;
   isCancelled: boolean;
   endedUs: number;
-  /** −1 while it is open, then OK or an error code. */
+  /** −1 while the request is open, then OK or an error code. */
   code: number;
   answer: kinds.Answer | null;
   refused: kinds.Refused | null;
@@ -227,7 +227,7 @@ export class Users implements Population {
     this.scheduleArrival(group, i, n + 1, this.world.nowUs);
   }
 
-  /** Samples non-empty pods and returns the flows of those with consent. For the others, it requests consent for later use. */
+  /** Samples non-empty pods and returns the consent flows of those that the user may read. Requests consent for the others. */
   private permitted(user: Peer, model: string, count: number, draw: (what: number) => number): ConsentFlow[] {
     const { podOwners, consentFlows, nowUs } = this.world;
     const left = podOwners.pods.filter((pod) => podOwners.isFilled(pod, this.clusterOf(user)));
@@ -271,7 +271,7 @@ export class Users implements Population {
   private send(request: UserRequest): void {
     const { user, cluster, want, askedUs } = request;
     const timeLeftUs = Math.max(0, askedUs + want.timeLeftUs - this.world.nowUs);
-    // A gateway treats a new attempt number as a new call, which could neither resume nor cancel this one.
+    // A gateway treats a new attempt number as a new call, which could neither resume nor cancel the original call.
     if (want.isStreamed === true || request.cancelAtUs !== null) request.attempt = 0;
     if (request.isCancelled) this.world.client.say(user, cluster, request, kinds.CANCEL, {});
     else this.world.client.say(user, cluster, request, kinds.ASK, { ...want, timeLeftUs });

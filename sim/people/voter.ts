@@ -85,7 +85,6 @@ export class Voter {
     return Math.floor((drawKeyed(world.roots.users, world.keyOf(this.peer), what, about) * us) / 4294967296);
   }
 
-  /** Schedules the next wake-up. */
   plan(): void {
     const atUs = Math.max(this.messenger.nextUs, this.voters.world.nowUs);
     if (atUs >= this.wakeUs) return;
@@ -95,7 +94,7 @@ export class Voter {
 
   act(): void {
     const { nowUs } = this.voters.world;
-    // Ignore a stale wake-up that an earlier one has replaced.
+    // Ignore a wake-up that has been replaced by an earlier wake-up.
     if (nowUs !== this.wakeUs) return;
     this.wakeUs = Infinity;
     this.say(this.messenger.speak(nowUs));
@@ -149,13 +148,13 @@ export class Voter {
     const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
     const meant = this.voters.meantBy(this.deciding, proposal);
     const lately = [...this.considered.values()].filter(({ atUs }) => nowUs < atUs + track.ballotUs).length;
-    // An extension signals a last-minute swing, which overrides voter fatigue.
+    // An extended voting period signals a last-minute swing, which overrides voter fatigue.
     const takesPart = this.opinions.takesPart(this.number, meant, isExtended ? null : lately);
     this.considered.set(name, { atUs: known?.atUs ?? nowUs, takesPart });
     if (known === undefined && this.opinions.comments(this.number, meant)) this.comment(name);
     if (!takesPart) return;
     const opensUs = Math.max(nowUs, opensWallUs - WALL_EPOCH_US);
-    // Validators leave time to vote in an extension, however late it is announced.
+    // Validators leave time to vote in an extended voting period, however late the extension is announced.
     const leastUs = isExtended ? nowUs + Math.floor(track.extensionUs / 4) : 0;
     this.vote(name, meant, opensUs, Math.max(leastUs, closesWallUs - WALL_EPOCH_US));
   }
@@ -210,7 +209,7 @@ export class Voter {
     this.messenger.bring(signDelegation(world.identities, contrary), world.nowUs, untilUs, 1);
   }
 
-  /** Appoints a new validator if the current one has long been down or shared, or if the operator moves periodically. */
+  /** Appoints a new validator if the current one has long been down or serves another operator too, or on a periodic move. */
   private maintainValidator(): void {
     const { world } = this.voters;
     const { nowUs, machines, identities } = world;

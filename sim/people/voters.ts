@@ -24,7 +24,6 @@ const PROPOSE = 3;
 /** Title of spam proposals. */
 const NOTHING_NEW = 'nothing-new';
 
-/** A voting body and its members' opinions. */
 export interface VotingBody {
   readonly scope: Scope;
   readonly opinions: Opinions;
@@ -100,7 +99,7 @@ export class Voters implements Population {
     return this.world.identities.find(scope.nameOf(number))!;
   }
 
-  /** Returns the same operator's voter in another body, e.g. `region eu`. */
+  /** Returns the `Voter` that represents the same operator in another voting body, e.g. `region eu`. */
   elsewhere({ operator }: Voter, scope: string): Voter | undefined {
     return this.list.find((one) => one.operator === operator && one.deciding.scope.name === scope);
   }

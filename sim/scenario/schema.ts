@@ -301,6 +301,7 @@ export const usersSchema = mapField('A group of users who send inference request
   asks: listField('The mix of requests.', askSchema, 1),
 });
 
+/** A year. */
 export const MAX_DURATION_US = 31_536_000_000_000;
 
 export const MAX_INCLUDED = 32;

@@ -17,14 +17,14 @@ interface Choice {
   readonly life: number;
   attempt: number;
   candidates: readonly kinds.Candidate[] | null;
-  /** Nodes already tried. `passedOver` has those skipped in earlier choices, which each note repeats. */
+  /** Nodes already tried. `passedOver` has the nodes skipped in earlier choices, because each routing note lists them again. */
   readonly asked: number[];
   passedOver: readonly number[];
   /** True if the request can displace lower-priority ones, so a full node is still eligible. */
   isProtected: boolean;
 }
 
-/** R5.3-3. */
+/** Checks that circuit breakers eject only a limited share of the candidates (R5.3-3). */
 export class BreakerEjectionLimitCheck extends InternalCheck {
   readonly name = 'breakers-bounded';
   readonly promise =

@@ -19,7 +19,7 @@ const BROKEN: readonly number[] = [10, 12];
 /** Routing stages. */
 const [LOCAL, FEDERATION] = [0, 2];
 
-/** R5.3-3. */
+/** Checks when circuit breakers eject a node, and for how long (R5.3-3). */
 export class BreakerTransitionsCheck extends InternalCheck {
   readonly name = 'breakers-true';
   readonly promise =
@@ -137,7 +137,7 @@ export class BreakerTransitionsCheck extends InternalCheck {
       this.violate(world, `${spec.name} does not track a target although its table has room`);
   }
 
-  /** Checks that an ejected node is chosen only if there is no other, or too many are ejected. */
+  /** Checks that an ejected node is chosen only if there is no other candidate, or too many candidates are ejected. */
   private checkChoice(world: World, machine: Machine, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
     if (request === null || machine.adversary !== null) return;
@@ -148,12 +148,12 @@ export class BreakerTransitionsCheck extends InternalCheck {
       const target = targets.get(to);
       if (search?.asked === to && target === undefined) this.checkRoom(world, machine, targets, monoUs);
       if (search?.asked !== to || search.candidates === null || target === undefined) continue;
-      // The local stage has no other candidates, also for a request that returns from another cluster.
+      // The local stage has a single candidate, even for a request that has come back from another cluster.
       if (search.stage === LOCAL) return;
       // The target may have been chosen earlier in the step that ejected it.
       if (target.isOnTrial || target.ejectedUntilUs <= monoUs || isJustOut(machine, target, monoUs)) return;
       const earlier = search.tried.slice(0, -1);
-      // A high-priority request may displace queued ones (R2-5).
+      // A high-priority request may displace queued requests (R2-5).
       const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
       // A retry excludes nodes that are known to be gone by then.
       const isThere = (peer: number): boolean => earlier.length === 0 || !isGone(world, machine, peer);

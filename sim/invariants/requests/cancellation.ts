@@ -8,7 +8,7 @@ import { Guarantee, labelOf } from '../invariant.ts';
 /** After a fault, a job orphaned by an earlier attempt is cancelled through its keep-alives, hop by hop. */
 const AFTER_FAULT_US = 10 * SECOND_US;
 
-/** Applies only while the network loses nothing and no node is faulty or overloaded (R5.3-6). */
+/** Checks that a cancellation stops all of a request's jobs, provided that there is no loss, fault or overload (R5.3-6). */
 export class CancellationCheck extends Guarantee {
   readonly name = 'cancels-obeyed';
   readonly promise =

@@ -10,19 +10,19 @@ import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
 /** A request that a gateway has accepted and not answered. */
 interface Taken {
   readonly life: number;
-  /** Its latest possible expiry, on the slowest permitted clock. */
+  /** The request's latest possible expiry, on the slowest permitted clock. */
   readonly untilUs: number;
 }
 
 /** The deadline that a node received for a request, in any role. */
 interface Given {
   readonly life: number;
-  /** Its earliest possible expiry, on the fastest permitted clock. */
+  /** The request's earliest possible expiry, on the fastest permitted clock. */
   readonly soonestUs: number;
   readonly notAfterWallUs: number;
 }
 
-/** A request carries two deadlines (R5.3-3): a wall time, and the time left, which a gateway counts down even while frozen. */
+/** Checks a request's two deadlines: a wall time, and the time left, which runs even while a gateway is frozen (R5.3-3). */
 export class DeadlinesCheck extends Guarantee {
   readonly name = 'deadlines-kept';
   readonly promise =

@@ -13,13 +13,13 @@ interface Work {
   /** Distinct pairs of caller and attempt number. */
   readonly askings: Set<string>;
   runs: number;
-  /** The latest deadline among them, on the slowest permitted clock. */
+  /** The latest deadline of these attempts, on the slowest permitted clock. */
   untilUs: number;
 }
 
 /**
- * Duplicates cost one run (R5.3-2). Failed runs do not count, because their results are not remembered. Nor do a node's
- * calls to itself, which no network can duplicate.
+ * Checks that a duplicated request runs only once (R5.3-2). Failed runs are exempt, because their results are not
+ * cached. A node's calls to itself are exempt too, because no network can duplicate them.
  */
 export class DuplicateExecutionCheck extends InternalCheck {
   readonly name = 'work-once';
@@ -63,7 +63,7 @@ export class DuplicateExecutionCheck extends InternalCheck {
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, n } = envelope;
     if (kind === CANCEL) {
-      // The output of a stopped job may be discarded, and then nothing is remembered of it either.
+      // The output of a stopped job may be discarded, in which case the job is not cached either.
       if (to < 0) this.takeBack(n * world.machines.length + from);
       return;
     }

@@ -35,7 +35,7 @@ const LEAST_WAIT_US = 1_000_000;
 const LEAST_SHARE = 5 / 8;
 const TRUST = 3;
 
-/** R5.3-1. */
+/** Checks that each rejection has the right error code, reasons and retry delay (R5.3-1). */
 export class RejectionCodesCheck extends InternalCheck {
   readonly name = 'refusals-true';
   readonly promise =
@@ -164,7 +164,7 @@ function faultToUser(world: World, { want }: UserRequest, gateway: number, refus
     const hasMemory = (spec.compute?.gpuMemoryBytes ?? 0) >= required;
     if (reason === TOO_LITTLE_MEMORY && hasMemory)
       return `for lack of memory at ${spec.name}, which has enough`;
-    // A node that forwards non-test requests needs trust level `community`, whatever the request asks for.
+    // Unless a request accepts `experimental` nodes, a node that forwards it needs at least trust level `community`.
     const least = want.minTrust >= PEER ? Math.max(want.minTrust, COMMUNITY) : trustFor(want);
     const isTrusted = hasFixedTrust(world, peer) && trustOf(world, peer) >= least;
     if (reason === TRUST && isTrusted && cluster === world.machines[gateway].cluster)

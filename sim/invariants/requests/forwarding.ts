@@ -24,9 +24,9 @@ interface Holding {
   readonly takenUs: number;
   /** Extended to the limit for streams when the first piece is forwarded. */
   timeLeftUs: number;
-  /** The priority with which it arrived or was first forwarded. Undefined until then. */
+  /** The priority with which the request arrived or was first forwarded. Undefined until then. */
   priority: number | null | undefined;
-  /** True if another cluster should serve it only if it can do so sooner. */
+  /** True if another cluster should serve the request only if it is faster than the home cluster. */
   readonly isOffered: boolean;
   /** The callers and their attempt numbers. The answer goes to one of them. */
   readonly askers: number[];
@@ -48,14 +48,14 @@ export class ForwardingCheck extends InternalCheck {
   } as const;
   /** Keyed by request, node and role. */
   private readonly holdings = new Map<number, Holding>();
-  /** Keys of ended holdings. A duplicate may have been rejected while the original continues. */
+  /** Keys of the requests that a node has finished in a role. A duplicate may be rejected while the original continues. */
   private readonly ended = new Set<number>();
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, attempt, body } = envelope;
     const request = world.users.requestOf(envelope);
     if (request === null || to >= world.machines.length) return;
-    // A request that has looped is rejected, whatever else is held under its id.
+    // A request that has looped is rejected, even if the node holds another request with the same id.
     if (kind === CROSS && (body as Cross).path.length > 1) return;
     const isOutward = kind === CROSS && (body as Cross).path.length === 0;
     const role = kind === RUN ? COMPUTING : isOutward ? CROSSING : SEARCHING;

@@ -22,7 +22,7 @@ interface Work {
   readonly life: number;
   /** Keyed by job number. */
   readonly begun: Map<number, Infer>;
-  /** The pods fetched for its jobs, keyed by fetch number. */
+  /** The pods fetched for the node's jobs, keyed by fetch number. */
   readonly found: Map<number, PodFound>;
 }
 

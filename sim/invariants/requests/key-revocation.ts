@@ -29,7 +29,7 @@ export class KeyRevocationCheck extends Guarantee {
   }
 }
 
-/** The guarantee assumes honest key hosts, disks that keep what they acknowledge, and at most one lost disk. */
+/** Returns true if the guarantee does not apply. It assumes honest key hosts, durable writes and at most one lost disk. */
 function isBeyondModel({ scenario }: World, machines: readonly Machine[]): boolean {
   const names = machines.map(({ spec }) => spec.name);
   const losesSilently = scenario.faults.some(

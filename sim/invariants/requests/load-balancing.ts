@@ -9,14 +9,14 @@ import { InternalCheck } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 
-/** The age at which a reported queue counts half, and the service time assumed for a node that has not served yet. */
+/** The half-life of a reported queue length. The next constant is the service time assumed for a node without history. */
 const HALF_LIFE_US = 2_000_000;
 const UNKNOWN_SERVICE_US = 1_000_000;
 /** The routing stage in which a gateway considers itself, using its current load. */
 const LOCAL = 0;
 /** The threshold in standard deviations, for about one false alarm in a billion runs. */
 const BEYOND_CHANCE = 6;
-/** The most by which one choice can exceed its expected rank. Freedman's inequality uses it, since small samples are not normal. */
+/** The most by which one choice can exceed its expected rank: the bound in Freedman's inequality, used for small samples. */
 const MOST_WORSE = 2 / 3;
 
 /** The rank of a choice among its candidates, from 0 (shortest wait) to 1 (longest). */
@@ -50,7 +50,7 @@ export class LoadBalancingCheck extends InternalCheck {
       if (search === undefined || search.asked !== to || search.candidates === null) continue;
       const isFirst = search.tried.length === 1;
       this.checkWait(world, machine, search, searcher === gateway?.searcher);
-      // A high-priority request may displace queued ones (R2-5).
+      // A high-priority request may displace queued requests (R2-5).
       const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
       const waits = waitsIn(
         world,

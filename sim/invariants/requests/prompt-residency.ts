@@ -7,12 +7,12 @@ import type { World } from '../../world/world.ts';
 import { refsIn } from '../../base/contents.ts';
 import { Guarantee, isCovered, labelOf } from '../invariant.ts';
 
-/** Network messages that can refer to a content. */
+/** Network messages that can refer to a blob. */
 const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
   entry !== undefined && entry.hasRefs && entry.kind < STORE ? [entry.kind] : [],
 );
 
-/** Both computing on data and holding it briefly count as export (R6.1-2). Uses true regions, not those in manifests. */
+/** Checks that prompts are neither processed nor even briefly held in a forbidden region, by true location (R6.1-2). */
 export class PromptResidencyCheck extends Guarantee {
   readonly name = 'regions-honoured';
   readonly promise =

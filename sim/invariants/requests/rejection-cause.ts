@@ -16,15 +16,14 @@ const NONE: readonly kinds.Candidate[] = [];
 
 interface RoutingState {
   readonly life: number;
-  /** The number of its last lookup or attempt. Replies to earlier ones are stale. */
+  /** The number of the node's last lookup or attempt. Replies to earlier attempts are stale. */
   attempt: number;
-  /** The lookup's candidates until one is called, or null if no result came. */
+  /** The lookup's candidates, until the node calls one. Null if no lookup result came. */
   candidates: readonly kinds.Candidate[] | null;
   asked: number;
-  /** The last lookup result, or null. */
   found: kinds.Found | null;
   foundUs: number;
-  /** The nodes called. `triedAs` is the attempt number of the last. */
+  /** The nodes called. `triedAs` is the attempt number of the last call. */
   readonly tried: number[];
   /** Nodes that declined to compute the request. They may still be called as bridges. */
   readonly declined: number[];
@@ -36,7 +35,7 @@ interface RoutingState {
   isFinal: boolean;
 }
 
-/** R5.3-1, R3-4. */
+/** Checks that a node tries the eligible candidates before it rejects a request (R5.3-1, R3-4). */
 export class RejectionCauseCheck extends InternalCheck {
   readonly name = 'refused-for-cause';
   readonly promise =
@@ -54,9 +53,9 @@ export class RejectionCauseCheck extends InternalCheck {
   private readonly bringers = new Map<number, number>();
   /** When one node last declared another dead. It then stops calling that node for requests in progress. */
   private readonly deathsUs = new Map<number, number>();
-  /** The last event in which a request arrived in a loop. It is rejected for that, whatever else is in progress. */
+  /** The last event in which a request arrived in a loop. Such a request is always rejected. */
   private circledIn = -1;
-  /** The event in which a node last handled a CANCEL, which is cause enough to give up. */
+  /** The event in which a node last handled a CANCEL, which alone justifies giving up a request. */
   private cancelledIn = -1;
 
   override onSent(world: World, envelope: Envelope): void {
@@ -160,7 +159,7 @@ export class RejectionCauseCheck extends InternalCheck {
       this.checkTries(world, request, envelope, hearing);
   }
 
-  /** Checks that an offer is not declined while a node has a free slot. */
+  /** Checks that a cluster does not decline an offered request while one of its nodes has a free slot. */
   private checkDeclined(world: World, request: UserRequest, { from }: Envelope, hearing: RoutingState): void {
     const { node, spec, wire } = world.machines[from];
     if (hearing.candidates === null || hearing.asked > 0 || node.bridge === null || wire !== null) return;
@@ -210,7 +209,7 @@ export class RejectionCauseCheck extends InternalCheck {
     this.violate(world, `${labelOf(request)}: ${names[0]} fails the request without trying ${names[1]}`);
   }
 
-  /** Counts the other retries of a node from its messages. Its own counter is read after the step, when some may have ended. */
+  /** Counts a node's other retries from its messages. The node's own counter is visible only after the step, which is too late. */
   private countRetried({ machines, users }: World, node: number, but: RoutingState): number {
     return [...this.hearings].filter(
       ([key, one]) =>

@@ -13,7 +13,7 @@ interface Served {
   mostUs: number;
 }
 
-/** Other nodes route by this estimate (R3-4). */
+/** Checks the service time that a node reports, which other nodes use for routing (R3-4). */
 export class ServiceTimeEstimateCheck extends InternalCheck {
   readonly name = 'services-timed';
   readonly promise = 'a node’s reported service time lies between its shortest and longest actual job';

@@ -9,7 +9,7 @@ import { NOT_ACCEPTED } from '../support/constants.ts';
 /** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
 
-/** R5.3-2. */
+/** Checks that each request has one final outcome and at most one answer (R5.3-2). */
 export class SingleOutcomeCheck extends Guarantee {
   readonly name = 'one-outcome';
   readonly promise =
@@ -77,10 +77,7 @@ export class SingleOutcomeCheck extends Guarantee {
   }
 }
 
-/**
- * Returns true if a duplicated request may have reached two gateways, or two boots of one. The user fails over from a
- * gateway that is down, and the duplicate may arrive once that gateway is back.
- */
+/** Returns true if a duplicated request may have reached two gateways after a failover, or one gateway in two boots. */
 function isAskedTwice({ scenario }: World, { gateway }: UserRequest, one: Speaker, other: Speaker): boolean {
   if (scenario.network.duplicatePpm === 0) return false;
   return one.node === other.node ? one.life !== other.life : gateway > 0;

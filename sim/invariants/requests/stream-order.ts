@@ -15,7 +15,7 @@ interface Sent {
   end: 'open' | 'answered' | 'refused';
 }
 
-/** R5.3-5, R5.3-6. */
+/** Checks that the pieces of a streamed answer reach the user in order, each once (R5.3-5, R5.3-6). */
 export class StreamOrderCheck extends Guarantee {
   readonly name = 'streams-whole';
   readonly promise =
@@ -78,7 +78,7 @@ export class StreamOrderCheck extends Guarantee {
   }
 }
 
-/** The simulated accelerator names a piece or a partial answer after the whole answer. */
+/** Returns the whole answer's hash, from which the simulated accelerator derives the hashes of pieces and partial answers. */
 function wholeOf(hash: string): string {
   return hash.replace(/-(first|from)-.*/, '');
 }

@@ -19,7 +19,7 @@ interface Wait {
   refusedUs: number;
 }
 
-/** R5.3-3. */
+/** Checks that a caller waits while keep-alives arrive, and moves on after a timeout (R5.3-3). */
 export class TimeoutsCheck extends InternalCheck {
   readonly name = 'silences-timed';
   readonly promise =

@@ -8,8 +8,8 @@ import { InternalCheck } from '../invariant.ts';
 const ALL_KINDS: readonly number[] = KINDS.flatMap((entry) => (entry === undefined ? [] : [entry.kind]));
 
 /**
- * Contents stay out of the core: only declared reference fields may name one, and it must exist. This scans every
- * message, note and node state, so it runs only with `isChecking`.
+ * Checks that blobs stay out of the core: only declared reference fields may name a blob, and the blob must exist. This
+ * scans every message, note and node state, so it runs only with `isChecking`.
  */
 export class ContentReferencesCheck extends InternalCheck {
   readonly name = 'contents-declared';
@@ -19,7 +19,7 @@ export class ContentReferencesCheck extends InternalCheck {
   private readonly clean = new Set<string>();
 
   override onHandled(world: World, envelope: Envelope): void {
-    // An adversary may send anything. Whatever honest nodes keep of it is found in their state.
+    // An adversary may send anything. If honest nodes keep any of it, the scan of their state finds it.
     if ((world.machines[envelope.from]?.adversary ?? null) === null)
       this.walk(world, envelope.kind, envelope.body);
   }
@@ -49,7 +49,6 @@ export class ContentReferencesCheck extends InternalCheck {
     this.compare(world, entry.body, body, (found) => this.violate(world, `${entry.name} ${found}`));
   }
 
-  /** Checks a value against its declared shape. */
   private compare(world: World, shape: Shape, value: unknown, say: (found: string) => void): void {
     switch (shape.tag) {
       case 'ref': {
@@ -107,7 +106,7 @@ export class ContentReferencesCheck extends InternalCheck {
   }
 
   private namesContent(text: string): boolean {
-    // A content cannot be named before it exists, so a clean string stays clean.
+    // A string cannot name a blob that does not exist yet, so a string that named no blob never will.
     if (this.clean.has(text)) return false;
     const isNamed =
       this.lineage.isMinted(text) || text.split(/[^\w-]+/).some((word) => this.lineage.isMinted(word));

@@ -20,7 +20,7 @@ interface Watched {
   readonly armed: ArmedFault<CutFault>;
   /** The blocked directions. */
   readonly ways: readonly { readonly from: Side; readonly to: Side }[];
-  /** The last event in which it was seen to be active, or -1. */
+  /** The last event in which the partition was seen to be active, or -1. */
   lastEvent: number;
   readonly turns: { readonly fired: number; readonly first: number; last: number }[];
 }

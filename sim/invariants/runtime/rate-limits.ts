@@ -9,7 +9,7 @@ import { OVERLOADED, PEER } from '../support/constants.ts';
 /** Tolerance for clock drift. */
 const SLACK_US = 20_000;
 
-/** The requests that a node accepted in one boot, and the time by which its rate limit has paid them off. */
+/** The requests that a node accepted in one boot, and the time at which its rate limit has fully refilled. */
 interface Served {
   readonly life: number;
   readonly taken: Set<string>;

@@ -37,10 +37,7 @@ interface Reading {
   isOver: boolean;
 }
 
-/**
- * Covers membership, admissions, evidence and uptime records (R5.1-1, R4-3, R8.1-3). Pods, models and agents have their
- * own invariants.
- */
+/** Checks that membership, admissions, evidence and uptime records survive a restart (R5.1-1, R4-3, R8.1-3). */
 export class RestartRecoveryCheck extends InternalCheck {
   readonly name = 'restarts-remembered';
   readonly promise =

@@ -7,7 +7,7 @@ import { InternalCheck } from '../invariant.ts';
 /** Maximum sessions per bridge, however many bridges the cluster records name. */
 const MAX_SESSIONS = 256;
 
-/** No input from other nodes can exhaust a node's memory. */
+/** Checks that all tables are bounded, so that no input from other nodes can exhaust a node's memory. */
 export class TableBoundsCheck extends InternalCheck {
   readonly name = 'tables-bounded';
   readonly promise = 'every table of a node stays within the limit that its parameters set';

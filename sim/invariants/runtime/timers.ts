@@ -19,7 +19,7 @@ import {
 import { InternalCheck } from '../invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
-/** A node has a single alarm for all its timers, so a timer that the alarm misses never fires. */
+/** Checks that a node's single alarm covers all its timers, because a timer that the alarm misses never fires. */
 export class TimersCheck extends InternalCheck {
   readonly name = 'alarms-kept';
   readonly promise =
@@ -80,7 +80,7 @@ function findOverslept(node: Node, now: Now): string | null {
   if (due !== null) return due;
   if (searchersOf(node).some(({ searches }) => hidesDue(searches, dueOf)))
     return 'to continue one of its requests';
-  // A node that is behind with its work may set what is overdue to the present.
+  // A node that is behind with its work may reschedule overdue work for the current time.
   const endOf = ({ dueUs }: { readonly dueUs: number }): number => Math.max(dueUs, now.monoUs);
   if (
     (podClient !== null && hidesDue(podClient.pending, endOf)) ||

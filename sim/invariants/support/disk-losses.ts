@@ -4,7 +4,7 @@ import type { World } from '../../world/world.ts';
 /** Time after the last fault by which a lost disk's data has been repaired from other replicas. */
 export const REPAIR_US = 60_000_000;
 
-/** Tracks disk losses and their repair. Until one is repaired, a second loss may destroy data that was on two disks. */
+/** Tracks disk losses and their repair. Until a loss is repaired, a second loss may destroy data that was on two disks. */
 export class DiskLosses {
   /** True if a disk has lost data and there has been enough fault-free time to repair it. */
   isMadeGood = false;

@@ -64,7 +64,7 @@ function proposedIn({ clusters, assemblies = [] }: ResolvedScenario): Partial<Pa
     .map(({ name, value }) => ({ [name.split('.')[0]]: value }));
 }
 
-/** Returns a node's request routers: the gateway's, and the bridge's outbound and inbound ones. */
+/** Returns a node's request routers: one for its gateway role, and an outbound and an inbound router for its bridge role. */
 export function searchersOf({ gateway, bridge }: Machine['node']): readonly Searcher[] {
   if (bridge === null) return gateway === null ? NO_SEARCHERS : [gateway.searcher];
   return gateway === null
@@ -155,8 +155,8 @@ export function updatesOf(kind: number, body: unknown): readonly Member[] {
 }
 
 /**
- * Returns true if a node must accept the admission and has had to for `forUs`. Under governance, the node may not know
- * later signers, or may know that the subject was removed.
+ * Returns true if the node has been obliged to accept the admission for at least `forUs`. Under governance it need not
+ * accept an admission whose signers it does not know yet, or whose subject it knows to be removed.
  */
 export function isAdmissionValidAt(
   world: World,

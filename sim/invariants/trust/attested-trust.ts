@@ -29,7 +29,7 @@ export function trustOf({ machines }: World, peer: number): number {
   return Math.max(1, Math.min(claimedTrust, attestedTrust));
 }
 
-/** Returns the level that a node must assume for itself: the one from an index node while valid, or else the attested one. */
+/** Returns the trust level that a node must assume for itself: a valid level from an index node, or else the attested level. */
 export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
   if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) return trustOf(world, machine.peer);

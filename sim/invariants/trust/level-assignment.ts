@@ -38,7 +38,7 @@ export class LevelAssignmentCheck extends InternalCheck {
     ticks: true,
   } as const;
   private readonly owed = new PendingReplies();
-  /** When each node was last notified of its level or had just its attested level, on the index node's clock. */
+  /** When each node was last told its level or needed no notice (it had its attested level), on the index node's clock. */
   private readonly toldUs = new WeakMap<Book, Map<number, number>>();
   /** The level notification that the current step handles. */
   private heard: LevelReport | null = null;

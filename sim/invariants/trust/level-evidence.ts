@@ -29,7 +29,7 @@ interface TrustLog {
   readonly index: number;
   readonly life: number;
   readonly vouches: Map<number, Map<number, Vouch>>;
-  /** When it last received a new vouch. */
+  /** When the index node last received a new vouch. */
   heardUs: number;
   /** For each subject: the seconds observed, and how many of them it was absent. */
   readonly seen: Map<number, { seconds: number; away: number; atUs: number }>;
@@ -140,7 +140,7 @@ export class LevelEvidenceCheck extends InternalCheck {
   private checkSilence(world: World, { node, clock, spec }: Machine): void {
     const { vouches } = node.config;
     if (node.affiliation !== null) return;
-    // A node that was assigned a level may have been demoted or forgotten a promotion, and does not vouch meanwhile.
+    // A node with an assigned level may have been demoted or may have forgotten a promotion, and then does not vouch.
     if (node.presence.toldUntilUs > 0 || spec.attestedTrust < COMMUNITY) return;
     if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
     const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;

@@ -20,7 +20,7 @@ export class UptimeAudit {
   private countedUs = 0;
   private seen = new Map<number, Seen>();
 
-  /** Returns a subject that was miscounted since the last check (in the node's numbering) and how, or null. */
+  /** Returns a node whose uptime was miscounted since the last check (by local peer number) and a description, or null. */
   findFault({ node, lives }: Machine, book: StandingLog, directory: Directory): [number, string] | null {
     const { risePeerUs, riseCommunityUs } = node.config.parameters;
     const passedUs = this.life === lives ? book.countedUs - this.countedUs : 0;
@@ -36,7 +36,7 @@ export class UptimeAudit {
       const mostUs = 2 * Math.max(risePeerUs, riseCommunityUs);
       const isHalved =
         before !== undefined && (before.observedUs + passedUs >= mostUs || observedUs < before.observedUs);
-      // A node that was frozen counts the whole gap in one sweep, by what it lists then.
+      // An index node that was frozen attributes the whole gap to the listing that it has at its next sweep.
       const isSteady = before?.isListed === isListed && !isHalved && passedUs < STEADY_US / 2;
       const { sinceUs, awaySinceUs } = isSteady ? before : { sinceUs: observedUs, awaySinceUs: awayUs };
       now.set(subject, { observedUs, awayUs, isListed, sinceUs, awaySinceUs });

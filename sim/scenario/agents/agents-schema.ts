@@ -5,6 +5,7 @@ import { MAX_PODS_OF_REQUEST } from '../../../core/schema/request-spec.ts';
 import { placesField } from '../places/place-fields.ts';
 import { modelName, regionsField, trustLevel } from '../word-fields.ts';
 
+/** Schema of the `agents` section (R4-6). */
 export const agentsSchema = mapField('A group of users who run agents.', {
   in: placesField('The clusters that each get one such group.'),
   people: countField('Number of people in each cluster.', 1, 1_000_000),

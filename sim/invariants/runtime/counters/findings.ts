@@ -1,6 +1,6 @@
 import type { World } from '../../../world/world.ts';
 
-/** The interface through which each part of `counts-true` reports. */
+/** Lets the parts of the `counts-true` invariant report checks and violations. */
 export interface Findings {
   /** Counts one opportunity for a violation. */
   count(): void;

@@ -32,7 +32,7 @@ export function countStarted(jobs: readonly Job[]): number {
 /** Returns true if two queued jobs are in the right order: by priority, then by arrival (R2-5). */
 function isBefore(one: Job, next: Job): boolean {
   const [rank, nextRank] = [one.priority ?? PAID, next.priority ?? PAID];
-  // A job may overtake one that waits for pods, and with it any later jobs that had started before it arrived.
+  // A started job may be out of order: it passed a job that waits for pods, or began before a higher-priority job came.
   if (rank !== nextRank)
     return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);
   return one.number < next.number && (one.isStarted || !next.isStarted);
