@@ -45,6 +45,7 @@ describe('command-line help', () => {
         'Experiments',
         'Testing',
         'Live federation',
+        'Separate hosts',
         'Governance',
         'Billing',
         'Help',
