@@ -9,7 +9,7 @@ import { withReserve } from '../devices/reserve.ts';
 import { issuedShape, MAX_INVITATIONS } from './invitations.ts';
 import { boardShape, jsonOf } from './shapes.ts';
 
-export const CLUSTER_FILE = 'cluster.json';
+const CLUSTER_FILE = 'cluster.json';
 const FORMAT = 1;
 
 const stateShape = record({
