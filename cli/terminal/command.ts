@@ -42,7 +42,8 @@ export class CliCommand extends Command {
       .hook('preAction', () => this.applyGatewayOptions());
   }
 
-  private async applyGatewayOptions(): Promise<void> {
+  /** Returns a promise only with --ca, so that `parse` otherwise runs the action at once. */
+  private applyGatewayOptions(): Promise<void> | undefined {
     const { gateway, ca } = this.opts<{ gateway?: string; ca?: string }>();
     // The code behind --federation accepts a gateway's URL. A typed option overrides one from the environment.
     const federation = this.options.find(({ long }) => long === '--federation')?.attributeName();
@@ -51,7 +52,10 @@ export class CliCommand extends Command {
       if (!isTyped(federation)) this.setOptionValue(federation, gateway);
       else if (isTyped('gateway')) this.error('error: give either --gateway or --federation, not both');
     }
-    if (ca === undefined) return;
+    return ca === undefined ? undefined : this.trust(ca);
+  }
+
+  private async trust(ca: string): Promise<void> {
     const { trustCertificates } = await import('../../live/base/client-fetch.ts');
     try {
       trustCertificates(readFileSync(ca, 'utf8'));

@@ -1,15 +1,14 @@
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { get } from 'node:https';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
+import { connect as connectTls } from 'node:tls';
 import { expect } from 'chai';
 import { AGENTS, LEAVE, LEFT } from '../../core/schema/kinds.ts';
 import { clientFetch } from '../../live/base/client-fetch.ts';
 import { ephemeralIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { authorizeAt } from '../../live/base/signed-request.ts';
 import { Caller } from '../../live/client/caller.ts';
-import { PeerAgent } from '../../live/net/peer-tls.ts';
+import { certificateOf } from '../../live/net/peer-tls.ts';
 import { readMetric } from './pilot.ts';
 import { cli, eventually, Hosts, must, type Host } from './hosts.ts';
 import { writeModel } from './model-town.ts';
@@ -195,21 +194,17 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     expect([...dialled]).to.deep.equal([front.ports.users]));
 
   it("limits an unknown key's requests on the peer port", async () => {
-    const agent = Object.assign(new PeerAgent(ephemeralIdentity(), store.id), {
-      keepAlive: true,
-      maxSockets: 1,
-    });
-    let [count, status] = [0, 0];
-    for (; status !== 429 && count < 5_000; count++) {
-      const [response] = await once(
-        get(`https://127.0.0.1:${store.ports.peers}/v1/decisions`, { agent }),
-        'response',
-      );
-      status = response.resume().statusCode;
-      expect(status).to.be.oneOf([401, 403, 429]);
-    }
-    agent.destroy();
-    expect(status).to.equal(429);
+    const identity = ephemeralIdentity();
+    const key = identity.privateKey.export({ type: 'pkcs8', format: 'pem' });
+    const place = { host: '127.0.0.1', port: store.ports.peers, rejectUnauthorized: false };
+    const socket = connectTls({ ...place, key, cert: certificateOf(identity) });
+    let replies = '';
+    socket.on('data', (data) => (replies += data)).on('error', () => undefined);
+    // The requests are pipelined, so that they exceed the rate even on a slow machine.
+    socket.write('GET /v1/decisions HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(1_000));
+    await eventually('a 429', () => replies.includes('HTTP/1.1 429'));
+    socket.destroy();
+    expect(replies).not.to.include('HTTP/1.1 200');
   });
 
   it('reaches the outbound-only node again after the gateway restarts, and says when it is gone', async () => {
