@@ -86,7 +86,6 @@ export class BodySizes {
     return sizeBytes;
   }
 
-  /** Enlarges the member cache and discards its contents. */
   private growMemberCache(): void {
     const places = 4 * this.members.length;
     this.members = new Array<Member | null>(places).fill(null);

@@ -32,7 +32,6 @@ export class Identities implements Pure {
     this.root = root;
   }
 
-  /** Registers a name and returns its peer number. */
   add(name: string): Peer {
     const number = this.names.length;
     const rank = rankOfName(name);

@@ -84,7 +84,6 @@ export class LinkFaultState {
     }
   }
 
-  /** True if the fault blocks all traffic on the link. */
   get isFullCut(): boolean {
     return this.act === CUTS && this.kinds === null && this.ends === null;
   }

@@ -6,7 +6,6 @@ const SEALING_BYTES = 28;
 /** Size of a wrapped key: the encrypted 32-byte key plus a 32-byte public key. */
 const WRAPPED_BYTES = 32 + 32 + SEALING_BYTES;
 
-/** The plaintext and key behind a ciphertext. */
 interface SealedContent {
   readonly plain: Ref;
   readonly pod: string;

@@ -23,7 +23,6 @@ export interface AgentTask {
   readonly want: Pick<RequestSpec, 'model' | 'minTrust' | 'allowedRegions'>;
 }
 
-/** The request or agent that a blob belongs to. */
 export type ContentOrigin = UserRequest | AgentTask;
 
 /** The provenance of one blob. Every request creates two blobs, so the lists are shared, and replaced instead of mutated. */

@@ -190,7 +190,6 @@ function sumByPurpose(spent: readonly Spent[]): Record<Purpose, number> {
   return Object.fromEntries(PURPOSES.map((one) => [one, sumFor(one)])) as Record<Purpose, number>;
 }
 
-/** Counts the billing witnesses, by name. */
 export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, number>> {
   const { treasurers, payers, users, nowUs } = world;
   if (treasurers.list.length === 0) return {};

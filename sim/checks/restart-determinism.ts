@@ -19,7 +19,6 @@ const EVERY = 10;
 const FLUSH_US = 10_000_000;
 /** Nodes with more records are skipped, because they boot slowly. */
 const MAX_RECORDS = 200;
-/** Maximum number of device requests during one boot. */
 const MAX_DEVICE_CALLS = 1_000;
 /** Facts with more words than this are abbreviated in reports. */
 const MAX_WORDS = 6;

@@ -39,7 +39,6 @@ export function nameOf({ phase, region, fromUs, untilUs }: ResolvedLevel): strin
   return `${when}${region === null ? '' : `, ${region}`}`;
 }
 
-/** Returns one line per missed target of a service level. */
 export function missesOf(world: World, level: ResolvedLevel): string[] {
   const { okAtLeastPpm, p95Us } = level;
   const ended = endedOf(askedIn(world, level));

@@ -88,8 +88,7 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
       // The voting period is timed from when this node first received the proposal.
       const openedUs = Math.max(proposal.wallUs, heard.get(id)!) - WALL_EPOCH_US;
       const overUs = openedUs + discussionUs + ballotUs + extensionUs + agreedUs;
-      // The height in the text restarts the time limit after each decision, because a validator that lost state skips
-      // the first rounds of the next decision.
+      // Including the height restarts the limit per decision, since a validator that lost state skips its first rounds.
       const waits = `${name} is still waiting for the count of “${proposal.title}” in ${of}, after ${chain.height} decisions`;
       return world.nowUs <= overUs ? [] : [waits];
     });

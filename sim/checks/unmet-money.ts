@@ -10,7 +10,6 @@ import { arePeered } from './peered.ts';
 import { isLive, isMember } from './unmet.ts';
 import { flatMap, flatten } from '../invariants/support/lists.ts';
 
-/** Maximum number of missing documents reported per node. */
 const MAX_REPORTED = 3;
 /** Timeout after which operators try another node. */
 const FAILOVER_US = 5 * SECOND_US;

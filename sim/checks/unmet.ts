@@ -29,7 +29,6 @@ import { flatMap } from '../invariants/support/lists.ts';
 /** Returns one line per unmet condition on these nodes. An empty list means that the goal is reached. */
 export type FindUnmet = (world: World, machines: readonly Machine[]) => string[];
 
-/** The check for each goal that a scenario can name. */
 export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
   'nodes-ready': (_world, machines) =>
     flatMap(machines.filter(isLive), ({ node, spec }) =>

@@ -1,7 +1,4 @@
-/**
- * Conformance tests. A test node joins the target's cluster through a `Wire` (simulated or live) and runs one suite of
- * checks per requirement.
- */
+/** Conformance tests. A test node joins the target's cluster through a `Wire` and runs one suite per requirement. */
 import { VERSION } from '../../core/node/version.ts';
 import { DISCOVERY } from './discovery-suite.ts';
 import { TestSession, runChecks, type Suite } from './test-session.ts';

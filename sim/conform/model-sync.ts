@@ -10,7 +10,6 @@ import {
 import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
 import { OrderRefused, type NodeConsole } from './cluster-discovery.ts';
 
-/** The installed and latest versions of a model on a node. */
 export interface ModelVersion {
   readonly modelId: string;
   /** For example `lifeos/sense-maker-v1@sha256:…`. Null if the model is not installed. */

@@ -1,9 +1,6 @@
 import type { Figures } from '../record/figures.ts';
 
-/**
- * The recorded metrics of one fuzz campaign of a scenario. A later campaign is compared with this baseline as a whole,
- * because single runs vary too much.
- */
+/** The metrics of one fuzz campaign. Later campaigns are compared with it as a whole, because single runs vary too much. */
 export interface Baseline {
   /** A hash that changes if the fault schedules change (see `campaignFingerprint`). */
   readonly print: string;

@@ -27,7 +27,6 @@ export interface SeedResult {
   readonly roles: readonly MaliciousRole[];
   /** The notable events that occurred, such as request outcomes. */
   readonly witnesses: readonly string[];
-  /** Metrics for comparison with a baseline. */
   readonly figures: Figures;
   /** Indexes into `BRANCHES` of the protocol branches that the run took. */
   readonly branches: readonly number[];

@@ -17,7 +17,6 @@ interface FaultCount {
 }
 
 export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends FaultCount {
-  /** Index of this fault in the scenario's fault list. */
   readonly index: number;
   readonly fault: F;
   /** The key for this fault's random samples. It does not depend on the other faults. */

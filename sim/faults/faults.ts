@@ -88,7 +88,6 @@ export class Faults {
     return meant.length;
   }
 
-  /** Schedules the faults that a world event triggers. */
   onAnnounced(event: WorldEvent, subject: string): void {
     if (event === 'node.ready') this.noteReady(subject);
     const waiting = this.waiting.get(event);
@@ -144,7 +143,6 @@ export class Faults {
     armed.isOn = isOn;
   }
 
-  /** Samples the duration of the current on or off period. */
   private turnUs({ isOn, key, turns }: ArmedFault, { onUs, offUs }: ResolvedFlap): number {
     return valueAtQuantile(isOn ? onUs : offUs, drawKeyed(this.world.roots.nemesis, key, turns));
   }

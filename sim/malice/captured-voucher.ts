@@ -5,7 +5,6 @@ import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 const HOPS = 3;
-/** A time far beyond the end of any run. */
 const FAR_FUTURE_US = 2 ** 51;
 
 /**

@@ -11,7 +11,6 @@ import { genesisHash } from '../../core/trust/genesis.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 import { membersCarriedBy } from './told-members.ts';
 
-/** A time far beyond the end of any run. */
 const FAR_FUTURE_US = 2 ** 51;
 /** Maximum number of overheard certificates kept for reuse. */
 const MAX_HELD = 32;

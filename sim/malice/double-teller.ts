@@ -4,10 +4,7 @@ import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/doc
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
-/**
- * An equivocating validator (teller, R8.2-5). It sends some members a vote for a different entry at the same height,
- * and polls that omit a ballot.
- */
+/** An equivocating validator (R8.2-5). It sends some members conflicting votes, and ballot lists that omit a ballot. */
 export class DoubleTeller implements MaliciousBehaviour {
   readonly tickUs = 0;
   /** The latest proposed log entry received, which gives the node an alternative entry to vote for. */

@@ -4,10 +4,7 @@ import { MANIFEST } from '../../core/schema/kinds.ts';
 import { announceAs } from './manifest-liar.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
-/**
- * A node that sends different manifests with the same version to different index nodes (R4-3). If the cluster has only
- * one index node, that node receives both.
- */
+/** A node that sends two manifests with the same version to different index nodes, or both to the only index node (R4-3). */
 export class Equivocator implements MaliciousBehaviour {
   readonly tickUs = SECOND_US;
   private readonly said = new Envelope();

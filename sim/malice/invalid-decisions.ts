@@ -53,7 +53,6 @@ function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fiel
   };
 }
 
-/** What a thief has overheard of one decision log. */
 export interface OverheardChain {
   readonly id: string;
   readonly charter: Charter;

@@ -7,10 +7,7 @@ import type { AdversaryContext } from './malice.ts';
 
 type Sort = 'tariff' | 'subscription' | 'payment' | 'spending';
 
-/**
- * Returns a ledger entry that carries the operators' true signatures and breaks a rule of R2. It is derived from
- * `heard`, a genuine document that contains a tariff.
- */
+/** Derives a ledger entry from the genuine tariff document `heard`. It is correctly signed but breaks a rule of R2. */
 export function makeInvalidEntry(
   heard: LedgerDocument,
   scene: AdversaryContext,

@@ -62,5 +62,4 @@ export class RumourMonger implements MaliciousBehaviour {
 /** One in this many rumours uses the highest possible incarnation, which no refutation can exceed. */
 const LAST_ONE_IN = 8;
 
-/** Maximum number of items in a gossip message. */
 const MOST_ITEMS = 24;

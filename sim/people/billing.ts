@@ -21,7 +21,6 @@ const NO_REQUEST = 0;
 /** Timeout for usage queries, and the retry interval until a gateway has a tariff. */
 const READ_US = 5 * SECOND_US;
 
-/** The operators' records about a subscriber. */
 export interface Account {
   readonly payer: Payer;
   /** In date order. The first subscription opens the account, and each later one supersedes its predecessor. */

@@ -3,7 +3,6 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
-/** A message that is retried until it is answered. */
 export interface PendingMessage {
   readonly n: number;
   /** The current gateway, as an offset from the person's default gateway. */

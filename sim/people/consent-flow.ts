@@ -33,7 +33,6 @@ export interface ConsentFlow {
   readonly index: number;
   readonly pod: OwnedPod;
   readonly proposer: Peer;
-  /** The requested terms. */
   readonly wanted: Pick<Proposed, 'number' | 'use' | 'plan' | 'purpose' | 'untilWallUs' | 'uses'>;
   readonly fate: Fate;
   /** The person who responds on the owner's behalf, or the owner if there is no delegate. */

@@ -36,9 +36,7 @@ import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 import { isGone } from './pod-actions.ts';
 
-/** Polling interval of both parties. */
 const POLL_US = 2_000_000;
-/** Delay before the owner decides on a deferred proposal. */
 const DEFERRED_US = 5_000_000;
 const TIMEOUT_US = 60_000_000;
 
@@ -170,7 +168,6 @@ export class ConsentFlows implements Actor {
     else this.schedule(flow, PROPOSER_LOOKS, POLL_US);
   }
 
-  /** Updates the proposer's state from the consent log. */
   private learn(flow: ConsentFlow, log: ConsentLog): void {
     if (flow.state !== 'open') return;
     const last = flow.rounds[flow.rounds.length - 1];
@@ -209,7 +206,6 @@ export class ConsentFlows implements Actor {
     return Math.min(wanted.untilWallUs, WALL_EPOCH_US + this.world.nowUs + CLOCKS_APART_US);
   }
 
-  /** Sends the proposal, as a new round if `isNew` is set. */
   private propose(flow: ConsentFlow, isNew = true): void {
     const { rounds, wanted, proposer, pod } = flow;
     const { identities, scenario, podOwners } = this.world;

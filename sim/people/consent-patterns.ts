@@ -50,7 +50,6 @@ export function authoriseInAdvance(world: World, flow: ConsentFlow): Pattern {
   });
 }
 
-/** Returns the expiry of an authorisation given at `wallUs`. */
 export function endOf({ wanted, lastsUs }: Pick<ConsentFlow, 'wanted' | 'lastsUs'>, wallUs: number): number {
   return Math.min(wanted.untilWallUs, wallUs + lastsUs);
 }

@@ -30,7 +30,6 @@ interface Claim {
   readonly account: Account;
   /** True if the creditor is the `left` side of the account. */
   readonly isLeft: boolean;
-  /** The debtor's payment behaviour. */
   readonly paying: ResolvedPaying;
   readonly bridges: readonly Machine[];
   /** The next statement's number, and the bridge to query. */
@@ -165,5 +164,4 @@ export class Creditors implements Actor {
   }
 }
 
-/** The default behaviour: pay in full immediately. */
 const AT_ONCE: ResolvedPaying = { fromUs: 0, afterUs: 0, sharePpm: ALL_PPM };

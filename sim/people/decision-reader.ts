@@ -4,7 +4,6 @@ import type { Proposal } from '../../core/governance/documents/documents.ts';
 import type { Page } from '../../core/governance/governance.ts';
 import type { Pure } from '../../core/kernel/peers.ts';
 
-/** The undecided documents that a node has returned. */
 class PendingDocuments {
   /** Hashes of all the documents. */
   readonly names = new Set<string>();

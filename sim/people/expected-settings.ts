@@ -42,7 +42,6 @@ interface LogView {
   termAt(wallUs: number): Term;
 }
 
-/** The ids of an eligible operator and its validator. */
 export interface Voter {
   readonly whom: string;
   readonly teller: string;
@@ -50,7 +49,6 @@ export interface Voter {
   readonly place: string;
 }
 
-/** The changes decided by a node's cluster and by its council. */
 export interface DecidedEffects {
   readonly own: readonly Effect[];
   readonly council: readonly Effect[];
@@ -167,7 +165,6 @@ export class DecidedSettings {
     return this.read(machine, scope)!.voters[height];
   }
 
-  /** Returns a track's rules at a height of a node's log. */
   trackOn(machine: Machine, scope: Scope, name: string, height: number): Track | undefined {
     return this.read(machine, scope)!.trackFor(name, height);
   }

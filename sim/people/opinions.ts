@@ -36,7 +36,6 @@ export class Opinions {
     this.electors = electors;
   }
 
-  /** Returns an operator's behaviour profile. */
   peopleOf(number: number): ResolvedPeople {
     return this.electors.governance.people.findLast(({ operators }) => operators.includes(number)) ?? HONEST;
   }

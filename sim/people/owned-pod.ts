@@ -52,7 +52,6 @@ const DONE = {
   log: 'log taken over',
 } as const;
 
-/** Describes a request's result or error. */
 export function endOf({ act, code, isFragile }: PodRequest): string {
   return code === OK ? `${DONE[act]}${isFragile ? ', fragile' : ''}` : ERROR_CODES[code];
 }
@@ -105,7 +104,6 @@ export function createPod(
   };
 }
 
-/** Initial values of a request's mutable fields. */
 const REQUEST_DEFAULTS = {
   content: null,
   policyVersion: 0,

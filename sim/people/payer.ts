@@ -41,7 +41,6 @@ export class Payer {
     return fixedMicros + roundUp(this.cost) + micros <= this.budgetMicros;
   }
 
-  /** Records an answered request. */
   note(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): void {
     this.rollOver(billing, wallUs);
     if (this.freeRequests < tariff.lifelineRequests) {

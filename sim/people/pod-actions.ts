@@ -28,7 +28,6 @@ export const KIND_OF = {
   log: POD_CONSENT,
 } as const;
 
-/** The default behaviour: owners consent to every proposal. */
 export const ALWAYS_CONSENT: ResolvedConsent = {
   clarifiedPpm: 0,
   rejectedPpm: 0,

@@ -24,7 +24,6 @@ export function isWrittenAgain(group: Group, person: number, n: number): boolean
   return isDrawn(group, person, AGAIN, n, group.pods.againPpm);
 }
 
-/** Samples whether an owner writes during another person's read. */
 export function isWrittenMeanwhile(group: Group, person: number, n: number): boolean {
   return isDrawn(group, person, MEANWHILE, n, group.pods.meanwhilePpm);
 }

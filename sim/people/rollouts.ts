@@ -20,7 +20,6 @@ export class Rollouts {
   readonly withdrawn = new Map<string, number>();
   private readonly removed = new Set<string>();
   private readonly world: World;
-  /** Each model's current channel pointer. */
   private readonly pointers = new Map<string, Pick<Channel, 'sequence' | 'id' | 'previous'>>();
 
   constructor(world: World) {

@@ -110,7 +110,6 @@ export class SpendingPlan {
       this.signed.set(this.treasurer.enterSpending(planned, each, payee, reference), planned);
   }
 
-  /** Records an expense once a node has accepted its document. */
   onTaken(spending: Spending): void {
     const { purpose, isImport, fairMicros } = this.signed.get(spending)!;
     const { micros, wallUs, subscriber } = spending;

@@ -113,7 +113,6 @@ export class Treasurer {
     return founders.find((one) => operators.includes(one)) ?? founders[0];
   }
 
-  /** Schedules the tariffs, subscriptions, bills and expenses. */
   start(): void {
     const { world, economy, billing, outlays } = this;
     for (const tariff of economy.tariffs)

@@ -21,7 +21,6 @@ const FOUND = 1;
 const SPAM = 2;
 const PROPOSE = 3;
 
-/** Title of spam proposals. */
 const NOTHING_NEW = 'nothing-new';
 
 export interface VotingBody {

@@ -60,13 +60,11 @@ export async function sendAnswer(redis: Redis, asker: string, answer: Answer): P
   await finish(redis.pipeline().rpush(key, bytes).pexpire(key, KEY_TTL_MS));
 }
 
-/** A worker's result for one run. */
 export interface Answer {
   readonly at: number;
   readonly by: string;
   readonly digest: string;
   readonly result: unknown;
-  /** The error message, if the run failed. */
   readonly fault?: string;
 }
 

@@ -16,7 +16,6 @@ export interface RedisAddress {
   };
 }
 
-/** How commands behave while the server is unreachable. */
 export interface RetryOptions {
   readonly maxRetriesPerRequest: number | null;
   readonly enableOfflineQueue?: boolean;

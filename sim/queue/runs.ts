@@ -5,7 +5,6 @@ import type { MakeParts, Seeds } from '../study/study.ts';
 import { submitRuns, type QueueConnection } from './submit.ts';
 import { pack } from './keys.ts';
 
-/** Executes a study's runs on remote workers. */
 export function partsByWorkers(exchange: QueueConnection): MakeParts {
   return (scenarios, onPart, shouldStop) =>
     submitRuns(
@@ -22,10 +21,7 @@ export function partsByWorkers(exchange: QueueConnection): MakeParts {
     );
 }
 
-/**
- * Fuzzes a range of seeds on remote workers, and returns the number completed. Results are reported in seed order, so
- * an interrupted call always covers a prefix of the range.
- */
+/** Fuzzes seeds on remote workers and returns the number completed. Results come in seed order, so they form a prefix. */
 export async function seedsByWorkers(
   exchange: QueueConnection,
   scenario: ResolvedScenario,

@@ -1,7 +1,4 @@
-/**
- * Distributed runs. A submitter adds jobs to a BullMQ queue in Redis, and workers (`serve.ts`) push the results to the
- * submitter's list.
- */
+/** Distributed runs. A submitter queues jobs in Redis (BullMQ), and workers (`serve.ts`) push the results to its list. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { nameBuild } from '../study/build.ts';

@@ -111,7 +111,6 @@ function describeInput(input: Input | undefined): string {
   return input === undefined ? 'nothing' : `event ${input.event}, ${input.what}`;
 }
 
-/** Maximum number of state differences reported. */
 const MAX_DIFFERENCES = 3;
 
 function stateDifference([left, right]: Pair<World>): string {

@@ -4,10 +4,7 @@ import type { Fact } from './frame.ts';
 
 const POD = 'pod/';
 
-/**
- * Emits facts for replica changes that hosts do not report: a wiped disk, lost writes, a restored backup or a crash
- * during a write.
- */
+/** Emits facts for replica changes that hosts do not report: disk wipes, lost writes, restores and crashes during a write. */
 export class DiskReplicas {
   private readonly tell: (fact: Fact) => void;
   /** The pods on each node, according to the facts emitted so far. */

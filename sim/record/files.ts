@@ -24,7 +24,6 @@ import { wrapResolved } from '../scenario/resolved-file.ts';
 import type { Summary } from './summary.ts';
 import type { Fate, Watcher, World } from '../world/world.ts';
 
-/** Size at which buffered lines are flushed. */
 const BUFFER_CHARACTERS = 1 << 16;
 
 /** Line counts of a run's files, so that readers can detect truncation. */
@@ -42,7 +41,6 @@ export const RUN_FILES = [
   'summary.json',
 ] as const;
 
-/** A buffered JSON Lines writer. */
 class LineFile {
   private readonly path: string;
   private readonly file: number;

@@ -93,7 +93,6 @@ export class PodTraces {
     });
   }
 
-  /** Emits the requests that are still open. */
   close(world: World): void {
     for (const request of world.podOwners.requests) if (request.code < 0) this.onEnded(world, request);
   }

@@ -322,7 +322,6 @@ export class ProposalHistories {
     if (JSON.stringify({ ...last, sinceUs: atUs }) !== JSON.stringify(told)) this.rules.push(told);
   }
 
-  /** Recomputes the tally from ballots and delegations. */
   private update(atUs: number, chain: Chain, one: TrackedProposal): void {
     this.setTimes(chain, one);
     const track = trackOf(chain, one.proposal);

@@ -29,7 +29,6 @@ import { refusalOf } from '../../core/schema/notes.ts';
 
 export const FRAME_PERIOD_US = 1_000_000;
 
-/** The outcome of a request that has not ended. */
 const OPEN = 'OPEN';
 
 /** Receives the recording of a run: one frame per second, one trace (story) per request, and notable events (facts). */
@@ -118,7 +117,6 @@ export class Recorder implements Watcher {
     if (event === 'node.ready') this.diskCopies?.onReady(world, subject);
   }
 
-  /** Must be called when a user's request ends. */
   onEnded(world: World, request: UserRequest): void {
     const outcome = ERROR_CODES[request.code];
     this.outcomes[outcome] = (this.outcomes[outcome] ?? 0) + 1;
@@ -137,7 +135,6 @@ export class Recorder implements Watcher {
     if (this.decisions !== null) this.reel.decisions?.(this.decisions.told);
   }
 
-  /** Must be called when a pod request ends. */
   onPodEnded(world: World, request: PodRequest): void {
     this.podStories?.onEnded(world, request);
     const how = endOf(request);

@@ -11,7 +11,6 @@ import type { RulesSnapshot, ChangeRecord, SettingRecord, TrackRecord } from './
 export interface Naming {
   readonly cluster: string;
   readonly pure: Pure;
-  /** The parameters that the cluster's nodes were configured with. */
   readonly parameters: Parameters;
   operatorOf(operator: Peer): string;
   nodeOf(node: Peer): string;

@@ -13,10 +13,7 @@ import {
   type Quantity,
 } from './units.ts';
 
-/**
- * Builders for schema fields. A field's error message describes the expected value and is printed after the value
- * found. Fields with units parse text into integers.
- */
+/** Builders for schema fields. Error messages describe the expected value. Fields with units parse text into integers. */
 
 export const ONE_NUMBER = 'an unambiguous number';
 

@@ -45,7 +45,6 @@ function layOut(node: unknown, column: number, isSection: boolean): void {
   for (const value of values) layOut(value, column + (isSeq(node) ? 2 : 4), false);
 }
 
-/** Estimates the width of a collection in flow style. */
 function widthOf(node: { toJSON: () => unknown }): number {
   const text = JSON.stringify(node.toJSON()).replaceAll('"', '');
   return text.length + (text.match(/[:,{}]/g) ?? []).length;

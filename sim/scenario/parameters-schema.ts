@@ -32,7 +32,6 @@ export const parametersSchema = mapField(
   ),
 );
 
-/** Maps scenario keys back to parameter names. */
 export function readParameters(written: z.output<typeof parametersSchema>): Partial<Parameters> {
   const given = written as Record<string, number | undefined>;
   return Object.fromEntries(

@@ -21,7 +21,6 @@ export class Problems {
   /** False after an unreadable include or a duplicate key. Unknown names are then not reported, since they may exist. */
   areNamesKnown = true;
   private readonly seen = new Set<string>();
-  /** Keys that are present but misspelt. */
   private readonly misspelt = new Set<string>();
 
   push(problem: Problem): void {

@@ -37,7 +37,6 @@ export function readText(path: string): { text: string } | { problem: Problem } 
   }
 }
 
-/** Returns true if the text starts like a resolved scenario file. */
 export function isResolved(text: string): boolean {
   return /^\s*\{\s*"hash":\s*"sha256:/.test(text);
 }

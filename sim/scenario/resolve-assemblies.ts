@@ -10,7 +10,6 @@ import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance
 import type { SourcePath } from './source.ts';
 
 const COUNCIL = 'council';
-/** Minimum number of regions in a council. */
 const LEAST_REGIONS = 3;
 /** Time allowed for validators (tellers) to agree on a result and for all nodes to learn it. */
 const AGREED_US = 10 * SECOND_US;

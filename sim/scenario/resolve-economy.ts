@@ -82,7 +82,6 @@ export function resolveEconomy(
 /** The context for resolving tariffs. `noticeUs` is the minimum time from announcement to effect. */
 interface TariffContext extends ResolveContext {
   readonly noticeUs: number;
-  /** Minimum number of free requests per day in any tariff. */
   readonly leastLifeline: number;
 }
 

@@ -15,7 +15,6 @@ import type { Cluster } from './schema.ts';
 import type { Item, Items } from './sections.ts';
 import { formatDuration } from './units.ts';
 
-/** Default time limit for goals and for the recovery phase. */
 const WITHIN_US = 60 * SECOND_US;
 
 interface ExpectContext {

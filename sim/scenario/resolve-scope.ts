@@ -40,10 +40,7 @@ export interface Written {
   readonly value: Partial<FederationGovernance>;
 }
 
-/**
- * Resolves the governance of one decision log.
- * @param followed the regions and councils that its operators propose to follow as soon as they can vote
- */
+/** Resolves the governance of one decision log. Its operators propose at once to follow the bodies in `followed`. */
 export function resolveScope(
   all: readonly Written[],
   usual: readonly Track[],

@@ -13,7 +13,6 @@ export interface Problem {
   readonly length: number;
 }
 
-/** Maximum number of problems printed. */
 export const MAX_REPORTED = 20;
 
 /** Thrown for an invalid scenario. The message lists its problems. */

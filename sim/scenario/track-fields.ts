@@ -6,7 +6,6 @@ import type { WrittenTrack } from './governance-schema.ts';
 type WrittenField = Exclude<keyof WrittenTrack, 'decides'>;
 type TrackField = Exclude<keyof Track, 'name' | 'decides'>;
 
-/** Maps the scenario keys of a track to the fields of `Track`. */
 export const TRACK_FIELDS: Readonly<Record<WrittenField, TrackField>> = {
   discussion: 'discussionUs',
   ballot: 'ballotUs',

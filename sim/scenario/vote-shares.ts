@@ -26,10 +26,7 @@ export const VOTE_SHARE_PATTERN = [
   `^(${[...NAMED_SHARES.keys()].join('|')})$`,
 ].join('|');
 
-/**
- * Rewrites `2/3` or `two thirds` as a percentage, and returns any other text unchanged.
- * It rounds down, so that exactly two votes of three meet the rule.
- */
+/** Rewrites `2/3` or `two thirds` as a percentage, rounded down so that two votes of three suffice. Other text is unchanged. */
 export function fractionToPercent(text: string): string {
   // NFKC turns ⅔ into 2⁄3, with a fraction slash.
   const plain = text

@@ -108,10 +108,7 @@ function findAliasFault(anchors: Map<string, number>, name: string, node: Node):
   };
 }
 
-/**
- * Finds a number that is split by a comma in flow style. YAML reads `{ count: 2,000 }` as a count of 2 and a key "000",
- * and `[10, 1,500]` as three values.
- */
+/** Finds a number that YAML splits at its comma in flow style, as in `{ count: 2,000 }` or `[10, 1,500]`. */
 function findSplitNumber(node: Node, text: string): YamlPitfall | null {
   if (!('items' in node) || node.flow !== true) return null;
   const items = node.items as unknown[];

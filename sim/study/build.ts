@@ -13,10 +13,7 @@ const PACKAGES = ['seedrandom', 'fast-check'];
 /** Accepts both quote styles, because the compiler changes them. */
 const IMPORTED = /(?:from|import)\s*['"](\.[^'"]+)['"]/g;
 
-/**
- * Returns the version plus a hash of the simulator's code, e.g. `0.1.0-3fa95c01`. It is the same on every machine.
- * `sim` is the simulator's folder.
- */
+/** Returns the version plus a machine-independent hash of the code in the folder `sim`, e.g. `0.1.0-3fa95c01`. */
 export function nameBuild(sim: URL = new URL('../', import.meta.url)): string {
   const extension = import.meta.url.slice(import.meta.url.lastIndexOf('.'));
   const files = new Map<string, string>();

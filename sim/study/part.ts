@@ -4,7 +4,6 @@ import { TABLES } from '../tables/all.ts';
 import { RunRecord } from '../tables/record.ts';
 import { measure, type Measures } from './measures.ts';
 
-/** The results of one run that a study keeps in memory. */
 export interface RunResult {
   readonly run: string;
   readonly seed: number;

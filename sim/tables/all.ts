@@ -9,7 +9,6 @@ import { CLUSTERS, FAULTS, NODES, PEERINGS, RUNS } from './run-tables.ts';
 import { columnsOf, lineOf, rowsOf, type Cell, type Table } from './table.ts';
 import { LEVELS, VOUCHES } from './trust-tables.ts';
 
-/** A table with its row type erased. */
 export interface AnyTable {
   readonly name: string;
   readonly row: string;

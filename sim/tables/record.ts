@@ -24,7 +24,6 @@ export interface Traffic {
   bytes: number;
 }
 
-/** One version of a node's vouch for another node. */
 export interface VouchRecord {
   readonly voucher: number;
   readonly subject: number;

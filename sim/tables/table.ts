@@ -16,7 +16,6 @@ export interface Column<Row> {
 
 export interface Table<Row> {
   readonly name: string;
-  /** Describes what one row represents. */
   readonly row: string;
   readonly columns: readonly Column<Row>[];
   readonly list: (record: RunRecord) => Iterable<Row>;

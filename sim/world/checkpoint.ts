@@ -61,7 +61,6 @@ class Copier {
     this.put(object, object);
   }
 
-  /** Marks an object and everything reachable from it as shared. */
   shareAll(object: object): void {
     this.share(object);
     for (const item of Object.values(object)) if (isObject(item)) this.shareAll(item);
@@ -111,7 +110,6 @@ function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
-/** Objects can opt out of the generic copy by providing `clone`. */
 function isClonable(value: object): value is { clone(): object } {
   return 'clone' in value && typeof value.clone === 'function';
 }

@@ -1,6 +1,5 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 
-/** Envelope objects in slots below this number are reused. */
 const REUSED_SLOTS = 1 << 14;
 
 /**

@@ -124,7 +124,6 @@ export class Machine implements Clock {
     this.spec = spec;
   }
 
-  /** The end of the current step. */
   get busyUntilUs(): number {
     return this.rows.numbers[this.index * NUMBERS + BUSY_UNTIL];
   }
@@ -281,7 +280,6 @@ export class Machine implements Clock {
     return this.odd !== null && this.odd.faults.length > 0;
   }
 
-  /** The machine's disk. */
   get platter(): SimulatedDisk {
     return (this.ownPlatter ??= new SimulatedDisk());
   }

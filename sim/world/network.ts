@@ -108,7 +108,6 @@ export class Network {
     return this.fixedUs[fromRegion * this.regions + toRegion];
   }
 
-  /** Samples the latency between two regions from a random word. */
   delayUs(fromRegion: number, toRegion: number, word: number): number {
     const i = fromRegion * this.regions + toRegion;
     const exponential = valueAtQuantile(EXPONENTIAL_PPM, mixWord(word, DELAY) >>> 0);
@@ -175,7 +174,6 @@ export class Network {
     return Math.floor(((mixWord(word, EXTRA) >>> 0) * MAX_RESEND_US) / 4294967296);
   }
 
-  /** Returns the pool slots of all envelopes that faults hold. */
   heldSlots(): number[] {
     return [...this.laid.values()].flatMap((laid) =>
       laid.flatMap(([, { held }]) => held.map(({ slot }) => slot)),

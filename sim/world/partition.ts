@@ -107,7 +107,6 @@ export function sumsOf({ own, users }: World): PartSums {
   return { nodes: sumOfNodes(own), users: users.digest };
 }
 
-/** Combines the parts' contributions into the run's digest. */
 export function joinSums(parts: readonly PartSums[]): string {
   const users = join(parts.map((part) => part.users));
   return addChain(join(parts.map(({ nodes }) => nodes)), USERS, users).hex();

@@ -95,7 +95,6 @@ export class Stepper {
       this.world.pushFrom(machine.peer, this.world.nowUs, ARRIVE, slot);
   }
 
-  /** Delivers, queues or drops an envelope that arrives at a node. */
   arrive(machine: Machine, slot: number): void {
     const { world } = this;
     const envelope = world.transport.pool.at(slot);
@@ -357,7 +356,6 @@ export class Stepper {
   }
 }
 
-/** Scales a duration at nominal speed to this machine's speed. */
 function scaleToSpeed(us: number, { speedPpm }: Machine): number {
   return us === 0 ? 0 : Math.ceil((us * 1_000_000) / speedPpm);
 }

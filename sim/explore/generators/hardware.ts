@@ -12,7 +12,6 @@ export interface Hardware {
   readonly computers?: readonly ResolvedComputer[];
   /** Processing costs, applied to every node. */
   readonly costs?: ResolvedCosts;
-  /** The share of messages that are delivered twice. */
   readonly duplicatePpm?: number;
   /** Small job limits for every node, so that queues fill. */
   readonly room?: Pick<ResolvedNode, 'slots' | 'queueLimit'>;

@@ -70,7 +70,6 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
   readonly trade?: Trade;
   /** Faults and orders may refer to these pods and hosts. */
   readonly morePods?: ExtraPods;
-  /** Overrides of the scenario's protocol parameters. */
   readonly parameters?: Partial<Parameters>;
   /** This field and those below replace parts of the scenario. An absent field leaves its part unchanged. */
   readonly deciding?: GovernanceByScope;

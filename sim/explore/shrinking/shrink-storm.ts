@@ -10,10 +10,7 @@ export interface Shrunk {
   readonly runs: number;
 }
 
-/**
- * Shrinks the fault schedule of a seed while the run still fails in the same way. Returns null if the seed passes.
- * @param mostRuns maximum number of runs, after which the search returns its best result
- */
+/** Shrinks a seed's fault schedule while it fails in the same way, for at most `mostRuns` runs. Null if the seed passes. */
 export function shrinkStorm(scenario: ResolvedScenario, seed: number, mostRuns = 400): Shrunk | null {
   const seeded = { ...scenario, seed };
   const first = drawStorm(scenario, seed);

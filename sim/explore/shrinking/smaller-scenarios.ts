@@ -7,10 +7,7 @@ import { shorten } from './write-storm.ts';
 type Fields = Readonly<Record<string, unknown>>;
 type Smaller = (written: RawScenario) => Iterable<RawScenario>;
 
-/**
- * The shrinking strategies, with those that save the most run time first. Each yields its smallest candidate first. A
- * candidate may be an invalid scenario.
- */
+/** Shrinking strategies, largest time saving first. Each yields its smallest candidate first, which may be invalid. */
 export const SMALLER: readonly Smaller[] = [
   withoutTime,
   withoutSections,
@@ -184,7 +181,6 @@ function smallerCounts(count: number): number[] {
   return [...new Set([1, Math.floor(count / 2), count - 1])].filter((fewer) => fewer >= 1 && fewer < count);
 }
 
-/** Returns shorter durations with rounder numbers. */
 function rounderTimes(text: string): string[] {
   const us = parseDuration(text) ?? 0;
   const shorter = [1_000_000, 10_000_000, Math.floor(us / 2_000_000) * 1_000_000];

@@ -42,7 +42,6 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
   }
 }
 
-/** Yields the same order with fewer targets. */
 function* smallerOrders(order: ResolvedOrder): Generator<ResolvedOrder> {
   if ('nodes' in order) for (const nodes of fewerOf(order.nodes, 1)) yield { ...order, nodes };
   if ('pods' in order) for (const pods of fewerOf(order.pods, 1)) yield { ...order, pods };

@@ -5,10 +5,7 @@ import type { ResolvedModel, ResolvedNode } from '../../scenario/resolved.ts';
 import { writeDuration, writeShare, writeSize } from '../../scenario/write-quantities.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 
-/**
- * Returns the scenario sections that a catalogue changes: the model, its holders and the users who request it.
- * @param nodes the nodes after the catalogue has been applied
- */
+/** Returns the scenario sections that a catalogue changes. `nodes` must already have the catalogue applied. */
 export function writeCatalogue(
   written: RawScenario,
   catalogue: Catalogue,

@@ -13,10 +13,7 @@ import { acceptsFrom, ownPeerOf } from '../support/node-conditions.ts';
 import { Guarantee } from '../invariant.ts';
 import { Announced } from './manifest-authenticity.ts';
 
-/**
- * A node equivocates if it signs two manifests with the same version (R4-3). An index node that has seen both must
- * exclude that node from lookups until the index node restarts.
- */
+/** Checks that an index node stops listing a node that signed two manifests with one version, until it restarts (R4-3). */
 export class EquivocationCheck extends Guarantee {
   readonly name = 'quarantine-holds';
   readonly promise =

@@ -114,10 +114,7 @@ function isExtended({ held }: Holding, { signature }: Proposal, height: number):
     .some(({ entry }) => entry.proposal?.signature === signature && entry.count?.outcome === EXTENDED);
 }
 
-/**
- * Returns true if a region's majority can veto the proposal. That holds for council votes on exports and peerings,
- * except in an emergency.
- */
+/** Returns true if a region's majority has a veto, as it does in non-emergency council votes on exports and peerings. */
 function isSovereign({ scope, held }: Holding, { changes }: Proposal, track: Track): boolean {
   if (scope.name !== 'council' || track.endsEarly) return false;
   const isTouched = ({ what }: { readonly what: number }): boolean => what === EXPORTED || what === PEERED;

@@ -22,10 +22,7 @@ const NAMES = new Map<number, ChangeName>([
   [22, 'tariff'],
 ]);
 
-/**
- * Checks the dates and voters derived from the log. Most runs end before an error in them has an effect (R8.2-2,
- * R8.2-6, R8.2-7).
- */
+/** Checks the dates and voters derived from the log, where errors rarely show in a short run (R8.2-2, R8.2-6, R8.2-7). */
 export class CharterRulesCheck extends Guarantee {
   readonly name = 'rules-followed';
   override readonly subject = 'decisions';

@@ -14,7 +14,6 @@ import { PerBoot } from '../support/per-boot.ts';
 /** The anti-entropy message. Nodes exchange a checksum, then document names in both directions. */
 const HELD = kindOf('REPLICATE', 3);
 const [SUM, NAMES] = [0, 1];
-/** Maximum number of documents in one message. */
 const MOST_TOLD = 32;
 /** Deadlines for starting an anti-entropy round and for forwarding a new document. */
 const ROUND_US = 8 * SECOND_US;

@@ -130,7 +130,6 @@ function outcomeOfElection(
   return yes > 0 && stands ? PASSED : REJECTED;
 }
 
-/** Recounts an entry from its own contents. */
 export function recount(entry: Entry, question: Question, isElection: boolean): Count {
   const { voters, track, wasExtended, vetoing } = question;
   const named = heardIn(entry.polls, voters);

@@ -13,7 +13,6 @@ import { SURELY_UNEXPIRED } from '../support/constants.ts';
 const MOST_MISSED = 8;
 const MOST_MISSED_SHARE = 0.1;
 
-/** A node's probing state during one membership. */
 interface Round {
   readonly membership: Membership;
   /** The current probe: its target, sequence number, start time and period. */

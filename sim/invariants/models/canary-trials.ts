@@ -48,7 +48,6 @@ export class Trials {
     trial.writtenTokens += generatedTokens;
   }
 
-  /** Starts a trial when the node adopts a version. */
   begin(nowUs: number, id: string): void {
     this.trials.set(id, new Trial(nowUs));
     this.unloadable.delete(id);

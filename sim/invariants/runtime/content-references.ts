@@ -118,7 +118,6 @@ export class ContentReferencesCheck extends InternalCheck {
 /** Maximum number of cached clean strings, which are mostly names of models, regions and clusters. */
 const MAX_CLEAN = 65_536;
 
-/** Interval between scans of all node states. */
 const PERIOD_US = 60_000_000;
 
 /** Fields that a node shares with its driver. */

@@ -14,10 +14,7 @@ import { NEVER_US } from '../support/constants.ts';
 /** A healthy disk completes a write within this time. */
 const LATE_US = 5_000_000;
 
-/**
- * Time for a stalled write to fail (10 s), be retried (5 s) and complete. `healthyForUs` may start up to a second before the
- * fault ends.
- */
+/** Time for a stalled write to fail (10 s), be retried (5 s) and complete, plus 1 s because `healthyForUs` may start early. */
 const AGAIN_US = 17_000_000;
 
 /** Disk keys. */
@@ -44,7 +41,6 @@ export class RestartRecoveryCheck extends InternalCheck {
     'a node stores the cluster state that it must not forget, restores that state on restart, and never reuses a boot number';
   readonly watches = { handled: [LOADED], sent: [STORE, JOINED], notes: [NOTE_READY], ticks: true } as const;
   private readonly readings = new Map<Peer, Reading>();
-  /** Each node's latest boot number. */
   private readonly boots = new Map<Peer, { readonly life: number; readonly number: number }>();
   /** The `hasLeft` flag that each node last wrote to disk. */
   private readonly left = new Map<Peer, { readonly life: number; readonly hasLeft: boolean }>();

@@ -1,7 +1,4 @@
-/**
- * Protocol constants that several invariants use. They are restated here and not imported from the core, so that an
- * accidental change there causes violations.
- */
+/** Protocol constants for invariants. They are not imported from the core, so that an accidental change there is detected. */
 
 /** Trust levels (R8.1-2). */
 export const PEER = 2;
@@ -38,7 +35,6 @@ export const PERIODS = 3;
 export const MILLION = 1_000_000;
 export const HOUR_US = 3_600_000_000;
 export const DAY_US = 86_400_000_000;
-/** The time of an event that never happens. */
 export const NEVER_US = Number.MAX_SAFE_INTEGER;
 /** The assumed maximum difference between wall clocks (R5.3-3). */
 export const SKEW_US = 30_000_000;

@@ -101,7 +101,6 @@ function isHealthy(
   return (inbox?.size ?? 0) === 0 && busyUntilUs <= nowUs && anchorUs <= nowUs - SECOND_US;
 }
 
-/** Returns when a fault was last active anywhere. */
 export function lastFaultUs({ faults, nowUs }: World): number {
   return faults.counts.reduce(
     (lastUs, { isActing, endedUs }) => Math.max(lastUs, isActing ? nowUs : endedUs),

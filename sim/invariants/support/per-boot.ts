@@ -17,7 +17,6 @@ export class PerBoot<T> {
   }
 }
 
-/** Measures how long a condition has lasted across ticks. */
 export class ConditionTimers {
   private readonly spells = new Map<string, { readonly how: string; readonly sinceUs: number }>();
 

@@ -23,10 +23,7 @@ import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
 type Index = NonNullable<Machine['node']['index']>;
 type Book = NonNullable<Index['book']>;
 
-/**
- * Recomputes trust levels from an index node's documents and uptime records (R8.1-2, R8.1-3). `levels-earned` checks
- * the documents.
- */
+/** Recomputes trust levels from an index node's uptime records and documents, which `levels-earned` checks (R8.1-2, R8.1-3). */
 export class LevelAssignmentCheck extends InternalCheck {
   readonly name = 'levels-due';
   readonly promise =

@@ -4,7 +4,6 @@ import { KINDS } from '../../../core/node/protocol.ts';
 /** Types that `only` cannot name: dropping only heartbeats would fake a crash, and devices are not peers. */
 const EXEMPT_TYPES: readonly string[] = ['HEARTBEAT', 'DEVICE'];
 
-/** The message types and operations that `only` can name. */
 export const FAULTABLE_MESSAGES = [
   ...TYPES.filter((type) => !EXEMPT_TYPES.includes(type)),
   ...KINDS.flatMap((entry) =>

@@ -9,7 +9,6 @@ import type { SourcePath } from '../source.ts';
 
 const EFFECTS: ResolveEffects<ResolvedFault> = { ...LINK_EFFECTS, ...NODE_EFFECTS };
 
-/** Fault kinds that are instantaneous. */
 const MOMENTS: readonly FaultKind[] = ['heal', 'restart', 'bitRot'];
 
 /** Returns all faults, sorted by start time. */

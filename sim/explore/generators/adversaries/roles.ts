@@ -54,10 +54,7 @@ const ALL_PPM = 1_000_000;
 /** At most one accomplice per this many nodes, so that most nodes stay honest and are checked. */
 const NODES_AN_ACCOMPLICE = 10;
 
-/**
- * Adds one or two forgers to a run that already has an adversary, so that each run tests more roles. This applies only
- * to scenarios for which `takesPlots` is true.
- */
+/** If `takesPlots` is true and the run has an adversary, adds one or two forgers, so that each run tests more roles. */
 export function withAccomplices(
   scenario: ResolvedScenario,
   drawn: readonly ResolvedMalice[],

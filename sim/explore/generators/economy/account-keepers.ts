@@ -4,10 +4,7 @@ import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.
 import { randomStream } from '../random-streams.ts';
 import { groupOf } from '../membership/variants.ts';
 
-/**
- * The time that a wiped gateway needs to recover all usage records. Gateways run anti-entropy once a minute, and skip
- * the records of the last three minutes.
- */
+/** Time for a wiped gateway to recover all usage records. Anti-entropy runs every minute and skips the last three minutes. */
 const COMPARING_US = 360 * SECOND_US;
 /** With more nodes, a run that lasts until the gateway has recovered would be too slow. */
 const MOST_NODES = 10;

@@ -21,10 +21,7 @@ export interface Money {
   readonly parameters?: Partial<Parameters>;
 }
 
-/**
- * In a third of the seeds, one or all gateways of a cluster have full disks for so long that answers miss their
- * deadlines. Users must not be billed for those answers.
- */
+/** In a third of the seeds, gateway disks stay full until answers miss their deadlines. Those answers must not be billed. */
 export function drawFullDisks(
   { clusters, nodes, durationUs }: ResolvedScenario,
   seed: number,

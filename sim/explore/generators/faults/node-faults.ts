@@ -34,10 +34,7 @@ function onNodes(
   };
 }
 
-/**
- * Applies a disk fault together with a restart, because a node reads and writes its disk at boot. In half of the cases
- * a second restart interrupts that boot.
- */
+/** Applies a disk fault with a restart, because booting uses the disk. In half of the cases, a second restart interrupts it. */
 function onBoot(harm: fc.Arbitrary<HarmOf<LastingFault>>): FaultGenerator {
   return (ground) =>
     fc

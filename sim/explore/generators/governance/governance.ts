@@ -31,10 +31,7 @@ const LEAST_BALLOTS = 5;
 /** Behaviours that change a tally are sampled more often. */
 const DRAWN_BEHAVIOURS = [...BEHAVIOURS, 'delegating', 'delegating', 'captured', 'late'] as const;
 const MOST_PROPOSALS = 12;
-/**
- * Samples proposals of every kind, with ballots that last seconds. This applies to every seed if the scenario has
- * governance, and otherwise to half of the seeds.
- */
+/** Samples proposals of every kind, with ballots that last seconds. Without planned governance, only half of the seeds do. */
 export function drawAllGovernance(
   scenario: ResolvedScenario,
   untilUs: number,

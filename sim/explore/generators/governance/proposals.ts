@@ -129,7 +129,6 @@ function settingsOf(draw: Dice): [ParameterName, number][] {
   );
 }
 
-/** The optional protocol capabilities that a council can enable. */
 export const CAPABILITY_NAMES = Object.keys(CAPABILITIES);
 const PROGRAMS = 4;
 

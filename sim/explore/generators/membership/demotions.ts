@@ -6,10 +6,7 @@ import { randomStream } from '../random-streams.ts';
 const LONGEST_US = 20 * SECOND_US;
 const VERIFIED = 4;
 
-/**
- * In an eighth of the seeds, lowers the trust level of up to three nodes and restores it later. The share is small
- * because such a run skips the internal checks.
- */
+/** Temporarily demotes up to three nodes. Only an eighth of the seeds do this, because such a run skips internal checks. */
 export function drawDemotions(
   { nodes, swarm }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,

@@ -11,10 +11,7 @@ const LEAST_PART = 2;
 /** Larger clusters are not partitioned, because the lists of node names would be long and test nothing new. */
 const MOST_NODES = 40;
 
-/**
- * In a third of the seeds, partitions one cluster for long enough that each side declares the other dead. General link
- * faults rarely do this.
- */
+/** In a third of the seeds, partitions a cluster until each side declares the other dead, which random faults rarely do. */
 export function drawLongPartition(
   { clusters, nodes, swarm }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,

@@ -11,7 +11,6 @@ export interface ExtraPods {
   readonly host?: ResolvedNode;
 }
 
-/** The node group name of the additional host. */
 export const ODD_HOST = 'odd-host';
 
 type Dice = (most: number) => number;

@@ -50,10 +50,7 @@ export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
   };
 }
 
-/**
- * In a third of the seeds, most answers are streamed so that faults hit them midway. Many requests are cancelled, and a
- * few are invalid.
- */
+/** In a third of the seeds, most answers stream, so faults hit them midway. Many requests are cancelled, and a few are invalid. */
 function drawStreaming({ workloads }: ResolvedScenario, seed: number): Habits {
   const draw = randomStream(seed, 'streams');
   if (workloads.length === 0 || draw(2) > 0) return {};

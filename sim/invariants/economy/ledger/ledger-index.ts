@@ -3,7 +3,6 @@ import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 
-/** Lookup tables over a node's ledger, for use by invariants. */
 export interface LedgerIndex {
   /** Keyed by document name. */
   readonly tariffs: Map<string, Tariff>;

@@ -37,7 +37,6 @@ export interface Terms {
   readonly subscription: Subscription;
 }
 
-/** Looks up tariffs and subscriptions in the nodes' ledgers. */
 export class KnownAccounts {
   private readonly byMachine = new Map<number, Known>();
 

@@ -21,7 +21,6 @@ const TAKEN_BACK_US = 20_000_000;
 
 interface Receipt {
   readonly request: UserRequest;
-  /** The record's key on disk. */
   readonly key: string;
   readonly cluster: number;
   /** The nodes that had the record when it was last on more than one disk. */

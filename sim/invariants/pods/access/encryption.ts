@@ -97,10 +97,7 @@ export class PodEncryptionCheck extends Guarantee {
   }
 }
 
-/**
- * Returns true if the node may decrypt the pod: the owner or a permitted reader used it as a gateway, or it may run a
- * model for a requester with consent.
- */
+/** Returns true if the node may decrypt the pod: as the gateway of a permitted reader, or to run a model with consent. */
 function isLet({ users, owners, machines, podOwners }: World, pod: OwnedPod, node: number): boolean {
   const isVisited = pod.requests.some(
     ({ act, askedOf, isConsented }) =>

@@ -46,7 +46,6 @@ interface Pending {
   readonly sinceUs: number;
 }
 
-/** A read that was served. */
 interface Use {
   readonly pod: OwnedPod;
   readonly host: Machine;

@@ -310,10 +310,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
   }
 }
 
-/**
- * Returns true if a replica on this host counts as durable under an applicable policy (R6.1-6). Adversaries count,
- * because other hosts cannot verify their region.
- */
+/** Returns true if a replica on this host counts as durable (R6.1-6). Adversaries count, since regions cannot be verified. */
 function isDurableAt(world: World, pod: OwnedPod, { spec, adversary }: Machine): boolean {
   return applicablePolicies(world, pod).some(({ document }) => {
     const { crossBorderAllowed, requiredRegion } = document.terms.policy;

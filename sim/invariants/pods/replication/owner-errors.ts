@@ -205,7 +205,6 @@ function createAsking(gateway: Machine, request: PodRequest): Asking {
   return { gateway, life: gateway.lives, request, ...nothing };
 }
 
-/** Returns another live host that the gateway could ask. */
 function findNext(
   world: World,
   { gateway, request: { act, pod, policyVersion } }: Asking,

@@ -119,10 +119,7 @@ export function hadRecentDiskFault({ faults, nowUs }: World, machines: readonly 
 /** After this time, every node rejects requests from before a disk loss as expired. */
 export const OLD_REQUESTS_US = 91_000_000;
 
-/**
- * Returns true if a host that lost its disk may still be waiting for an absent host's policies. Until then it accepts
- * no data and grants no leases.
- */
+/** Returns true if a wiped host may be waiting for an absent host's policies, and so accepts no data and grants no leases. */
 export function mayLackPolicies(world: World, cluster: number, there: readonly Machine[]): boolean {
   const hosts = podHostsOf(world, cluster);
   return (

@@ -50,10 +50,7 @@ interface Copies {
   readonly unfit: number;
 }
 
-/**
- * Returns the actual and required replica counts of a write, given the hosts in `asked`. Returns null during a policy
- * change, or if none of those hosts has the write.
- */
+/** Returns a write's actual and required replica counts. Null during a policy change, or if no host in `asked` has the write. */
 export function countCopies(
   world: World,
   asked: readonly Machine[],

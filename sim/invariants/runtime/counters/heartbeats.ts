@@ -13,7 +13,6 @@ interface Doubt {
   readonly what: string;
 }
 
-/** Checks the load that each heartbeat reports. */
 export class Heartbeats {
   private doubt: Doubt | null = null;
 
