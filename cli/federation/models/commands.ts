@@ -16,9 +16,11 @@ export function addModelCommands(program: CliCommand): void {
         '--node <node>',
         "node to contact: a name, a URL, or your own node's folder (default: the first compute node)",
       )
-      .option(
-        '--key <dir>',
-        "folder of the signing key (default: the publisher's or operator's key in the federation folder)",
+      .addOption(
+        new Option(
+          '--key <dir>',
+          "folder of the signing key (default: the publisher's or operator's key in the federation folder)",
+        ).env('WATERSHED_KEY'),
       );
   const run = async (verb: string, where: ModelTarget, ...words: readonly unknown[]): Promise<void> => {
     const { runModelVerb } = await import('./model.ts');

@@ -243,7 +243,7 @@ function addHostCommands(pod: CliCommand): void {
       .renamedOption('--at', federationOption('place', 'folder of a live federation, or the URL of a node'))
       .gatewayOptions();
   addHost('hosts', 'Show which hosts are in quarantine or have an unconfirmed clock')
-    .option('--key <dir>', 'folder of your key, which a gateway requires')
+    .addOption(new Option('--key <dir>', 'folder of your key, which a gateway requires').env('WATERSHED_KEY'))
     .examples('pod hosts')
     .action(async (options: HostOptions) => {
       process.exitCode = await (await import('./hosts.ts')).showHosts(options);
