@@ -132,7 +132,7 @@ class ScenarioExport {
         `models: ${list(node.models.map(writeModel))}${member?.source === 'none' ? assumed : ''}`,
         `gpuMemory: ${writeSize(Math.max(1, neededBytes, member?.memoryBytes ?? 0))}${assumed}`,
         `slots: ${clamp(member?.slots ?? ASSUMED_SLOTS, 1, 4_096)}${assumed}`,
-        member?.queue == null ? 'queue: 16 # assumed' : `queue: ${Math.min(4_096, member.queue)}`,
+        typeof member?.queue === 'number' ? `queue: ${clamp(member.queue, 0, 4_096)}` : 'queue: 16 # assumed',
         ...this.speed(node),
       );
     }

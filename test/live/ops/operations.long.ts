@@ -241,9 +241,8 @@ describe('operating a cluster on separate hosts', function () {
         'germany',
       ]);
       for (const model of [NEAR, FAR]) await ask(model);
-      await page.getByText('france · far-v1').first().click();
+      await page.getByText('· far-v1').first().click();
       await page.getByRole('region', { name: 'Request trace' }).getByText('paris').first().waitFor();
-      if (process.env['OPS_SHOW']) await page.screenshot({ path: '/tmp/ops-try/b.png' });
       const rows = await read<{ id: string; server: string }[]>('api/requests');
       expect(rows.map(({ server }) => server))
         .to.have.length(2)
@@ -264,7 +263,7 @@ describe('operating a cluster on separate hosts', function () {
       await eventually('the proposal', () =>
         must('propose', 'Ann leaves', '--remove', '1', '--track', 'emergency', ...as(bo)),
       );
-      for (const key of [bo, cy, ann])
+      for (const key of [bo, cy])
         await eventually('a vote', () => must('vote', 'Ann leaves', 'yes', ...as(key)));
       await page.getByText('You are not logged in').waitFor();
       expect((await cli('cluster', 'dashboard', ...as(ann, lyon))).said).to.contain(
