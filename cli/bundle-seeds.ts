@@ -1,10 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 
-/**
- * Bundles the fuzz worker into one file for speed. V8 reads each imported name through a separate cell, and a run uses
- * thousands of them. In a bundle they are adjacent, and constants are folded. See bench/README.md for the gain.
- */
+/** Bundles the fuzz worker into one file, because V8 accesses imported names slowly (see bench/README.md). */
 export function bundleSeeds(dist: URL): void {
   buildSync({
     entryPoints: [fileURLToPath(new URL('sim/explore/pool-worker.js', dist))],

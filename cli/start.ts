@@ -13,8 +13,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   // The terminal has closed, and the process continues without output.
   if (error.code === 'EIO') return;
   if (error.code !== 'EPIPE') throw error;
-  // A reader such as `head` closed the pipe. Servers exit. Other commands finish, so that their exit code still shows
-  // the verdict.
+  // A reader such as `head` closed the pipe. Servers exit, but other commands finish to set their exit code.
   if (SERVERS.includes(program.args[0])) process.exit(0);
 });
 

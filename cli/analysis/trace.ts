@@ -4,7 +4,7 @@ import { at } from '../../viz/why/format.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
-/** `watershed trace`: prints the chain of messages that caused an event. Returns the exit code. */
+/** `watershed trace`: prints the chain of messages that caused an event. */
 export async function traceEvent(run: string, event: number, options: { json?: boolean }): Promise<number> {
   let chain: Traced[];
   try {

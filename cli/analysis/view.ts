@@ -10,7 +10,6 @@ const RUNS = 'runs';
 
 export interface ViewRunOptions {
   readonly port: number;
-  /** Open the dashboard in the user's browser. */
   readonly open?: boolean;
 }
 
@@ -36,7 +35,6 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
   return 0;
 }
 
-/** Returns the most recently written run folder, or null. */
 function findNewestRun(parent: string): string | null {
   if (!existsSync(parent)) return null;
   const runs = readdirSync(parent)

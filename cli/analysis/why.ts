@@ -5,7 +5,7 @@ import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why
 import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
-/** Maximum number of names to list when none resembles the typed one. */
+/** Maximum number of names to suggest when no name resembles the user's input. */
 const MOST_LISTED = 12;
 
 /** `watershed why`: explains the state of a pod, model, node, request or agent in a run. Returns the exit code. */

@@ -63,7 +63,6 @@ const VERBS = {
 };
 export type AccountVerb = keyof typeof VERBS;
 
-/** Returns the exit code. */
 export async function runAccountVerb(verb: AccountVerb, ...words: readonly unknown[]): Promise<number> {
   try {
     return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);

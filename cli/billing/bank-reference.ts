@@ -17,7 +17,6 @@ export interface BankLine {
 const MAX_TEXT_BYTES = 128;
 const DAY_US = 24 * HOUR_US;
 
-/** Throws Misused. */
 export function readBankLine({ on, reference = '' }: BankOptions, nowUs: number): BankLine {
   checkLength('--reference', reference);
   const wallUs = on === undefined ? nowUs : readDate(on, nowUs);

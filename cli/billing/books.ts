@@ -167,7 +167,6 @@ function describeBooks(ledger: LedgerReport, books: Books, records: Records, ids
     printLine(line);
 }
 
-/** Returns a function that gives the readable description of a transaction. */
 function textsOf(
   { billing }: LedgerReport,
   { payments, spendings, reversed }: Records,
@@ -231,7 +230,7 @@ function toCsv(rows: Rows, isExcel: boolean): Buffer {
   return Buffer.from(`\uFEFF${rows.map((row) => (isExcel ? semicolonLineOf(row) : lineOf(row))).join('')}`);
 }
 
-/** A line for spreadsheets in countries that write decimal commas. Texts are escaped as usual, and quoted if they contain a semicolon. */
+/** Formats a CSV line for locales with decimal commas. Text that contains a semicolon is quoted. */
 function semicolonLineOf(row: Rows[number]): string {
   const cells = row.map((cell) => {
     if (typeof cell === 'number') return String(cell).replace('.', ',');

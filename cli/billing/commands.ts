@@ -108,7 +108,7 @@ export function accountAction(verb: AccountVerb) {
   };
 }
 
-/** In `ledger --node germany pay …`, Commander gives --node to `ledger`. Unless it is forwarded, `pay` would use the first cluster. */
+/** Passes options on to a subcommand. In `ledger --node germany pay`, Commander gives --node only to `ledger`. */
 function forwardOptions(ledger: Command, verb: Command): void {
   for (const [name, value] of Object.entries(ledger.opts())) {
     if (ledger.getOptionValueSource(name) !== 'cli') continue;

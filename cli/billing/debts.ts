@@ -80,7 +80,7 @@ export async function settleDebts(
 
 type Total = Pick<Remittance, 'number' | 'micros' | 'wallUs' | 'reference'> & { readonly revision: number };
 
-/** The lowered totals after taking back an amount, starting with the newest statement. Throws Misused. */
+/** Subtracts an amount from the statements' paid totals, newest first, and returns the new totals. */
 export function reversePayment(
   { cluster, currency, statements }: SettlementReport,
   micros: number,
@@ -122,7 +122,7 @@ async function openFirst(
   }
 }
 
-/** Refuses a repeated payment. Throws Misused. */
+/** Throws UsageError if the payment has already been recorded. */
 export function checkIsNew(settlement: SettlementReport, came: BankLine, isDated: boolean): void {
   const known = transfersOf(settlement).find(
     (one) =>

@@ -41,7 +41,7 @@ export async function withLedger(
   const caller = await Caller.open(url, identity, ids);
   const treasurer = new Treasurer(caller, log, ledger.genesis);
   try {
-    // The getter throws if the key is not an operator's. That error should come before any other.
+    // Read the getter first, so that "not an operator's key" is reported before any other error.
     void treasurer.operator;
     await act({ log, ids, caller, ledger, treasurer, parameters: told['inForce'] as Parameters });
     return 0;
@@ -55,7 +55,7 @@ export interface OutOptions {
   readonly force?: boolean;
 }
 
-/** Signs a document. Sends it to a node if it has enough signatures, and otherwise writes it to a file for the other operators. */
+/** Signs a document and submits it. If it needs more signatures, saves it to a file for the other operators. */
 export async function enter(
   session: Session,
   drafted: LedgerDocument,
@@ -91,7 +91,7 @@ export async function enter(
   printLine(`${counted(lacking, 'more operator')} must sign it: watershed ledger sign ${path} --key KEY`);
 }
 
-/** Returns true, and says so, if the ledger already has this document. Throws Misused if it has the document but has reversed it. */
+/** Prints a notice and returns true if the ledger already has this document. Throws if the entry was reversed. */
 function isKnown(session: Session, name: string, { tariff, reversal }: LedgerDocument): boolean {
   const { ledger, ids } = session;
   const reversed = ledger.records?.reversed;
@@ -108,7 +108,7 @@ function isKnown(session: Session, name: string, { tariff, reversal }: LedgerDoc
   return Boolean(earlier) || isEntered;
 }
 
-/** Answers a repeated command with the entry that it made the first time. */
+/** When a command is repeated, prints the ledger entry that its first run made. */
 export function printKnownEntry(session: Session, name: string): void {
   const { ledger } = session;
   printLine(
@@ -141,7 +141,7 @@ function checkDraft(session: Session, { tariff, spending }: LedgerDocument): voi
   if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${inAmounts(session, fault)}`);
 }
 
-/** Replaces amounts in millionths, as nodes report them, with amounts in the currency. */
+/** Rewrites the amounts in a node's message from millionths to currency units. */
 function inAmounts({ ledger }: Session, text: string): string {
   return text.replaceAll(/(\d+) micros/g, (_, micros) => formatAmount(Number(micros), currencyOf(ledger)));
 }

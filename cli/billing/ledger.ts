@@ -57,7 +57,7 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
     const earliestUs = log.wallUs + noticeUs;
     const nextMonth = (): number => startOfMonth(parameters, monthOf(parameters, earliestUs) + 1);
     const fromWallUs = typedUs ?? (noticeUs === 0 ? log.wallUs : nextMonth());
-    // The suggested time leaves a minute or more to type it.
+    // Suggest a time at least a minute ahead, so that it is still valid when the user has typed it.
     const suggestedUs = (Math.ceil(earliestUs / MINUTE_US) + 1) * MINUTE_US;
     if (noticeUs > 0 && fromWallUs < earliestUs)
       throw new UsageError(
@@ -67,7 +67,7 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
   });
 }
 
-/** Returns true, and says so, if a tariff with the wanted terms has been entered or is being voted on. */
+/** Prints a notice and returns true if a tariff with these terms is already in the ledger or under vote. */
 function isTariffKnown(session: Session, wanted: TariffInput, fromWallUs: number | null): boolean {
   const { ledger, log } = session;
   const isWanted = (tariff: Tariff | null | undefined): boolean =>
@@ -124,7 +124,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     const isRival = (one: Subscription): boolean =>
       one.fromWallUs === fromWallUs &&
       (one.untilWallUs !== untilWallUs || one.prepaidTokens !== prepaidTokens);
-    // Between two subscriptions with the same start, the hash decides, so the new one might not win.
+    // If two subscriptions start at the same time, their hashes decide which applies, so the new one might lose.
     if (known.some(isRival))
       throw new UsageError(
         `different terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
@@ -146,7 +146,7 @@ function describeSuccessor(next: Subscription, nowUs: number): string {
   return `An earlier entry still applies: ${what}. To override it, subscribe with a later --from.`;
 }
 
-/** Ends an account by a subscription that covers only its last microsecond, and so replaces the one in force. */
+/** Closes an account by replacing its subscription with one that lasts a single microsecond. */
 async function endSubscription(session: Session, who: string, date: string | undefined): Promise<void> {
   const { ledger, log, treasurer } = session;
   const subscriber = findSubscriber(session, who);
@@ -214,10 +214,7 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
   });
 }
 
-/**
- * Refuses a payment or a spending that repeats an earlier one, unless `--on` puts it on another day. It is an error, because the money may
- * really have been paid twice. Throws Misused.
- */
+/** Throws if a payment or expense repeats one from the same day. Ignoring it could hide a real second payment. */
 function checkIsNew<T extends BankLine>(
   entered: readonly T[],
   terms: NoInfer<Partial<T>> & BankLine,
@@ -262,7 +259,7 @@ function readPositive(amount: string, ledger: LedgerReport): number {
   return micros;
 }
 
-/** Finds an account holder by id prefix. With `isNew`, also accepts a full id that has no account. Throws Misused. */
+/** Finds an account holder by id prefix. With `isNew`, also accepts a full id that has no account. Throws UsageError. */
 function findSubscriber({ ledger, caller }: Session, word: string, isNew = false): Peer {
   const { ids } = caller;
   const known = [...(ledger.records?.subscriptions.keys() ?? [])];

@@ -3,7 +3,6 @@ import type { BillingInfo } from '../../live/client/ledger-client.ts';
 import { formatTime } from '../governance/format.ts';
 import { printLine } from '../terminal/lines.ts';
 
-/** Prints the current tariff and any announced ones. */
 export function describePrices({ tariffs, wallUs }: BillingInfo): void {
   const now = tariffs.findLastIndex(({ fromWallUs }) => fromWallUs <= wallUs);
   for (const { tariff, fromWallUs } of tariffs.slice(Math.max(0, now))) {

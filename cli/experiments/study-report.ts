@@ -185,7 +185,7 @@ function baseOf(variants: readonly Variant[], i: number): number {
 const LONG = 16;
 const letterAt = (i: number): string => (10 + i).toString(36);
 
-/** Maps variant numbers to their settings, with one column per `--set` path if they fit. */
+/** Formats the legend of variant numbers and their settings, with one column per `--set` path if there is room. */
 function legendOf(variants: readonly Variant[]): string[] {
   const paths = Object.keys(variants[0].settings);
   const heading = ['', ...paths.map((path) => path.split('.').at(-1)!)];
@@ -217,7 +217,7 @@ function formatEstimate(told: Estimate | null, isDifference = false): [string, s
   const sign = isDifference && mean > 0 ? '+' : '';
   const isStarred = isDifference && isSignificant(told);
   return [
-    // A consistent difference must not be rounded to 0.
+    // A significant difference must not be rounded to 0.
     `${sign}${isDifference && exceedsMargin(told) && formatValue(mean) === '0' ? mean.toPrecision(1).replace('-', '−') : formatValue(mean)}`,
     margin === null ? '' : `${formatInterval(told, margin)}${isStarred ? ' *' : isDifference ? '  ' : ''}`,
   ];
@@ -240,10 +240,7 @@ function formatValue(value: number): string {
   return size >= 1_000 ? formatNumber(rounded).replace('-', '−') : String(rounded).replace('-', '−');
 }
 
-/**
- * Warns about variants with identical outcomes, which usually means that the setting had no effect. Message counts
- * change with any hash, so they only need to agree within their margin of error.
- */
+/** Warns if variants have identical outcomes. Message counts are noisy, so they only need to agree within error. */
 function warnOfEqualOutcomes(variants: readonly Variant[], parts: Parts): void {
   const isTwin = (i: number): boolean => {
     const pair = [parts[baseOf(variants, i)], parts[i]];

@@ -168,7 +168,7 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
   }
   const { progress } = runs;
   if (failure !== null && progress.done === 0) return reportFailure(failure.error);
-  // The means come first: they must not depend on whether the tables can be written.
+  // Print the means first, so that they appear even if the tables cannot be written.
   if (options.json === true)
     console.log(JSON.stringify({ ...describeStudy(variants, seeds, progress), build: runs.build }));
   else printStudy(variants, seeds, progress, wordsOf(options.show));

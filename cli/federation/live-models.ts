@@ -16,14 +16,13 @@ export interface LiveModelOptions {
   /** The values of `--model`: NAME=SOURCE. */
   readonly pairs: readonly string[];
   readonly upstreams: readonly UpstreamEntry[];
-  /** Download without asking. */
   readonly yes: boolean;
   /** Test-load each model before any node starts. This uses the CPU, so it is skipped for other providers. */
   readonly isOnCpu: boolean;
   readonly signal: AbortSignal;
 }
 
-/** Returns `modelFiles` for `startFederation`. Throws Misused, a ModelFault or a HubFault. */
+/** Returns the `modelFiles` option of `startFederation`. */
 export async function prepareLiveModels(
   scenario: ResolvedScenario,
   { pairs, upstreams, yes, isOnCpu, signal }: LiveModelOptions,
@@ -57,7 +56,7 @@ export async function prepareLiveModels(
       locations[name] = location ?? { path: source };
     } catch (error) {
       if (!(error instanceof ModelFault)) throw error;
-      // `live` has no --file: a local graph is chosen by its path, and a hub graph in the scenario.
+      // `live` has no --file option. A local ONNX file is selected by its path, and a hub file in the scenario.
       const choice = source.startsWith('hf:')
         ? 'with `source:` and `file:` in the scenario'
         : 'by giving its path';

@@ -24,9 +24,7 @@ export interface RunLiveOptions {
   readonly dir?: string;
   /** The user's own models: NAME=SOURCE. */
   readonly model?: readonly string[];
-  /** The path of the operator's upstreams file. */
   readonly upstreams?: string;
-  /** Download models without asking. */
   readonly yes?: boolean;
   /** CPU threads for models, per compute node. */
   readonly threads?: number;
@@ -34,7 +32,6 @@ export interface RunLiveOptions {
   readonly restart?: boolean;
   /** Disk space for each node's journals, in MB. 0 disables journals. */
   readonly journals?: number;
-  /** Set to false to run without the dashboard. */
   readonly page?: boolean;
 }
 

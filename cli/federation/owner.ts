@@ -53,10 +53,7 @@ export function gatewaysAt(at: string | undefined): string[] {
   );
 }
 
-/**
- * Throws GatewayRefused if this cluster does not know the pod. Without this check, its hosts would confirm a deletion
- * or a policy for a pod that is stored in another cluster.
- */
+/** Throws if this cluster does not know the pod. Its hosts would otherwise confirm changes to another cluster's pod. */
 export function checkPodIsKnown(
   { name, isBegun }: RecordedPod,
   places: readonly ReplicaState[],
@@ -75,11 +72,9 @@ function isKnownAt({ isDeleted, policyVersion }: ReplicaState): boolean {
 }
 
 /**
- * In a federation with several clusters, returns the gateways of the cluster that knows the pod. Any other cluster
- * would accept a write too, and start a second pod. Returns null if there is only one cluster, or if none knows the
- * pod.
- * @param isEnding true for a deletion, which must stay with its original cluster when it is repeated after the pod has
- * moved
+ * Returns the gateways of the cluster that knows the pod, because a write to any other cluster would create a second
+ * pod. Returns null if there is only one cluster, or if no cluster knows the pod.
+ * @param isEnding true for a deletion. A repeated deletion goes to its original cluster, even if the pod has moved.
  */
 export async function findGatewaysOf(
   { name, number }: RecordedPod,

@@ -19,10 +19,7 @@ export interface CharterOptions extends ClusterOptions {
   readonly sign?: boolean;
 }
 
-/**
- * Drafts the first file if it is missing, merges signatures from the other files, and submits the charter once all
- * operators have signed.
- */
+/** Drafts the first file if missing, merges the other files' signatures, and submits once all operators have signed. */
 export async function signCharter(files: readonly string[], options: CharterOptions): Promise<number> {
   const [file = '', ...others] = files;
   const ids = new LiveIds([]);

@@ -29,7 +29,7 @@ const RUNS = 'runs';
 const AN_ADDRESS = /^(https?:\/\/|[\w.-]+:\d+$)/;
 
 export class ClusterClient {
-  /** The key that signs reads, which the user port requires. It is null unless --key names a folder with a key. */
+  /** The key that signs read requests, as the user port requires. It is null unless --key names a key folder. */
   readonly reader: Identity | null;
   /** The addresses of --gateway. `read` then fetches the list of nodes from them. */
   private readonly gateways: readonly string[] | null;
@@ -38,7 +38,7 @@ export class ClusterClient {
   /** The nodes to try, in order, until one answers. */
   private asked: readonly ListedNode[];
 
-  /** Throws Misused if the node or the federation does not exist. */
+  /** Throws UsageError if the node or the federation does not exist. */
   constructor({ dir, node, key = '1' }: ClusterOptions) {
     this.node = node;
     this.reader = !/^\d+$/.test(key) && hasIdentity(key) ? readIdentity(key) : null;
@@ -132,7 +132,7 @@ export class ClusterClient {
     return this.nodes.find((one) => one.name === name)?.url;
   }
 
-  /** Like `findNodes`, but throws Misused if there is none. */
+  /** Like `findNodes`, but throws UsageError if there is none. */
   nodesOf(type: 'gateway' | 'bridge'): readonly string[] {
     const found = this.findNodes(type);
     if (found.length === 0)

@@ -28,7 +28,6 @@ export interface DecisionsOptions extends ClusterOptions {
   readonly force?: boolean;
 }
 
-/** Exit code when verification fails. */
 const REFUSED = 1;
 
 export async function showDecisions(which: string | undefined, options: DecisionsOptions): Promise<number> {

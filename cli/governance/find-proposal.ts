@@ -10,7 +10,7 @@ type Named = DecisionLog['proposals'][number];
 /** An empty word or a short number never matches as an id prefix, because a mistaken vote cannot be changed. */
 const NO_PREFIX = /^\d{0,3}$/;
 
-/** Returns the open proposal that `word` names. Throws Misused unless exactly one matches. */
+/** Returns the open proposal that `word` names. Throws UsageError unless exactly one matches. */
 export function findProposal(log: DecisionLog, word: string): Named {
   const meant = findMatches(log, word);
   if (meant.open.length === 1) return meant.open[0]!;
@@ -27,7 +27,7 @@ export function findProposal(log: DecisionLog, word: string): Named {
   );
 }
 
-/** Returns undefined if `word` names no decision, or names an open proposal. Throws Misused if several decisions match. */
+/** Returns the decision that `word` names, or undefined for an open proposal or no match. Throws if ambiguous. */
 export function findDecision(log: DecisionLog, word: string): DecidedStep | undefined {
   const numbered = log.steps.find(({ height }) => String(height) === word);
   if (numbered !== undefined) return numbered;

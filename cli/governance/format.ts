@@ -106,7 +106,6 @@ function placeOf(word: string): number {
   return place < 0 ? 3 : place;
 }
 
-/** Describes an open proposal: its changes, deadline, votes and comments. */
 export function describeProposal(log: DecisionLog, name: string, proposal: Proposal): string[] {
   const { chain, open } = log.archive!;
   const { wallUs: nowUs } = log;
@@ -198,7 +197,6 @@ export function describeConflicts(log: DecisionLog): string[] {
   });
 }
 
-/** Describes a decision in full: its rules, changes, votes, effect and comments. */
 export function describeEntry(log: DecisionLog, { decision, before }: DecidedStep): string[] {
   const { proposal, ballots, delegations, count } = decision.entry;
   if (proposal === null || count === null) return [];

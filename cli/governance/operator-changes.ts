@@ -12,20 +12,19 @@ function openAdmissions(log: DecisionLog): Change[] {
   return log.proposals.flatMap(([, { changes }]) => admissionsIn(changes));
 }
 
-/** Returns the validators of current and proposed operators. If two admissions share one, the later is dropped with its votes. */
+/** Returns the validators of current and proposed operators. A second admission with the same validator is dropped. */
 export function assignedValidators(log: DecisionLog): Peer[] {
   const seats = log.archive?.chain.rules.seats ?? [];
   return [...seats, ...openAdmissions(log)].map(({ teller }) => teller!);
 }
 
-/** Throws Misused if the name is ambiguous, because `--remove` and `delegate` identify operators by name or number. */
+/** Throws UsageError if the name is ambiguous, because `--remove` and `delegate` identify operators by name or number. */
 export function checkNewName(log: DecisionLog, name: string, operator?: Peer): void {
   const isTaken = log.operators.some((one) => one !== operator && isSameText(log.callOperator(one), name));
   if (isTaken || /^((operator )?\d+|nobody)$/.test(name))
     throw new UsageError(`${name}: this name is taken or reserved; choose another`);
 }
 
-/** Throws Misused. */
 export function checkOperatorChanges(log: DecisionLog, changes: readonly Change[]): void {
   const admitted = admissionsIn(changes);
   for (const { name, subject, teller } of admitted) {

@@ -89,7 +89,6 @@ const VERBS = {
 };
 export type OperatorVerb = keyof typeof VERBS;
 
-/** Returns the exit code. */
 export async function runOperatorVerb(verb: OperatorVerb, ...words: readonly unknown[]): Promise<number> {
   try {
     return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
@@ -274,7 +273,7 @@ function delegate(word: string, where: ClusterOptions): Promise<number> {
     const { chain } = operator;
     const isKnown = (currentDelegates(log, chain).get(operator.peer) ?? null) === to;
     const notes = to === null ? [] : checkDelegation(log, chain, operator.peer, to);
-    // Sign it even if it is known: this node may not have received a different delegation yet.
+    // Sign even a delegation that seems to be in force, because this node may have missed a newer one.
     await operator.delegate(to);
     if (to === null) printLine(isKnown ? 'You already have no delegate.' : 'Your delegation has ended.');
     else

@@ -1,4 +1,4 @@
-/** `watershed settings`: prints a node's effective settings, with the decision, date and previous value of each change. */
+/** `watershed settings`: prints a node's effective settings, and the decision behind each change. */
 import { keyOf, rulesAt, type Effect } from '../../core/governance/rules/rules.ts';
 import { CHANGES } from '../../core/governance/rules/changes.ts';
 import type { Divergence } from '../../core/governance/councils/guidance.ts';

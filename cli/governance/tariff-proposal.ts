@@ -5,7 +5,7 @@ import { describeTariff } from '../../live/client/tariff-text.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { escapeControls } from '../terminal/lines.ts';
 
-/** All terms of the named tariff, each marked `new` or `same`, and the `old` terms that it replaces. */
+/** Lists the terms of a proposed tariff, each marked `new` or `same`, and the `old` terms that they replace. */
 export function describeProposedTariff(
   { tariffs, wallUs }: Pick<DecisionLog, 'tariffs' | 'wallUs'>,
   name: string,

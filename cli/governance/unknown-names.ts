@@ -1,7 +1,4 @@
-/**
- * Warns about unknown model and cluster names in a proposal. With a mistyped name, the proposal would pass and have no
- * effect. This is not an error, because the model or cluster may be added later, or may run on another machine.
- */
+/** Warns about possible typos in a proposal's model and cluster names. Unknown names are legal: they may come later. */
 import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
 import { spellingHint } from '../../live/client/change-text.ts';
 import type { ClusterClient } from './cluster-client.ts';

@@ -1,4 +1,4 @@
-/** Tells operators what will count: how many votes a rule takes, and which delegations exceed a delegate's limit. */
+/** Tells operators how many votes a rule requires, and which delegations exceed a delegate's limit. */
 import { openOf } from '../../core/governance/documents/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
 import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
@@ -17,7 +17,7 @@ import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { counted, escapeControls } from '../terminal/lines.ts';
 
-/** A track's shares as numbers of operators. */
+/** Converts the voting thresholds of a track from fractions to numbers of operators. */
 export function describeVotesNeeded(track: Track, electorate: number): string {
   const [votes, yes] = findNeeded(track, {
     outcome: PASSED,
@@ -29,7 +29,7 @@ export function describeVotesNeeded(track: Track, electorate: number): string {
   return `${Math.max(1, votes)} of ${counted(electorate, 'operator')} must vote; with no abstentions, it needs ${yes} yes`;
 }
 
-/** The tracks that a proposal changes, as they would be afterwards. */
+/** Returns the voting tracks that a proposal changes, with the changes applied. */
 export function changedTracks({ rules }: Chain, changes: readonly Change[]): Track[] {
   return rules.tracks.flatMap((track) => {
     const own = changes.filter(
@@ -49,16 +49,12 @@ function describeLimit({ electorate }: Chain): string {
   return `a delegate carries at most ${counted(delegateLimit(electorate.length), 'other vote')}`;
 }
 
-/** Each operator's current delegate. */
 export function currentDelegates({ archive }: DecisionLog, { rules }: Chain): Map<Peer, Peer> {
   const operators = rules.seats.map(({ operator }) => operator);
   return listDelegates(operators, openOf(archive!, 'delegation'));
 }
 
-/**
- * Checks a new delegation. Returns the conditions under which it would not count.
- * Throws CallFailed if the delegate already carries as many votes as it can.
- */
+/** Returns the conditions under which a new delegation would not count. Throws if the delegate is at its limit. */
 export function checkDelegation(log: DecisionLog, chain: Chain, from: Peer, to: Peer): string[] {
   const voters = votersOf(chain);
   const limit = delegateLimit(voters.length);
@@ -90,7 +86,7 @@ export function checkDelegation(log: DecisionLog, chain: Chain, from: Peer, to: 
   return notes;
 }
 
-/** A line about delegated votes that a count leaves out because of the limit, or none. */
+/** Returns a line about delegated votes that exceed the delegate's limit, or no line if there are none. */
 export function describeLostVotes(
   chain: Chain,
   ballots: readonly ListedBallot[],
@@ -99,7 +95,7 @@ export function describeLostVotes(
   const voters = votersOf(chain);
   const sum = (some: readonly ListedDelegation[], electorate: readonly Peer[]): number =>
     weighBallots(electorate, ballots, some).reduce((all, { votes }) => all + votes, 0);
-  // Absent operators change nothing but the limit, and ten times as many raise it beyond reach.
+  // The limit grows with the electorate, so adding many absent voters gives the count without the limit.
   const absent = Array.from({ length: 10 * voters.length }, (_, i) => -1 - i);
   const lost = sum(delegations, [...voters, ...absent]) - sum(delegations, voters);
   return lost === 0 ? [] : [`not counted: ${counted(lost, 'delegated vote')}, since ${describeLimit(chain)}`];

@@ -1,7 +1,4 @@
-/**
- * The output folder of a run. Earlier results in it are moved aside first. They are deleted only after the new results
- * are complete, and only if they are identical or the user named the folder with --out.
- */
+/** A run's output folder. Old results are moved aside, and deleted on success only if identical or --out was given. */
 import {
   existsSync,
   mkdirSync,
@@ -25,10 +22,7 @@ export class RunDestination {
   private readonly isNamed: boolean;
   private readonly release: () => void;
 
-  /**
-   * Locks the folder. If another run holds the lock, a default folder is replaced by a numbered sibling, and a folder
-   * named with --out is an error. Also throws if the folder cannot be written.
-   */
+  /** Locks the folder. If another run has the lock, throws if `isNamed` (--out), or else uses a numbered sibling. */
   constructor(wanted: string, isNamed: boolean) {
     if (existsSync(wanted) && statSync(wanted).isDirectory() && !isRunOrEmpty(wanted))
       throw new Error('the folder contains files that are not from a run');
@@ -47,7 +41,7 @@ export class RunDestination {
     }
   }
 
-  /** Call when the new results are complete. Reports what happened to earlier results, or null if they were identical or absent. */
+  /** Call when the new results are complete. Reports the fate of earlier results, unless identical or absent. */
   settle(): { readonly told: string; readonly isLost: boolean } | null {
     this.release();
     if (this.earlier === null) return null;

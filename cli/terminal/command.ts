@@ -45,7 +45,7 @@ export class CliCommand extends Command {
   /** Returns a promise only with --ca, so that `parse` otherwise runs the action at once. */
   private applyGatewayOptions(): Promise<void> | undefined {
     const { gateway, ca } = this.opts<{ gateway?: string; ca?: string }>();
-    // The code behind --federation accepts a gateway's URL. A typed option overrides one from the environment.
+    // --federation also accepts a gateway's URL. An option on the command line overrides the environment.
     const federation = this.options.find(({ long }) => long === '--federation')?.attributeName();
     if (gateway !== undefined && federation !== undefined) {
       const isTyped = (name: string): boolean => this.getOptionValueSource(name) === 'cli';
@@ -64,7 +64,7 @@ export class CliCommand extends Command {
     }
   }
 
-  /** Adds an option that was released as `oldFlag`, which stays as a hidden alias. Both set the property named after `oldFlag`. */
+  /** Adds an option, with its former name `oldFlag` as a hidden alias. Both set the property named after `oldFlag`. */
   renamedOption(oldFlag: string, option: Option): this {
     const alias = new Option(option.flags.replace(option.long!, oldFlag)).hideHelp();
     if (option.parseArg !== undefined) alias.argParser(option.parseArg);
@@ -85,7 +85,7 @@ function commandLineOf(command: Command): string {
   return command.parent === null ? command.name() : `${commandLineOf(command.parent)} ${command.name()}`;
 }
 
-/** `places` says what the value may be. */
+/** `places` is the help text that lists the accepted values. */
 export function federationOption(value = 'dir', places = 'folder of a live federation'): Option {
   return new Option(`--federation <${value}>`, `${places} (default: the newest in runs/)`).env(
     'WATERSHED_AT',

@@ -21,7 +21,7 @@ export function readInput(file: string): Buffer {
   return withFileErrors(file, () => readFileSync(file));
 }
 
-/** Reads JSON, in the encoding given by the file's byte order mark. Throws Misused. */
+/** Reads JSON, in the encoding given by the file's byte order mark. Throws UsageError. */
 export function readJsonInput(file: string): unknown {
   const decoded = decodeText(readInput(file));
   if ('fault' in decoded) throw new UsageError(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
@@ -32,7 +32,7 @@ export function readJsonInput(file: string): unknown {
   }
 }
 
-/** Throws Misused if the file exists and may not be overwritten. Call this before doing the work that produces the file. */
+/** Throws UsageError if the file exists and may not be overwritten. Call this before doing the work that produces the file. */
 export function checkOutput(file: string, isForced = false): void {
   const there = withFileErrors(file, () => statSync(file, { throwIfNoEntry: false }));
   if (there?.isFile() === true && !isForced)

@@ -2,10 +2,7 @@
 const ONE_PRESS_MS = 1_000;
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
-/**
- * Handles Ctrl-C. The first press stops the simulation and lets it write its results. A second press exits at once. The
- * signal is raised again on exit, so that a shell loop around the command also stops.
- */
+/** The first Ctrl-C stops the run cleanly, and the second exits. SIGINT is re-raised on exit, to stop shell loops. */
 export class Interrupt {
   private firstMs: number | null = null;
   private signal: NodeJS.Signals | null = null;

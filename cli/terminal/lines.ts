@@ -27,10 +27,7 @@ function escaped(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
-/**
- * Makes `console.log` and `console.error` escape all control characters except line feeds and tabs. JSON output keeps
- * its meaning.
- */
+/** Makes the console escape all control characters except line feeds and tabs. JSON output stays valid. */
 export function guardConsole(): void {
   const guard = (told: unknown): unknown =>
     typeof told === 'string'
@@ -46,7 +43,7 @@ export function clip(text: string, width: number): string {
   return text.length <= width ? text : `${text.slice(0, width - 1)}…`;
 }
 
-/** Aligns rows in columns. The first column is left-aligned and truncated to fit `width`, and the others are right-aligned. */
+/** Aligns rows in columns. The first is left-aligned and truncated to fit `width`; the rest are right-aligned. */
 export function alignColumns(rows: readonly (readonly string[])[], width: number): string[] {
   const columns = Math.max(0, ...rows.map((row) => row.length));
   const widths = Array.from({ length: columns }, (_, i) =>
@@ -70,12 +67,10 @@ export function fit(text: string): string[] {
   });
 }
 
-/** Prints wrapped text to stdout. */
 export function printLine(text = ''): void {
   for (const line of fit(text)) console.log(line);
 }
 
-/** Prints wrapped text to stderr. */
 export function printError(text: string): void {
   for (const line of fit(text)) console.error(line);
 }

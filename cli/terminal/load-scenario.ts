@@ -8,10 +8,7 @@ import { findMemoryShortage } from './memory-check.ts';
 
 export { USAGE };
 
-/**
- * Loads a YAML or resolved JSON scenario, or prints its problems and returns null. `seed` selects the random faults of
- * a `swarm` section. Faults that are already resolved do not change.
- */
+/** Loads a scenario, or prints its problems and returns null. `seed` selects the faults of a `swarm` section. */
 export function loadForCli(
   file: string,
   seed?: number,

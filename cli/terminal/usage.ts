@@ -8,7 +8,7 @@ export function isSystemError(error: unknown): error is Error {
 
 /** An invalid command line or input file. Only the message is printed. */
 export class UsageError extends Error {
-  override readonly name = 'Misused';
+  override readonly name = 'UsageError';
 }
 
 /** Exit code for a failure that a retry may fix (EX_TEMPFAIL). */

@@ -40,10 +40,7 @@ export function writeBaseline(file: string, { print, seeds, figures }: Baseline)
 /** The fault schedules of these seeds represent the scenario in its fingerprint. */
 const SOME_SEEDS = [1, 2, 3];
 
-/**
- * Identifies the workload, faults and non-default parameters, which must match for a baseline to apply. Default
- * parameters are excluded, so that the effect of changing a default is compared with the baseline.
- */
+/** Hashes the workload, faults and non-default parameters. A baseline therefore still applies if a default changes. */
 export function campaignFingerprint(scenario: ResolvedScenario): string {
   const stormy = SOME_SEEDS.map((seed) => {
     const run = underStorm({ ...scenario, seed }, drawStorm(scenario, seed));

@@ -67,7 +67,7 @@ export async function conform(subject: string | undefined, options: ConformOptio
   return EXIT_CODES[report.verdict];
 }
 
-/** A fault of the test's setup that explains all failures, or null. */
+/** Returns a problem in the test setup that explains all failures, or null. */
 function findObstacle({ suites, driver }: ConformanceReport, host: string): string | null {
   const failures = suites.flatMap(({ suite, checks }) =>
     checks.filter(({ outcome }) => outcome === 'failed').map(({ detail }) => ({ suite, detail })),

@@ -77,10 +77,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   return exit ?? (findings.length > 0 ? EXIT_CODES.violated : isAnyUnrun ? EXIT_CODES.unknown : 0);
 }
 
-/**
- * Compares a campaign with the scenario's baseline, or saves it as the baseline. Returns a status for the report, and
- * the wording that `--json` was released with.
- */
+/** Compares a campaign with its baseline, or saves it as the baseline. Returns statuses for the report and `--json`. */
 function compareWithBaseline(
   file: string,
   scenario: ResolvedScenario,
@@ -179,7 +176,6 @@ function showProgress(
   process.stderr.write(`\r${done} of ${to - from + 1} seeds, ${rate.toFixed(0)} per second, ${found}\x1b[K`);
 }
 
-/** Prints a campaign's failures, then its coverage. */
 function report(
   campaign: Campaign,
   kinds: number,

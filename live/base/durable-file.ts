@@ -55,7 +55,7 @@ function moveIfAbsent(from: string, to: string): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
   }
-  // The file system has no hard links, for which error codes vary. Exclusive creation would let readers see an empty file.
+  // Assume that the file system has no hard links. Use a lock, as exclusive creation would expose an empty file.
   return withLock(`${to}.lock`, () => {
     if (existsSync(to)) return false;
     renameSync(from, to);
@@ -81,10 +81,7 @@ function moveInPlace(
   syncFolder(dirname(path));
 }
 
-/**
- * Creates a folder and its parents, and syncs each parent so that the new entry survives a power failure. It creates
- * one level at a time because a recursive mkdir loops forever in /proc.
- */
+/** Creates a folder and its parents durably, one level at a time, because a recursive mkdir loops forever in /proc. */
 export function makeFolderDurably(path: string, mode = 0o777): void {
   const isFolder = (): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   if (isFolder()) return;

@@ -17,10 +17,7 @@ export function withLock<T>(path: string, act: () => T): T {
   }
 }
 
-/**
- * Creates a lock file that names its holder, and returns false if there is one already. It uses exclusive creation, because exFAT and some
- * network shares have no hard links. So the file is empty for a moment, and others must not take an empty lock at once.
- */
+/** Returns false if the lock exists. A new lock is briefly empty, because exFAT has no hard links to create it whole. */
 export function createLock(path: string, holder: string, mode: number): boolean {
   let file: number;
   try {

@@ -8,13 +8,10 @@ const TOUCH_MS = 500;
 /** A lock that has not been updated for this long is abandoned. */
 const WATCH_MS = 5_000;
 const PAUSE_MS = 50;
-/**
- * Ends a lock that has only a process id, on systems without /proc. It tells such a lock from one of version 0.1.0, whose holder may never
- * touch it. That version reads the id with or without the newline.
- */
+/** Marks a pid-only lock written without /proc. Version 0.1.0 wrote no newline, and may never touch its lock. */
 const NO_PROC = '\n';
 
-/** Paths of the locks that this process holds. It cannot watch those, because watching blocks the timer that touches them. */
+/** Paths of this process's own locks. Watching one for updates would block the timer that updates it. */
 const held = new Set<string>();
 
 /**

@@ -1,8 +1,4 @@
-/**
- * Replay protection: the receiver sends a nonce when a connection opens, and each frame's signature covers that nonce
- * and a sequence number. A replayed frame has an old number on the same connection, and an invalid signature on any
- * other.
- */
+/** Signed frames. Each signature covers the receiver's per-connection nonce and a sequence number, to prevent replay. */
 import { randomBytes } from 'node:crypto';
 
 const NONCE_BYTES = 32;
@@ -22,10 +18,10 @@ export type FrameArguments = [
   run: Uint8Array,
 ];
 
-/** A content in a frame: its bytes, a download token, or null if the receiver already has it. */
+/** A blob in a frame: its bytes, a download token, or null if the receiver already has it. */
 export type FrameContent = Uint8Array | string | null;
 
-/** A content's descriptor in a frame: its length in the payload, a download token, or null. */
+/** A blob's descriptor in a frame: its length in the payload, a download token, or null. */
 export type ContentMark = number | string | null;
 
 /** An outgoing message. It is signed once its sequence number is known. */
@@ -34,7 +30,7 @@ export interface OutgoingFrame {
   readonly contents: FrameContent[];
 }
 
-/** Concatenates a frame's contents, because socket.io drops a connection on more than ten binary attachments. */
+/** Concatenates a frame's blobs, because socket.io drops a connection on more than ten binary attachments. */
 export function joinContents(contents: readonly FrameContent[]): [marks: ContentMark[], run: Uint8Array] {
   const pieces = contents.filter((content) => content instanceof Uint8Array);
   const marks = contents.map((content) => (content instanceof Uint8Array ? content.length : content));
@@ -57,7 +53,7 @@ export function readBareFrame([sent, marks, run]: unknown[]): {
   contents: unknown[];
 } | null {
   const bytes = typeof sent === 'string' ? Buffer.from(sent, 'base64') : sent;
-  // Contents are stored, so they must not keep a slice of Node's shared buffer pool alive.
+  // Blobs are long-lived, so they must not keep a slice of Node's shared buffer pool alive.
   const contents = splitContents(
     marks,
     typeof run === 'string' ? new Uint8Array(Buffer.from(run, 'base64')) : run,
@@ -84,7 +80,6 @@ export function splitContents(marks: unknown, run: unknown): unknown[] | null {
   return areLengths && at === run.length ? contents : null;
 }
 
-/** The sending end of a connection. */
 export class FrameSender {
   private readonly nonce: Uint8Array;
   private n = 0;
@@ -98,7 +93,6 @@ export class FrameSender {
   }
 }
 
-/** The receiving end of a connection. */
 export class FrameReceiver {
   readonly nonce: Uint8Array = randomBytes(NONCE_BYTES);
   private last = 0;

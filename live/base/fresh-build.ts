@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 
-/** Output folder of `npm run build`. */
 const BUILD = new URL('../../dist/', import.meta.url);
 
 /** The SHA-256 of each compiled source file, by path relative to the build. */
@@ -46,10 +45,7 @@ function isBuildFresh(): boolean {
   return (known ??= isFresh(BUILD));
 }
 
-/**
- * Returns the URL of a process or thread entry point in `live/`, e.g. `pilot/node-process`. The compiler rewrites
- * imports from .ts to .js, but not URLs.
- */
+/** Returns the URL of an entry point in `live/`, e.g. `pilot/node-process`. The compiler does not rewrite such URLs. */
 export function findProgram(name: string): URL {
   if (!import.meta.url.endsWith('.ts')) return new URL(`../${name}.js`, import.meta.url);
   return isBuildFresh() ? new URL(`live/${name}.js`, BUILD) : new URL(`../${name}.ts`, import.meta.url);

@@ -19,7 +19,7 @@ export function isLoopback(address: string | undefined): boolean {
   return address !== undefined && /^(::1$|(::ffff:)?127\.)/.test(address);
 }
 
-/** Returns true if the request comes from this machine, and no proxy says that it has forwarded it. */
+/** Returns true if the request comes from this machine and has no proxy forwarding header. */
 export function isDirectlyLocal({ headers, socket }: Arrival): boolean {
   return (
     isLoopback(socket.remoteAddress) && !Object.keys(headers).some((name) => FORWARDING_HEADER.test(name))
@@ -47,10 +47,7 @@ export function findSiteFault(
   return `the Host header ${String(host)} is not allowed; use the address of the node${remedy}`;
 }
 
-/**
- * Guards against DNS rebinding: the Host header must be an IP address, `localhost` or a known name. Otherwise any website
- * could point its name at this machine and send same-origin requests from a browser.
- */
+/** Guards against DNS rebinding: the Host header must be an IP address, `localhost` or a known name. */
 function isOwnHost(host: string | undefined, known: readonly string[]): boolean {
   // Browsers always send a Host header.
   if (host === undefined || host === '') return true;

@@ -1,8 +1,4 @@
-/**
- * Node identity: the root key, and the id, hash and signature functions that the core uses. An id is the hash of a
- * public key, and every signature carries its key. A node can therefore verify documents and frames from unknown nodes
- * without a shared key table.
- */
+/** Node identity and signing. An id is a public key's hash and signatures carry their key, so no key table is needed. */
 import {
   createHash,
   createPrivateKey,
@@ -62,7 +58,6 @@ export function idOfConsole(nodeId: string): string {
   return hashBytes(`console of ${nodeId}`);
 }
 
-/** Returns display names by id. */
 export function namesOf(roster: readonly RosterEntry[]): Map<string, string> {
   return new Map(roster.map(({ id, name }) => [id, name]));
 }
@@ -130,7 +125,7 @@ export function hashBytes(bytes: Uint8Array | string): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** Signs a document by its hash; the signature carries its key. */
+/** Signs a document's hash. The signature includes the public key. */
 export function signHash(identity: Identity, hash: string): string {
   const message = Buffer.concat([DOCUMENT_DOMAIN, Buffer.from(hash)]);
   return sign(null, message, identity.privateKey).toString('base64') + KEY_MARK + identity.publicKey;
@@ -178,7 +173,7 @@ export class LiveIds implements Pure {
   /** Parsed keys by public key, least recently used first. */
   private readonly keys = new Map<string, KeyObject>();
   private strangers = 0;
-  /** The same table, for decoding messages from unauthorised peers. It rejects new ids beyond their quota. */
+  /** A view of the id table for decoding messages from unauthorised peers. It rejects new ids beyond their quota. */
   readonly forStrangers: Ids = {
     idOf: (peer) => this.idOf(peer),
     rank: (peer) => this.rank(peer),
@@ -250,7 +245,6 @@ export class LiveIds implements Pure {
     return this.numbers.get(id) ?? null;
   }
 
-  /** Whether the id is on the roster. */
   knows(id: string): boolean {
     return this.onRoster.has(id);
   }

@@ -1,7 +1,4 @@
-/**
- * Signed HTTP requests. The client signs each request for one gateway, a short validity period and the exact body. Its
- * id is the hash of its public key, so there is no login and the private key never leaves the client.
- */
+/** Signed HTTP requests, which need no login. A signature covers the target node, an expiry time and the body. */
 import { hashBytes, signRequest, type Identity } from './identity.ts';
 
 /** The fields that the signature covers. */
@@ -36,7 +33,6 @@ const SCHEME = 'Watershed';
 const FORM =
   /^Watershed key=([A-Za-z0-9_-]{43}), until=(0|[1-9]\d{0,14}), body=([0-9a-f]{64}), signature=([A-Za-z0-9_-]{86})$/;
 
-/** Returns the Authorization header for a request. */
 export function authorize(identity: Identity, terms: RequestTerms): string {
   const signature = signRequest(identity, textOf(terms)).toString('base64url');
   const { publicKey } = identity;
@@ -45,13 +41,13 @@ export function authorize(identity: Identity, terms: RequestTerms): string {
 
 let lastUntilMs = 0;
 
-/** Returns the expiry time for a new request. Nodes reject replays, so each request of this process gets its own. */
+/** Returns an expiry time that this process has not used before, so that identical requests do not look like replays. */
 export function nextExpiryMs(): number {
   lastUntilMs = Math.max(Date.now() + MAX_CLOCK_ERROR_MS, lastUntilMs + 1);
   return lastUntilMs;
 }
 
-/** Returns the Authorization header for a request without an Idempotency-Key to the node with the given id. */
+/** Returns the Authorization header for a request to the given node. The request has no Idempotency-Key. */
 export function authorizeAt(
   identity: Identity,
   id: string,

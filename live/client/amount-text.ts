@@ -18,7 +18,6 @@ export function formatAmount(micros: number, currency: string): string {
   return currency === '' ? amount : `${amount} ${currency}`;
 }
 
-/** `1234567` as `1,234,567`. */
 export function groupDigits(whole: string): string {
   return whole.replace(/\B(?=(\d{3})+$)/g, ',');
 }

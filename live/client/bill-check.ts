@@ -42,7 +42,6 @@ export interface ReportedAccount extends BillingInfo {
   readonly bills: readonly ReportedBill[];
 }
 
-/** Throws JsonError. */
 export function readReportedAccount(json: unknown, ids: LiveIds, place: string): ReportedAccount {
   const fields = fieldsOf(json, place);
   const listOf = (name: string): unknown[] => {

@@ -47,7 +47,7 @@ export class Caller {
   readonly card: NodeCard;
   /** Null if envelopes travel in HTTP requests. */
   private socket: PlainConnection | null = null;
-  /** The HTTP requests of `say`, which are sent in order. It rejects once one of them has failed. */
+  /** The queue of HTTP requests made by `say`. It rejects once any request has failed. */
   private said: Promise<unknown> = Promise.resolve();
   private readonly closed = new AbortController();
   private readonly waiting = new Map<number, (kind: number, body: unknown) => void>();
@@ -161,7 +161,7 @@ export class Caller {
     return answer;
   }
 
-  /** @param n the request that a reply over HTTP belongs to */
+  /** @param n the request number, if the reply arrived over HTTP */
   private receive(bytes: Uint8Array, n?: number): void {
     const envelope = new Envelope();
     if (decodeEnvelope(bytes, this.ids, envelope) !== null) return;
@@ -187,11 +187,7 @@ export async function readCard(address: string, reader: Identity | null = null):
   return { name, id, cluster, region, types, bootNumber, models: load?.installedModels ?? [], isGuarded };
 }
 
-/**
- * Fetches JSON from a node. Rejects if the node is unreachable, denies access, or the response is not JSON.
- * @param reader the key that signs the request, which the user port requires
- * @param id the node's id, if the caller knows it
- */
+/** Fetches JSON from a node, or rejects. `reader` signs the request, and `id` is the node's id, if known. */
 export async function readFrom(
   address: string,
   path: string,

@@ -32,7 +32,6 @@ const READERS: Record<Unit, { readonly expected: string; read(text: string): num
   flag: { expected: 'yes or no', read: (text) => (text === 'yes' ? 1 : text === 'no' ? 0 : null) },
 };
 
-/** Throws RangeError. */
 function readNumber(text: string, unit: Unit, what: string): number {
   const { expected, read } = READERS[unit];
   const value = read(text);
@@ -118,7 +117,6 @@ export interface ChangeOptions {
   readonly confirm?: readonly string[];
 }
 
-/** Throws RangeError. */
 export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
   const { ids } = log;
   return [
@@ -192,7 +190,6 @@ function splitAt(text: string, example: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
-/** Formats the new value of a change. */
 export function formatChangeValue({ what, name, value }: Change): string {
   const change = CHANGES[what]!;
   if (value === null) return 'as configured on each node';
@@ -201,7 +198,6 @@ export function formatChangeValue({ what, name, value }: Change): string {
   return change === 'threshold' ? String(value) : value === 1 ? 'on' : 'off';
 }
 
-/** Describes a change for display. */
 export function describeChange(change: Change, log: DecisionLog): string {
   const { what, name, value, subject, teller } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);

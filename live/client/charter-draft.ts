@@ -23,7 +23,7 @@ export class CharterDraft {
   /** The file's other fields. */
   private readonly told: Record<string, unknown>;
 
-  /** @param told a node's decision log or a draft file. Throws JsonError if neither it nor `charter` gives a charter. */
+  /** `told` is the JSON of a decision log or a draft file. Throws JsonError if it has no charter and none is passed. */
   constructor(told: unknown, ids: LiveIds, what: string, charter?: Charter) {
     this.told = fieldsOf(told, what);
     this.log = new DecisionLog(told, ids, what);
@@ -34,7 +34,7 @@ export class CharterDraft {
     this.charter = found;
   }
 
-  /** Creates an unsigned draft. `tellers` holds each operator's validator, in operator order, and `log` is `told` parsed. */
+  /** Creates an unsigned draft. `tellers` lists the validators in operator order. `log` is the parsed form of `told`. */
   static draft(
     told: Record<string, unknown>,
     { ids, genesis: founding, wallUs }: DecisionLog,

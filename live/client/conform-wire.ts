@@ -41,7 +41,7 @@ export class ConformError extends Error {
 }
 
 export interface LiveWire extends Wire {
-  /** Key folders that were left out because the node does not list them as operators. It is right to ignore such keys. */
+  /** Key folders that the test skips because the node does not list their keys as operators. */
   readonly strangers: readonly string[];
   close(): Promise<void>;
 }
@@ -109,7 +109,7 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   };
 }
 
-/** On failure, returns the error text. That fails the check but lets the test continue and remove its test node. */
+/** Returns the metrics, or the error text on failure, so that the test continues and can remove its test node. */
 async function readMetrics(url: string): Promise<string> {
   try {
     const { bytes } = await exchange(new URL('/metrics', url).href, {}, { silentMs: SILENT_MS });

@@ -47,7 +47,7 @@ export class DecisionLog {
   readonly archive: Archive | null = null;
   readonly steps: readonly DecidedStep[] = [];
   readonly faults: readonly LogFault[];
-  /** By their hash, which is computed here, so altered prices never match a proposal. Earlier releases send none. */
+  /** Tariffs by locally computed hash, so altered prices never match a proposal. Earlier releases send no tariffs. */
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   private readonly names: Readonly<Record<string, unknown>>;
 
@@ -153,7 +153,7 @@ export class DecisionLog {
     );
   }
 
-  /** Returns the node's name according to the supplier of the log. */
+  /** Returns a node's name, as reported by the node that supplied the log. */
   callNode(node: Peer): string {
     const id = this.ids.idOf(node);
     const name = this.names[id];
@@ -187,7 +187,6 @@ export function readDocument(json: unknown, ids: LiveIds, place: string): Govern
   return fromJson(documentShape, { ...NO_DOCUMENT, ...fieldsOf(json, place) }, ids, place);
 }
 
-/** Names a document in an error report. */
 function describeDocument(document: GovernanceDocument): string {
   const { decision } = document;
   if (decision !== null) return `decision ${decision.entry.height}`;

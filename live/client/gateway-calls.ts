@@ -84,10 +84,7 @@ export class GatewayCalls {
     this.urls = urls.map((url) => url.replace(/\/+$/, ''));
   }
 
-  /**
-   * Resolves to the response body, or rejects with the most informative GatewayRefused. If a gateway's location forbids
-   * the request, the next gateway is tried.
-   */
+  /** Resolves to the body of the first successful response, or rejects with the most informative GatewayRefused. */
   async ask(call: Call): Promise<Uint8Array> {
     return (await this.askAny(call)).answer;
   }

@@ -33,7 +33,6 @@ export interface BillingInfo {
   readonly tariffs: readonly TariffInForce[];
 }
 
-/** Throws JsonError. */
 export function readBillingInfo(json: unknown, ids: Ids, place: string): BillingInfo {
   const { format, node, wallMs, cluster, genesis, billing, tariffs } = fieldsOf(json, place);
   if (format !== 1 || typeof wallMs !== 'number' || !Array.isArray(tariffs))
@@ -81,10 +80,7 @@ async function readOne(
   return [fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer'), url];
 }
 
-/**
- * Reads the ledger from the first gateway that responds. For an operator, it also collects the bills from all other
- * gateways. Rejects with CallFailed.
- */
+/** Reads the ledger from the first gateway that responds. For an operator, adds the bills from all other gateways. */
 export async function readLedger(
   urls: readonly string[],
   identity: Identity,

@@ -5,10 +5,7 @@ export function isSameText(one: string, other: string): boolean {
   return one.normalize('NFC') === other.normalize('NFC');
 }
 
-/**
- * Finds the last item with that name. An exact match comes first, because earlier releases allowed two names that differ only in how
- * their accents are encoded, and both must stay reachable.
- */
+/** Finds the last item with this name. Exact matches win, as older names may differ only in Unicode normalisation. */
 export function findNamed<T>(items: readonly T[], name: string, nameOf: (item: T) => string): T | undefined {
   return (
     items.findLast((one) => nameOf(one) === name) ?? items.findLast((one) => isSameText(nameOf(one), name))

@@ -88,7 +88,7 @@ export class Operator {
     );
   }
 
-  /** Casts a vote, and returns false if the node already had it. Two conflicting ballots of one operator are both void. */
+  /** Casts a vote, and returns false if the node already had it. If an operator casts conflicting votes, both are void. */
   vote(proposal: string, choice: number[]): Promise<boolean> {
     const terms = { proposal, operator: this.peer, choice };
     return this.submit({ ballot: { ...terms, signature: this.sign('ballot', terms) } });
@@ -107,7 +107,7 @@ export class Operator {
     await this.submit({ delegation: { ...terms, signature: this.sign('delegation', terms) } });
   }
 
-  /** Whether this operator's latest appointment, pending or in force, is of that node in its current boot. */
+  /** Returns true if this operator's latest appointment, pending or in force, names this node and its current boot. */
   hasAppointed({ id, bootNumber }: NodeCard): boolean {
     const seat = this.chain.rules.seats.find(({ operator }) => operator === this.peer)!;
     const pending = this.all('appointment')
@@ -134,7 +134,7 @@ export class Operator {
     return this.submit({ resolution: { ...terms, signature: this.sign('resolution', terms) } });
   }
 
-  /** Versions are timestamps, so that they also supersede documents signed elsewhere that have not arrived yet. */
+  /** Versions are timestamps, so a new document also supersedes earlier ones that this node has not received yet. */
   private nextVersion(known: readonly number[]): number {
     return Math.max(Math.floor(this.log.wallUs / 1_000), ...known.map((version) => version + 1));
   }

@@ -63,10 +63,7 @@ export class PodAgents {
     this.gateways = gateways.map((url) => ({ url, calls: new GatewayCalls(owner.identity, [url]) }));
   }
 
-  /**
-   * Starts an agent. `order` has the format of `POST /v1/agents`, and its steps may name the owner's pods by number.
-   * Signs both consent locks for the plan, and for each pod's use by this plan. Throws GatewayRefused.
-   */
+  /** Signs and starts an agent. `order` is a body for `POST /v1/agents`, whose steps may name pods by number. */
   async begin(order: unknown, key: string = randomUUID()): Promise<StartedAgent> {
     const plan = await this.sign(order);
     return this.send(plan, key);

@@ -8,10 +8,7 @@ import { GatewayRefused, type PodOwner } from './pod-owner.ts';
 const STRAY_MS = 25_000;
 const LOOK_MS = 1_000;
 
-/**
- * Waits until the plaintext replicas of a newly encrypted pod are gone, and resolves to the hosts that still have one.
- * A legal hold would otherwise pin them in place, even in a region that is now forbidden.
- */
+/** Waits for plaintext replicas to be erased, before a legal hold can pin them. Returns the hosts that still have one. */
 export async function awaitEncrypted(owner: PodOwner, number: number): Promise<string[]> {
   for (const endMs = performance.now() + STRAY_MS; ; await sleep(LOOK_MS)) {
     const open = (await owner.where(number)).filter(({ isOpen }) => isOpen).map(({ host }) => host);
@@ -19,10 +16,7 @@ export async function awaitEncrypted(owner: PodOwner, number: number): Promise<s
   }
 }
 
-/**
- * Rewrites a pod's contents under a policy that requires encryption, which supersedes the plaintext version. Returns
- * the version vector for the next write. The caller sets the policy afterwards.
- */
+/** Supersedes the plaintext with an encrypted version, and returns its vector. The caller then sets the policy. */
 export async function encryptContents(owner: PodOwner, policy: PodPolicy): Promise<Vector> {
   const { versions, vector } = await owner.read(policy.terms.number);
   const hashes = new Set(versions.map(({ content }) => content.hash));

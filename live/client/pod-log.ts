@@ -62,7 +62,7 @@ export class PodLog {
     return taken.reduce((sum, one) => sum + one.n - countHere(one), 0);
   }
 
-  /** Collects receipts once there are many, before hosts start to refuse reads. A refusal is ignored until the next call. */
+  /** Collects receipts before the hosts' logs fill up and block reads. If a host refuses, the next call tries again. */
   async makeRoom(number: number): Promise<void> {
     try {
       const told = await this.owner.look(number);
@@ -74,7 +74,7 @@ export class PodLog {
     }
   }
 
-  /** Returns a unique key. The dot is not enough, because a host that lost a receipt may reuse its number. */
+  /** Returns a receipt's unique key. Its dot (host and counter) is not enough: a host that lost data may reuse it. */
   private nameOf({ dot, asker, askerBoot, n }: Receipt): string {
     const [host, by] = [dot.host, asker].map((peer) => this.owner.ids.idOf(peer));
     return `${host} ${dot.epoch} ${dot.n} ${by} ${askerBoot} ${n}`;

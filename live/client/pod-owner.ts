@@ -116,10 +116,7 @@ export class PodOwner {
     return signed;
   }
 
-  /**
-   * Creates a pod or changes its policy. Resolves once no pod host can act on an older policy, to the names of hosts
-   * that have not confirmed and may still have a replica.
-   */
+  /** Sets a policy, and waits until no host can act on an older one. Returns the hosts that have not confirmed it. */
   async setPolicy(policy: PodPolicy, key: string = randomUUID()): Promise<readonly string[]> {
     const body = JSON.stringify(this.toJson(podPolicyShape, policy));
     const { said, names } = await this.callJson(records.podRuledBody, {
@@ -132,10 +129,7 @@ export class PodOwner {
     return (said.missing ?? []).map((peer) => this.nameIn(names, peer));
   }
 
-  /**
-   * Writes a version that supersedes all versions in `context`. Retries with the same key write only once. The data is
-   * never sent to a gateway in a region that the policy forbids.
-   */
+  /** Writes a version that supersedes those in `context`, once per key. Skips gateways in forbidden regions. */
   async write(
     policy: PodPolicy,
     bytes: Uint8Array,
@@ -164,10 +158,7 @@ export class PodOwner {
     return { vector: said.vector, isFragile: said.isFragile, primary: names[primary] ?? primary };
   }
 
-  /**
-   * Reads a pod's contents. Reading another person's pod requires the owner's `permission`.
-   * @param which `all` lets the owner also read overwritten versions that a legal hold retains
-   */
+  /** Reads a pod. Other users need the owner's `permission`. `all` adds old versions that a legal hold retains. */
   async read(
     number: number,
     owner = this.id,
@@ -292,7 +283,7 @@ export class PodOwner {
     return { proposal, pattern, understood: null, decided: null } as Permission;
   }
 
-  /** Withdraws one authorisation by hash, or by default all that any device has granted. Resolves once no host can act on them. */
+  /** Withdraws the consent with this hash, or by default all consents. Resolves once no host can act on them. */
   async withdraw(number: number, target = ''): Promise<records.PodConsented> {
     if (target !== '') return this.say(number, { withdrawals: [this.signWithdrawal(number, target)] });
     for (let after = 0; ;) {
@@ -302,7 +293,7 @@ export class PodOwner {
       const said = await this.say(number, told);
       const isLast = said.book.withdrawals.some(({ signature }) => signature === everything.signature);
       if (isLast) return said;
-      // An earlier withdrawal has a higher number, and consent may have been granted since. Retry above that number.
+      // An earlier withdrawal has a higher sequence number, and consent may have been granted since. Retry above it.
       after = lastRevocation(said.book);
     }
   }

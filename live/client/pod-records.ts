@@ -68,10 +68,7 @@ export class PodRecords {
     throw GatewayRefused.definitely('UNKNOWN_POD', `no pod is called ${name}; ${hint}`);
   }
 
-  /**
-   * Records a new pod before any host is contacted, so that a retry after an unknown outcome creates the same pod.
-   * Throws GatewayRefused if the name is taken.
-   */
+  /** Records a new pod before contacting any host, so that a retry creates the same pod. Throws if the name is taken. */
   begin(
     name: string,
     sign: (number: number, before: PodPolicy['terms'] | null) => PodPolicy,
@@ -118,10 +115,7 @@ export class PodRecords {
     return pod;
   }
 
-  /**
-   * Merges in the pod hosts' view: pods created on another device (which get a generated name), newer policies, and
-   * pods that exist in this cluster but were deleted from another. Returns the numbers of deleted pods.
-   */
+  /** Merges the hosts' list of pods into the local list, naming any new pods. Returns the numbers of deleted pods. */
   heed(known: readonly KnownPod[]): ReadonlySet<number> {
     const isNews = ({ number, policy }: KnownPod): boolean => {
       const booked = this.noted.find((pod) => pod.number === number);

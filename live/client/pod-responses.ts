@@ -22,7 +22,6 @@ export interface PodDescription {
   readonly receipts: readonly Receipt[];
   /** The receipts that the owner has collected, and that hosts no longer store. */
   readonly taken: Vector;
-  /** Node names by id. */
   readonly names: Readonly<Record<string, string>>;
 }
 
@@ -86,7 +85,7 @@ export interface PodListEntry {
   readonly deletion: string | null;
 }
 
-/** Returns the versions whose hash starts with a prefix, one for each distinct content. */
+/** Returns the versions whose hash starts with a prefix, omitting versions with duplicate data. */
 export function versionsWithPrefix({ versions }: PodContents, beginning: string): PodContents['versions'] {
   const meant = versions.filter(({ content }) => content.hash.startsWith(beginning));
   return [...new Map(meant.map((version) => [version.content.hash, version])).values()];

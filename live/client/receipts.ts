@@ -1,4 +1,4 @@
-/** A subscriber's local copies of the receipts that came with answers. They are evidence independent of the cluster. */
+/** A subscriber's local copies of usage receipts, for checking bills without trusting the cluster. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';

@@ -13,7 +13,7 @@ export interface Transfer {
   readonly statement: number;
   /** Positive if received, negative if paid. */
   readonly micros: number;
-  /** The date and reference are those of the last instalment. Bridges store no others. */
+  /** The date and reference of the last instalment. Bridges do not store those of earlier instalments. */
   readonly wallUs: number;
   readonly reference: string;
 }

@@ -13,7 +13,6 @@ export function signReport(report: ConformanceReport, tester: Identity): SignedR
   return { report, tester: tester.id, signature: signHash(tester, hashOf(report)) };
 }
 
-/** Parses and verifies a signed report. */
 export function readSignedReport(
   text: string,
 ): { readonly fault: string } | { readonly fault: null; readonly signed: SignedReport } {

@@ -41,13 +41,12 @@ type Term = (typeof TERMS)[number];
 const MAX_LIFELINE = 100_000;
 export const MAX_TOKENS = 999_999_999_999;
 
-/** The terms of a file, overridden by those on the command line. */
 export function mergeTariffOptions(written: TariffInput, typed: TariffInput): TariffInput {
   const places = Object.entries(written.places ?? {}).filter(([term]) => typed[term as Term] === undefined);
   return { ...written, ...typed, places: Object.fromEntries(places) };
 }
 
-/** Runs `read`, and adds the option, or the file and line, of the term to its error. */
+/** Runs `read`. If it throws, adds the term's origin (an option, or a file and line) to the message. */
 export function readTerm<T>({ places }: TariffInput, term: Term, read: () => T, index = 0): T {
   try {
     return read();
@@ -60,7 +59,7 @@ export function readTerm<T>({ places }: TariffInput, term: Term, read: () => T, 
   }
 }
 
-/** Reads a cluster's first tariff. The default prices are in euros, so any other currency needs its own. Throws RangeError. */
+/** Reads a cluster's first tariff. The defaults are in euros, so other currencies need explicit prices. */
 export function readFirstPrices(wanted: TariffInput): Prices {
   const { fixed, block = [], storage } = wanted;
   const named = [fixed, ...block.map((one) => one.split('=').at(-1)), storage]
@@ -101,7 +100,7 @@ export function readPrices(wanted: TariffInput, last: Prices): Prices {
   };
 }
 
-/** Earlier releases accepted any name, so a cluster may keep the one that it has. */
+/** Earlier releases accepted any currency name, so the cluster's current name is always valid. */
 function readCurrency(text: string, current: string): string {
   const code = text.normalize('NFKC').trim().toUpperCase();
   if (CURRENCY_CODE.test(code) || code === current) return code;

@@ -3,10 +3,7 @@
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 
-/**
- * Formats a time in the local zone: `2027-01-31 16:30 UTC-08:00`, or `20:15:03 UTC-08:00` for today. Billing days begin at midnight UTC,
- * so that time is always printed in UTC, with the date that was typed.
- */
+/** Formats a local time with its zone, omitting today's date. Midnight UTC, when billing days start, stays in UTC. */
 export function formatTime(wallUs: number, nowUs = Date.now() * 1_000): string {
   const ms = Math.floor(wallUs / 1_000);
   const isMidnight = ms % DAY_MS === 0;
@@ -25,7 +22,7 @@ function isoAt(ms: number, offsetMinutes: number): string {
 const TIME =
   /^(\d{4}-\d\d-\d\d)?(?:(?:^|T|\s+)(\d\d:\d\d(?::\d\d(?:\.\d+)?)?)\s*(Z|UTC|(?:UTC)?([+-])(0\d|1[0-4])(?::?([0-5]\d))?)?)?$/i;
 
-/** Reads a date or a time, in UTC unless it names a zone. A time with a zone but no date is today in that zone. Throws RangeError. */
+/** Parses a date or time, in UTC unless it names a zone. A zoned time without a date means today. Throws RangeError. */
 export function readDate(text: string, nowUs = Date.now() * 1_000): number {
   const [, typed, time = '00:00', zone, sign = '+', hours = '0', minutes = '0'] =
     TIME.exec(text.trim()) ?? [];

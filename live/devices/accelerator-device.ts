@@ -26,13 +26,13 @@ import { deriveAgreement } from './encryption.ts';
 export interface AcceleratorDeviceOptions {
   /** Null if the node runs no model itself. */
   readonly accelerator: Accelerator | null;
-  /** By the model's name in the federation. */
+  /** Upstream servers by the model's name in the federation. */
   readonly upstreams?: ReadonlyMap<string, Backend>;
   readonly contents: Contents;
   readonly identity: Identity;
   /** Holds the files of published versions while they are loaded. Files of an earlier boot are deleted. */
   readonly folder: string;
-  /** Called for each pod content once a job has read it. */
+  /** Called for each pod blob once a job has read it. */
   readonly onUsed?: (context: Ref) => void;
   /** Called once for each reason why a version cannot be loaded, however often loading is retried. */
   readonly onUnloadable?: (model: string, reason: string) => void;

@@ -192,10 +192,7 @@ export class Accelerator implements Backend {
     if (this.#models.delete(name)) await this.#change((id) => ({ type: 'unload', id, name }));
   }
 
-  /**
-   * Frees all models and ends the thread. Pending requests reject with CLOSED. Resolves when the thread has exited, which
-   * is after the current run of a graph, because onnxruntime cannot interrupt one.
-   */
+  /** Ends the thread after the current graph run, which cannot be interrupted. Pending requests reject with CLOSED. */
   async close(): Promise<void> {
     if (this.#ended === null) {
       this.#end(new AcceleratorError('CLOSED', 'the accelerator was closed'));

@@ -1,4 +1,4 @@
-/** Stores the contents that disk records refer to, one file per hash. A file is deleted with its last reference. */
+/** Stores the blobs that disk records refer to, one file per hash. A file is deleted with its last reference. */
 import { existsSync, readdirSync, readFileSync, statSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { diskRecordShape, type DiskRecord } from '../../core/schema/disk-records.ts';
@@ -13,7 +13,6 @@ const UNREFERENCED_MS = 10 * 60_000;
 
 export class ContentFiles {
   private readonly folder: string;
-  /** Reference counts by hash. */
   private readonly counts = new Map<string, number>();
   /** Arrival times of the unreferenced files, oldest first. */
   private readonly unnamed = new Map<string, number>();
@@ -22,7 +21,7 @@ export class ContentFiles {
     this.folder = folder;
   }
 
-  /** Writes a content durably unless it is already stored. Throws file system errors. */
+  /** Writes a blob durably unless it is already stored. Throws file system errors. */
   write(content: Ref, bytes: Uint8Array): void {
     if (!HASH.test(content.hash))
       throw new Error(`a content name must be a SHA-256 hash, found ${content.hash}`);
@@ -32,7 +31,7 @@ export class ContentFiles {
     writeDurably(path, bytes, 0o600);
   }
 
-  /** Returns true if a disk record refers to the content. */
+  /** Returns true if a disk record refers to the blob. */
   has(hash: string): boolean {
     return this.counts.has(hash);
   }
@@ -78,7 +77,7 @@ export class ContentFiles {
     }
   }
 
-  /** Updates the reference counts when a record is replaced. Deletes unreferenced contents and returns their hashes. */
+  /** Updates the reference counts when a record is replaced. Deletes unreferenced blobs and returns their hashes. */
   replace(old: DiskRecord | null, record: DiskRecord | null): string[] {
     const erased: string[] = [];
     for (const { hash } of refsOf(record)) {
@@ -97,7 +96,7 @@ export class ContentFiles {
     return erased;
   }
 
-  /** Deletes unreferenced files, which a crash between a content update and its record update leaves behind. */
+  /** Deletes unreferenced files, which remain after a crash between writing a blob and writing its record. */
   sweep(select = (names: string[]): string[] => names): void {
     if (!existsSync(this.folder)) return;
     for (const name of select(readdirSync(this.folder).filter((name) => !this.counts.has(name))))

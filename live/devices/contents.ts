@@ -6,18 +6,18 @@ import { hashBytes } from '../base/identity.ts';
 import { payloadType } from './payloads.ts';
 import { ENCRYPTION_OVERHEAD } from './encryption.ts';
 
-/** Memory limit for all contents of a node. */
+/** Memory limit for all blobs of a node. */
 const MAX_TOTAL_BYTES = 64 * 1024 * 1024;
 export const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 /** Limit for all versions of a pod together, which must fit in one frame. */
 export const MAX_POD_BYTES = 16 * 1024 * 1024;
-/** How long an unused content stays in memory: longer than a request plus its duplicate detection window (R5.3-3). */
+/** How long an unused blob stays in memory: longer than a request plus its duplicate detection window (R5.3-3). */
 const HOLD_MS = 200_000;
-/** When memory is full, a prompt is evicted once its deadline has passed, and a model's output once it has had time to be delivered. */
+/** When memory is full, prompts may be evicted after their deadline, and outputs after the time allowed for delivery. */
 const PROMPT_NEEDED_MS = MAX_DEADLINE_US / 1_000;
 const OUTPUT_NEEDED_MS = 5_000;
 const PRIVATE_PREFIX = 'private-';
-/** Equal contents must get equal references, so the cipher is deterministic. It encrypts only hashes, with a key that lasts one boot. */
+/** Encrypts hashes with a per-boot key. The cipher is deterministic, because equal blobs need equal references. */
 const HASH_CIPHER = 'aes-256-ecb';
 
 interface Held {
@@ -25,7 +25,7 @@ interface Held {
   usedMs: number;
 }
 
-/** A node's in-memory store of prompts and answers, by hash. It falls back to disk for contents that records refer to. */
+/** A node's in-memory store of blobs (prompts, answers and pod data) by hash. It falls back to blobs on disk. */
 export class Contents {
   /** Least recently used first. */
   private readonly held = new Map<string, Held>();
@@ -43,16 +43,13 @@ export class Contents {
     return this.held.size;
   }
 
-  /** Hashes and stores a content. Returns null if it is too large or memory is full. */
+  /** Hashes and stores a blob. Returns null if it is too large or memory is full. */
   put(bytes: Uint8Array): Ref | null {
     const content = { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
     return this.keep(content, bytes) ? content : null;
   }
 
-  /**
-   * Stores the plaintext of an encrypted pod under an encrypted hash, so that the journal does not record its SHA-256. Other nodes
-   * cannot verify such a reference, and the core never sends it to them. Returns null if the content is too large or memory is full.
-   */
+  /** Like `put`, but encrypts the hash, so the journal reveals nothing of a pod's plaintext. For use on this node only. */
   putPrivate(bytes: Uint8Array): Ref | null {
     const cipher = createCipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
     const hash = PRIVATE_PREFIX + cipher.update(hashBytes(bytes), 'hex', 'hex');
@@ -75,7 +72,7 @@ export class Contents {
     return found.bytes;
   }
 
-  /** Returns true if the content is in memory or on disk, without reading it. */
+  /** Returns true if the blob is in memory or on disk, without reading it. */
   has(content: Ref): boolean {
     const found = this.held.get(content.hash);
     return found === undefined
@@ -83,7 +80,7 @@ export class Contents {
       : found.bytes.length === content.sizeBytes;
   }
 
-  /** Stores a content on disk for a record that will refer to it. Returns false if there is no room. */
+  /** Stores a blob on disk for a record that will refer to it. Returns false if there is no room. */
   keepApart(content: Ref, bytes: Uint8Array): boolean {
     return bytes.length <= MAX_CONTENT_BYTES && this.files?.adopt(content, bytes) === true;
   }
@@ -102,7 +99,7 @@ export class Contents {
     return true;
   }
 
-  /** Drops a content from memory, e.g. after it was deleted or only forwarded. */
+  /** Drops a blob from memory, e.g. after it was deleted or only forwarded. */
   forget(hash: string): void {
     const found = this.held.get(hash);
     if (found === undefined) return;
@@ -110,7 +107,7 @@ export class Contents {
     this.totalBytes -= found.bytes.length;
   }
 
-  /** Evicts contents that are also on disk or no longer needed, least recently used first. Returns false if there is still no room. */
+  /** Evicts blobs that are also on disk or no longer needed, in LRU order. Returns false if there is still no room. */
   private makeRoom(size: number): boolean {
     const nowMs = performance.now();
     for (const [hash, { bytes, usedMs }] of this.held) {
@@ -138,7 +135,6 @@ export class Contents {
   }
 }
 
-/** Returns true if the bytes match the reference's size and hash. */
 export function isContentOf(content: Ref, bytes: Uint8Array): boolean {
   return bytes.length === content.sizeBytes && hashBytes(bytes) === content.hash;
 }

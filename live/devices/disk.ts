@@ -1,4 +1,4 @@
-/** The DISK device: a live node's durable state. Records go to record-log.ts, and their contents to content-files.ts. */
+/** The DISK device: a live node's durable state. Records go to record-log.ts, and their blobs to content-files.ts. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ids } from '../../core/kernel/peers.ts';
@@ -35,9 +35,8 @@ const STOP_OLD_RELEASES =
 const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
 
 /**
- * Serves STORE and LOAD. Contents are written before the record that refers to them, and are verified before it is
- * loaded. A full disk, a corrupt record or a missing content is reported to the core. Any other I/O error goes to
- * `fail`, which stops the node.
+ * Serves STORE and LOAD. Blobs are written before the record that refers to them, and verified before it is loaded. A
+ * full disk, a corrupt record or a missing blob is reported to the core. Any other I/O error stops the node.
  */
 export class Disk implements Device {
   private readonly path: string;
@@ -50,10 +49,7 @@ export class Disk implements Device {
   private readonly folder: string;
   private log: RecordLog | null = null;
 
-  /**
-   * @param onPutBack called if the record log is a restored backup
-   * @param onFull called when a write fails on a full disk
-   */
+  /** `onPutBack` is called if the record log is a restored backup, and `onFull` if a write fails on a full disk. */
   constructor(
     folder: string,
     ids: Ids,
@@ -91,7 +87,7 @@ export class Disk implements Device {
       this.onPutBack();
     }
     for (const { record } of log.records.values()) this.files.replace(null, record);
-    // A damaged log may name the only copy of some content. Keep unreferenced files until the operator deletes that log.
+    // A damaged log may refer to a blob's only copy. Keep unreferenced files until the operator deletes that log.
     if (!log.isDamaged && listDamagedLogs(this.folder).length === 0) this.files.sweep();
     else this.eraseDeleted([...log.records.values()]);
     return log;
@@ -145,10 +141,7 @@ export class Disk implements Device {
     }
   }
 
-  /**
-   * On a full disk, updates and deletions may use half the reserve, and the node's own records may use all of it. Other
-   * new records may not use it.
-   */
+  /** On a full disk, the node's own records may use the whole reserve, updates and deletions half, and others none. */
   private append(log: RecordLog, writes: readonly DiskWrite[]): void {
     const isOfNode = writes.every(({ key }) => NODE_RECORD_KEYS.includes(key));
     if (isOfNode || writes.every(({ key, record }) => record === null || log.records.has(key)))

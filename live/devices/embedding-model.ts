@@ -31,10 +31,7 @@ export interface WrittenModel {
   readonly sizeBytes: number;
 }
 
-/**
- * Returns a text's 3-grams of code points, after lower-casing, NFC normalisation and adding start and end marks. A text
- * of n code points has n of them.
- */
+/** Returns one 3-gram per code point, after lower-casing, NFC normalisation and adding start and end marks. */
 export function listNgrams(text: string): string[] {
   const folded = text.toLowerCase().normalize('NFC');
   const points = [START_MARK, ...folded, END_MARK];
@@ -45,10 +42,7 @@ export function listNgrams(text: string): string[] {
   return grams;
 }
 
-/**
- * Counts a text's 3-grams by hash bucket and scales the counts to unit length. The empty text gives zeros. Throws
- * RangeError unless `buckets` is a positive integer.
- */
+/** Counts a text's 3-grams by hash bucket, and scales the counts to unit length. The empty text gives zeros. */
 export function hashNgrams(text: string, buckets: number = FEATURE_COUNT): Float32Array {
   return hashGramList(listNgrams(text), buckets);
 }
@@ -153,10 +147,7 @@ function drawWeights(seed: number, layer: number, count: number): Float32Array {
   return weights;
 }
 
-/**
- * Returns a weight that is uniform in [−2, 2). It has 16 bits, so it is exact in float32 and equal in the file and the
- * reference. For unit-length features a hidden sum has a standard deviation near 1.15, where tanh rarely saturates.
- */
+/** Returns a uniform 16-bit weight in [−2, 2), which is exact in float32. In this range, tanh rarely saturates. */
 function drawWeight(seed: number, layer: number, index: number): number {
   return (mixBits(mixBits(seed ^ layer) ^ index) >>> 16) / 0x4000 - 2;
 }

@@ -44,7 +44,7 @@ export function createAgreement(): Agreement {
   return { privateKey, publicKey: publicKey.export({ format: 'jwk' }).x! };
 }
 
-/** The permanent X25519 key pair for agents' results. It is derived from a root key, so there is no second key to store or back up. */
+/** Derives the permanent X25519 key pair for agents' results from a root key, so there is no second key to back up. */
 export function deriveAgreement(identity: Identity): Agreement {
   const seed = Buffer.from(identity.privateKey.export({ format: 'jwk' }).d!, 'base64url');
   const scalar = Buffer.from(hkdfSync('sha256', seed, '', RESULT_DOMAIN, KEY_BYTES));

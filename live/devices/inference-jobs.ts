@@ -33,13 +33,9 @@ export class InferenceJobs {
   private readonly contents: Contents;
   private readonly agreement: Agreement;
   private readonly onUsed: (context: Ref) => void;
-  /** By job number. */
   private readonly running = new Map<number, AbortController>();
 
-  /**
-   * @param agreement the node's key for the encrypted results of agents' steps
-   * @param onUsed called for each pod content once it has been read, so that the node can drop it
-   */
+  /** `agreement` is the node's key for agents' encrypted results. `onUsed` is called when a pod's blob has been read. */
   constructor(contents: Contents, agreement: Agreement, onUsed: (context: Ref) => void) {
     this.contents = contents;
     this.agreement = agreement;
@@ -96,7 +92,7 @@ export class InferenceJobs {
     this.running.get(job)?.abort();
   }
 
-  /** The contents of pods come before the prompt, each on its own lines. */
+  /** Prepends the data of each pod to the prompt, on separate lines. */
   private readTask({ prompt, contexts }: Infer): Task {
     const task = decodeTask(decryptPayload(this.read(prompt), this.agreement));
     if (contexts.length === 0) return task;
@@ -120,7 +116,7 @@ export class InferenceJobs {
     const plain = isLegacy
       ? Buffer.from(JSON.stringify(answerToJson({ model, output })))
       : encodeAnswer({ model, output });
-    // The node is the second reader, because the agent's next step may continue from this result, also after a restart.
+    // Also encrypt for this node, because the agent's next step may need this result, even after a restart.
     const bytes =
       typeof resultKey === 'string' ? encryptPayload(plain, [resultKey, this.agreement.publicKey]) : plain;
     if (bytes.length > MAX_CONTENT_BYTES)
@@ -134,7 +130,7 @@ export class InferenceJobs {
   }
 }
 
-/** Sends the first text at once, and then collects text so that at most one piece leaves in each interval. */
+/** Batches streamed text: the first piece is sent at once, and then at most one piece per interval. */
 class PieceBatcher {
   private readonly send: (index: number, text: string) => boolean;
   private index = 0;

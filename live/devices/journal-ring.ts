@@ -46,7 +46,6 @@ export interface JournalRingOptions {
   readonly boot: number;
   readonly room: JournalLimits;
   readonly header: JournalHeader;
-  /** Takes a snapshot of the node's current state. */
   readonly saveState: () => NodeSnapshot;
   readonly sign: (hash: string) => string;
   /** Called with the cause when journaling is first suspended. */

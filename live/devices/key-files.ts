@@ -29,7 +29,6 @@ export interface HeldKey {
 }
 
 export class KeyFiles {
-  /** By key id. */
   readonly held = new Map<number, HeldKey>();
   private readonly folder: string;
 

@@ -123,7 +123,7 @@ export class Keys implements Device {
     return null;
   }
 
-  /** Runs `act` with a content and its unwrapped key, and then zeroes the key. */
+  /** Runs `act` with a blob and its unwrapped key, and then zeroes the key. */
   private withKey(
     { pod, keyId, wrapped, content }: kinds.Seal | kinds.Open,
     act: (key: Buffer, bytes: Uint8Array) => Ref | null,

@@ -9,7 +9,7 @@ export async function loadNgramModel(
   source: string | Uint8Array,
   settings: SessionSettings,
 ): Promise<LoadedModel> {
-  // Every model maps the empty text to zeros, which would prove nothing about a GPU.
+  // Test with real text, because every model maps the empty text to zeros, even on a faulty GPU.
   const features = hashNgrams(
     settings.provider === 'cpu' ? '' : 'Where does the water go when the river is full?',
   );
@@ -31,7 +31,7 @@ export async function loadNgramModel(
     },
     async *run({ task, budgetTokens }) {
       const texts = readEmbeddingInputs(task, width);
-      // A text has one token, its 3-gram, for each code point.
+      // Each 3-gram counts as a token, so a text has one token per code point.
       const inputs = texts.map(listNgrams);
       checkBudget(
         inputs.reduce((sum, grams) => sum + grams.length, 0),

@@ -1,7 +1,4 @@
-/**
- * Saves and restores a node's state as JSON, for journal files that do not start with a boot. Each reachable object is
- * written once, so shared references are preserved. `nodeStateShape` defines which fields are state.
- */
+/** Saves and restores a node's state as JSON, preserving shared references. Journal files start from such snapshots. */
 import { configInForce } from '../../core/node/config-in-force.ts';
 import { findDeviceCallers } from '../../core/node/device-answers.ts';
 import { NO_FEATURES } from '../../core/node/feature-states.ts';
@@ -46,7 +43,7 @@ const stateNames = (nodeStateShape as unknown as { names: readonly (keyof Node)[
 type Class = new () => object;
 type Fields = Record<string, unknown>;
 
-/** The classes that state may contain, by name, and the constants that are saved only as their path. */
+/** Registries of the classes that state may contain, and of constants, which are saved by path instead of by value. */
 const classes = new Map<string, Class>();
 const constants = new Map<string, object>();
 const placeOf = new Map<object, string>();
@@ -67,7 +64,7 @@ function learnShape(shape: Shape, path: string): void {
   }
 }
 
-/** Registers the classes and shapes in a fresh instance, which must contain every class that it can ever contain. */
+/** Registers the classes and shapes found in a new instance. The instance must already contain all that it may use. */
 function learnObject(made: object, path: string): void {
   if (isShape(made)) {
     if (placeOf.has(made)) return;

@@ -26,7 +26,7 @@ import { hashBytes } from '../base/identity.ts';
 import { checkLogHeader, LOG_HEADER, RECORDS_FILE, STORED_FORMAT, UnknownFormat } from './stored-format.ts';
 
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
-/** Logs with these headers have lines that the current format reads as they are. */
+/** Headers of older formats whose lines need no conversion. */
 const OLDER_HEADERS = [`${LOG_HEADER}1`, `${LOG_HEADER}2`];
 /** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
 const DAMAGED = '.damaged-';
@@ -87,7 +87,7 @@ export class RecordLog {
     for (let i = 1; i < lines.length; i++) {
       if (this.read(lines[i]!, i + 1, ids)) continue;
       if (i < lines.length - 1 || last !== '') this.damage(text);
-      // A power cut can garble the last write, which was then never acknowledged. It may also have decayed later, so preserve it.
+      // A garbled last line is usually an unacknowledged write, but could be later corruption, so preserve the file.
       else [this.isSound, this.damagedText] = [false, text];
     }
   }
@@ -206,10 +206,7 @@ export function listDamagedLogs(folder: string): string[] {
     .map((name) => join(folder, name));
 }
 
-/**
- * Returns the hashes that the damaged logs in a folder mention together with one of these pods. It searches the bytes of each line
- * instead of decoding them, so that it also finds most contents that only a damaged line names.
- */
+/** Returns the blob hashes that damaged logs mention with these pods. It scans raw bytes, as lines may not decode. */
 export function findContentsInDamagedLogs(
   folder: string,
   pods: readonly string[],

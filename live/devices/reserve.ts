@@ -1,8 +1,4 @@
-/**
- * Reserves disk space for essential writes. Booting, deleting and withdrawing consent all need a small write, so
- * without a reserve a node with a full disk could neither serve reads nor free space. The reserve is a file that is
- * deleted when such a write fails, and then regrown as far as possible.
- */
+/** A reserve file that is deleted when the disk is full, so that a node can still boot, delete and withdraw consent. */
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, rmSync, statfsSync, statSync, truncateSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,10 +10,7 @@ const RESERVE_BYTES = 256 * 1024;
 /** A disk with less free space than this counts as full. */
 const MIN_FREE_BYTES = 64 * 1024;
 
-/**
- * Runs `act`, and retries it with the reserve freed if the disk is full.
- * @param share the reserve is not used once it has shrunk to this fraction, which is left for more important writes
- */
+/** Runs `act`. On a full disk, frees the reserve and retries, unless the reserve has shrunk to the fraction `share`. */
 export function withReserve<T>(folder: string, act: () => T, share = 0): T {
   try {
     return act();
@@ -32,7 +25,6 @@ export function withReserve<T>(folder: string, act: () => T, share = 0): T {
   }
 }
 
-/** Refills a folder's reserve as far as space allows. */
 export function keepReserve(folder: string): void {
   growTo(folder, RESERVE_BYTES);
 }

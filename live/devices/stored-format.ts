@@ -3,10 +3,7 @@ import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs
 import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 
-/**
- * Formats 1 and 2 are those of the two releases numbered 0.1.0, and both are labelled 1 on disk. Each format so far only adds to the one
- * before it. Raise this number whenever a release stores something that the previous release cannot decode.
- */
+/** Raise this whenever the previous release cannot decode new data. Formats 1 and 2 (0.1.0) are both labelled 1. */
 export const STORED_FORMAT = 3;
 
 export const RECORDS_FILE = 'records.log';

@@ -78,7 +78,6 @@ class AccountAnswers {
     this.authenticator = authenticator;
   }
 
-  /** Returns the cluster, the time and the tariffs. */
   describe(): object {
     const { node } = this.live.driver;
     const { billingDayUs, billingMonthUs } = node.config.parameters;

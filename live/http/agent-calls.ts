@@ -58,7 +58,7 @@ const MAX_WAITING = 1_024;
 /** Number of agents whose result hashes are remembered. The oldest are evicted. */
 const MAX_REMEMBERED = 256;
 
-/** A listener. It returns true once it has received all the replies that it waits for. */
+/** Returns true once it has received all the replies that it waits for. */
 type Listener = (envelope: Envelope) => boolean;
 
 export class AgentCalls {

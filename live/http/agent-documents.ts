@@ -84,7 +84,7 @@ function planOf(owner: Peer, asked: AgentRequest, beginByWallUs: number, salt: s
   };
 }
 
-/** The bytes that a plan's hash of a text refers to. */
+/** Returns the bytes that are hashed when a plan refers to a text. */
 export function contentOf(text: string, salt: string | undefined): Buffer {
   return salt === undefined
     ? Buffer.from(text)

@@ -33,10 +33,7 @@ export class AgentOwner {
     this.takeN = takeN;
   }
 
-  /**
-   * Signs and starts an agent, and resolves once a host has stored it. A retry with the same key refers to the same
-   * agent. Throws KeyReused if the key was used for a different request.
-   */
+  /** Signs and starts an agent, and resolves once a host has stored it. Throws KeyReused if `key` names another request. */
   async begin(asked: AgentRequest, key: string | null): Promise<{ id: AgentId; said: AgentOutcome }> {
     const known = key === null ? undefined : this.keys.find(key, asked);
     const id = this.idOf(known ?? this.takeN());

@@ -59,10 +59,7 @@ const MAX_BUDGET_TOKENS = 1_000_000_000;
 /** Maximum number of regions in one consent to use a pod. */
 const MAX_POD_REGIONS = 4;
 
-/**
- * Parses the body of `POST /v1/agents`. Consent needs both the `understood` and `authorise` fields (R6.2-4). Without
- * `regions`, the agent stays in `homeRegion`.
- */
+/** Parses `POST /v1/agents`. Consent needs both `understood` and `authorise` (R6.2-4). `regions` defaults to home. */
 export function readAgentRequest(body: unknown, homeRegion: string): AgentRequest | AgentFault {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     return bad('a JSON object is expected, sent as application/json: {"steps": […], "proposal": "…", …}');

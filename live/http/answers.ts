@@ -18,10 +18,7 @@ export function disconnectSignal(response: Response): AbortSignal {
   return controller.signal;
 }
 
-/**
- * Returns the model's output, or null if the request failed or its answer is unusable. An answer is unusable if it has been evicted,
- * if it does not fit the task, or if it contradicts the text that was already streamed.
- */
+/** Returns the model's output, or null if it failed, was evicted, or does not match the task or the streamed text. */
 export function readOutput(
   live: LiveNode,
   { answer, question: { task } }: RequestOutcome,

@@ -1,4 +1,4 @@
-/** `POST /v1/ask`: inference requests, on behalf of their signer, the owner of their API key, or else the gateway's default user. */
+/** `POST /v1/ask`: runs inference as the request's signer, its API key's owner, or the gateway's default user. */
 import type { Express, RequestHandler, Response } from 'express';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
@@ -73,7 +73,7 @@ export function routeAsk(
       let streamed = '';
       const ending = await ask(question, {
         waitedMs: performance.now() - beganMs,
-        // A client that has a key may reconnect and fetch the whole answer, so its request goes on.
+        // A client with an idempotency key may reconnect for the answer, so a disconnect cancels only streams.
         ...(key === null || question.isStreamed ? { signal: disconnectSignal(response) } : {}),
         onPiece: (text) => {
           if (!response.headersSent) response.writeHead(200, { 'Content-Type': NDJSON, ...STREAM_HEADERS });

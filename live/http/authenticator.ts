@@ -40,7 +40,7 @@ const MAX_WAIT_MS = 60_000;
 export class Authenticator {
   private readonly live: LiveNode;
   private heard: ReplayGuard | null = null;
-  /** The guard and a route both authenticate a request. These caches keep the second time from counting as a replay. */
+  /** Both the guard and the route authenticate a request. These caches stop the second check from seeing a replay. */
   private readonly verified = new WeakMap<Request, VerifiedText>();
   private readonly admitted = new WeakMap<Request, SignedCall>();
 

@@ -1,4 +1,4 @@
-/** Routes for large contents: ranged downloads with a token, and uploads by publishers. */
+/** Routes for large blobs: ranged downloads with a token, and uploads by publishers. */
 import express, { type Express, type Request, type Response } from 'express';
 import { verifyUpload } from '../node/content-upload.ts';
 import { isContentOf, MAX_CONTENT_BYTES } from '../devices/contents.ts';
@@ -25,7 +25,7 @@ export function routeContents(app: Express, live: LiveNode): void {
   });
 }
 
-/** Serves a content to a node that presents the token from an envelope referring to it. */
+/** Serves a blob to a node that presents the download token from an envelope. */
 function serveContent({ contents, transport }: LiveNode, request: Request, response: Response): void {
   const { carrier } = transport;
   const token = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '')?.[1] ?? '';
@@ -34,7 +34,7 @@ function serveContent({ contents, transport }: LiveNode, request: Request, respo
     const detail = 'downloading a content needs the bearer token from an envelope that refers to it';
     return sendError(response.setHeader('WWW-Authenticate', 'Bearer'), 401, 'NOT_ADMITTED', detail);
   }
-  // Read the whole content, so that its hash is verified and corrupt data is never served.
+  // Read the whole blob, so that its hash is verified and corrupt data is never served.
   const bytes = contents.get(content);
   if (bytes === undefined) return sendError(response, 404, 'NOT_FOUND', 'the content is no longer held here');
   const range = request.range(bytes.length);

@@ -57,14 +57,12 @@ export interface Client {
   readonly onPiece?: (text: string, piece: Piece) => void;
 }
 
-/** A request's id. */
 interface RequestKey {
   readonly person: Peer;
   readonly boot: number;
   readonly n: number;
 }
 
-/** A request's outcome. */
 export interface RequestOutcome extends RequestKey {
   readonly question: InferenceRequest;
   readonly askedWallUs: number;
@@ -132,10 +130,7 @@ export class GatewayUser implements LocalUser {
     return this.open.size;
   }
 
-  /**
-   * Submits a request and resolves to its outcome. A key that was used in the last two minutes returns the same outcome
-   * without running the model again (R5.3-2). Throws KeyReused if the key was used for a different request.
-   */
+  /** Submits a request. For two minutes, the same key returns the same outcome (R5.3-2) or, if misused, throws KeyReused. */
   ask(question: InferenceRequest, key: string | null, client: Client = {}): Promise<RequestOutcome> {
     const known = key === null ? undefined : this.keys.find(key, question);
     const n = known ?? this.nextN++;
@@ -283,7 +278,7 @@ export class GatewayUser implements LocalUser {
     try {
       text = decodePiece(this.live.contents.get(piece.content) ?? new Uint8Array());
     } catch {
-      // Another node made this piece, and skipping it would leave a hole in the text.
+      // The piece from the serving node is unusable. Cancel, because skipping it would leave a gap in the text.
       this.send(open, CANCEL, {});
       return this.end(id, UNKNOWN_OUTCOME, null, null);
     }

@@ -141,7 +141,7 @@ function phaseOf(node: Node): (typeof PHASES)[number] | 'outside' {
   return node.phase === READY && !isStarted(node) ? 'outside' : PHASES[node.phase]!;
 }
 
-/** Returns as much of the description as a client needs to sign a request. */
+/** Returns only the fields of the node's description that a client needs to sign a request. */
 function describeIdentity({ config, driver: { node }, identity, bootNumber }: LiveNode): unknown {
   const { cluster, region, types } = node.config.manifest;
   const manifest = { id: identity.id, cluster, region, types };

@@ -1,4 +1,3 @@
-/** Reads JSON request bodies. */
 import { isUtf8 } from 'node:buffer';
 import express, { type RequestHandler } from 'express';
 import { hashBytes } from '../base/identity.ts';
@@ -7,7 +6,7 @@ import { readAuthorization } from '../base/signed-request.ts';
 const NOT_UTF8 = 'not-utf8';
 const NOT_SIGNED = 'not-signed';
 
-/** Returns middleware that also rejects invalid UTF-8, which would otherwise be replaced silently, and a body that differs from the signed one. */
+/** Returns JSON middleware that also rejects invalid UTF-8, and bodies that do not match their signed hash. */
 export function jsonReader(limit: string): RequestHandler {
   return express.json({
     limit,

@@ -1,7 +1,4 @@
-/**
- * Load shedding. Tracks open HTTP requests and event loop lag, so that an overloaded gateway rejects new requests while
- * the client still has time to try another.
- */
+/** Load shedding by open requests and event loop lag. Early rejection leaves the client time to try another gateway. */
 import type { RequestHandler, Response } from 'express';
 
 const MAX_OPEN = 1_024;

@@ -23,10 +23,7 @@ function requireOwner({ driver }: LiveNode, visit: SignedPodCall, response: Resp
 
 const PODS_PER_PAGE = 256;
 
-/**
- * `GET /v1/pods/OWNER`: lists an owner's pods, for the owner only. Every host knows all pods of its cluster. With
- * `?from=NUMBER` the list is paginated by pod number, and `next` is the next cursor.
- */
+/** `GET /v1/pods/OWNER`: lists all the owner's pods in the cluster. `?from=NUMBER` paginates, with cursor `next`. */
 export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/pods/:owner', (request, response) => {
     const visit = authenticator.admit(request, response);

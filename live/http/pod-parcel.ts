@@ -1,4 +1,4 @@
-/** The HTTP body format for pods (a parcel): one line of JSON, followed by the concatenated contents. */
+/** The HTTP body format for pods (a parcel): one line of JSON, followed by the concatenated data of the versions. */
 import { createHash } from 'node:crypto';
 import { parseJson, type JsonError } from '../base/json-shape.ts';
 
@@ -28,10 +28,7 @@ export function packParcel(head: unknown, contents: readonly Uint8Array[]): Buff
   return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...contents]);
 }
 
-/**
- * Reads a parcel from a stream. `onHead` can throw to reject it before any content is buffered. Rejects with
- * ParcelError if the parcel is malformed or exceeds a size limit.
- */
+/** Reads a parcel, or rejects with ParcelError. `onHead` can throw to refuse it before any data is buffered. */
 export async function readParcel(
   source: AsyncIterable<Uint8Array>,
   maxContentBytes: number,

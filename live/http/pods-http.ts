@@ -113,10 +113,7 @@ class PodHandlers {
     );
   }
 
-  /**
-   * Sends all versions as a parcel. Clients limit the size of its header, so the header has only the number of
-   * receipts. `describe` returns the receipts themselves.
-   */
+  /** Sends all versions as a parcel. Its header only counts the receipts, because clients limit the header's size. */
   async sendContents(request: Request, response: Response): Promise<void> {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
@@ -229,7 +226,7 @@ class PodHandlers {
     }
   }
 
-  /** Drops an uploaded content from memory once no write in progress uses it. */
+  /** Drops an uploaded blob from memory once no write in progress uses it. */
   private release(hash: string): void {
     const left = this.brought.get(hash)! - 1;
     if (left > 0) {
@@ -314,7 +311,7 @@ class PodHandlers {
     };
   }
 
-  /** Drops contents from memory that the gateway only relayed. */
+  /** Frees the blobs that the gateway only relayed. */
   private dropRelayed({ copy }: records.PodFound): void {
     for (const { content } of copy.versions)
       if (!this.brought.has(content.hash)) this.live.contents.forget(content.hash);

@@ -23,9 +23,9 @@ export interface StatementReport extends Served {
   readonly number: number;
   /** The end of the statement's period. */
   readonly wallUs: number;
-  /** The amount of the difference that has been paid so far. */
+  /** How much of the net debt has been paid so far. */
   readonly paidMicros: number;
-  /** The number of corrections to that amount, if any. */
+  /** The number of corrections to `paidMicros`, if any. */
   readonly revision?: number;
   /** The last instalment, or null if nothing has been paid. */
   readonly lastPaid: { readonly wallUs: number; readonly reference: string } | null;
@@ -42,7 +42,7 @@ export interface SettlementReport {
   readonly disputed: Served;
   /** Usage since the last statement. */
   readonly running: Served;
-  /** The other cluster's overdue amount and when it is restricted to lifeline requests, or null. */
+  /** The other cluster's overdue amount, and the time from which it gets only lifeline service. Null if not overdue. */
   readonly arrears: Arrears | null;
   /** This cluster's arrears according to the other cluster. */
   readonly notice: Arrears | null;

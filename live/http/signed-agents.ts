@@ -52,10 +52,7 @@ export class SignedAgents {
     this.keys = new IdempotencyKeys(live.driver.node.config.parameters.rememberUs / 1_000);
   }
 
-  /**
-   * Starts a signed plan. A retry with the same key at this gateway refers to the same agent. Throws JsonError for an
-   * invalid plan, and KeyReused if the key was used for another.
-   */
+  /** Starts a signed plan, once per idempotency key at this gateway. Throws JsonError or KeyReused. */
   async begin(visit: SignedCall, json: unknown): Promise<{ id: AgentId; said: AgentOutcome }> {
     const { person, key, waitMs, bodyHash } = visit;
     const id = { owner: person, ...numbersOf(`agents of ${this.live.ids.idOf(person)}`, key) };
@@ -71,7 +68,6 @@ export class SignedAgents {
     return { id, said: await this.calls.begin(id, plan, waitMs) };
   }
 
-  /** Lists a person's agents. */
   list(person: Peer): Promise<FoundAgents> {
     return this.calls.list({ owner: person, ...numbersOf('', null) });
   }

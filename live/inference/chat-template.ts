@@ -46,7 +46,7 @@ export class ChatTemplate {
         SEARCH_AFTER.test(source.slice(end, end + 32));
       return isSearched ? token : controls.markerOf(token);
     });
-    // The library does not let us redefine `raise_exception`, and its own throws an error that looks like any other.
+    // The library's `raise_exception` throws a generic error and cannot be redefined, so rename the calls.
     this.#template = new Template(marked.replaceAll('raise_exception', 'reject_request'));
     this.#variables['reject_request'] = (reason: unknown): never => {
       // A reason that is not a literal of the template could quote the request.

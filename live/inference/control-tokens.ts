@@ -44,12 +44,12 @@ export class ControlTokens {
     this.#pattern = new RegExp(escaped.length === 0 ? '(?!)' : escaped.join('|'), 'g');
   }
 
-  /** Returns any other token unchanged. */
+  /** Returns a control token's marker. Any other token is returned unchanged. */
   markerOf(token: string): string {
     return this.#markers.get(token) ?? token;
   }
 
-  /** Returns the control tokens that a text spells, by offset. */
+  /** Finds the usual spellings of control tokens in a text, and returns them by offset. */
   find(text: string): Map<number, string> {
     return new Map(Array.from(text.matchAll(this.#pattern), (match) => [match.index, match[0]]));
   }

@@ -10,7 +10,7 @@ import { InvalidRequest, type ChatMessage } from './task.ts';
 import type { TokenizerReply, TokenizerRequest } from './tokenizer-process.ts';
 
 export interface TokenizerLimits {
-  /** The time for one request. A further second is allowed for every 50,000 characters, and 12 times as long for loading. */
+  /** Timeout for one request, plus a second per 50,000 characters. Loading may take 12 times this timeout. */
   readonly timeoutMs: number;
   readonly heapMib: number;
 }
@@ -28,7 +28,7 @@ export class IsolatedTokenizer {
   /** Requests are sent one at a time, so that a crash fails only the request that caused it. */
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
-  /** Until the model has served a request, error details cannot quote one. */
+  /** Before the first request, error details are safe to show, because they cannot contain user text. */
   #isLoading = true;
 
   constructor(folder: string, limits: TokenizerLimits) {

@@ -9,10 +9,7 @@ import { InvalidRequest, UPSTREAM_FIELDS, type ChatMessage, type Task } from './
 import { TextStream } from './text-stream.ts';
 import { readFloats, type Tensors, type TransformerGraph } from './transformer-graph.ts';
 
-/**
- * A prompt is fed in pieces, which bounds the size of the logits and lets other jobs take turns. The second size is for
- * GPUs on which fused attention gives wrong results for longer pieces, as it does on SwiftShader.
- */
+/** Prefill chunk sizes, which bound the logits and let jobs interleave. Some GPUs are correct only with the smaller. */
 export const PIECE_TOKENS = [64, 16] as const;
 const ASSUMED_CONTEXT_TOKENS = 2_048;
 
@@ -173,7 +170,7 @@ export class LanguageModel implements LoadedModel {
     if (task.messages.length === 0) throw new InvalidRequest('invalid_value', 'messages must not be empty');
     if (task.messages.some(({ role, toolCalls = [] }) => role === 'tool' || toolCalls.length > 0))
       throw new InvalidRequest('unsupported_parameter', 'tool calls need a model on an upstream server');
-    // Templates build control tokens from the role, so it must be one of ours.
+    // Templates build control tokens from the role, so only the standard roles are allowed.
     if (task.messages.some(({ role }) => !['system', 'user', 'assistant'].includes(role)))
       throw new InvalidRequest('invalid_value', "a message's role must be system, user or assistant");
     return task.messages;

@@ -13,7 +13,7 @@ export interface FolderSettings extends SessionSettings {
   readonly tokenizerLimits: TokenizerLimits;
 }
 
-/** A GPU's trial is longer than one piece of a prompt, because some kernels are wrong only for long inputs. */
+/** The GPU trial is longer than one prefill chunk, because some kernels are wrong only for long inputs. */
 const TRIAL_TOKENS = { cpu: 4, gpu: 100 };
 const SUPPORTED = 'choose a sentence-embedding model or a decoder-only language model';
 

@@ -9,7 +9,7 @@ export type Pooling = 'mean' | 'cls' | 'max' | 'lasttoken' | 'graph';
 
 export interface ModelDescription {
   readonly task: 'embedding' | 'generation';
-  /** The most tokens of one input, or of a prompt and its output together. `Infinity` for an n-gram model. */
+  /** The token limit for one input, or for a prompt and its output together. `Infinity` for an n-gram model. */
   readonly contextTokens: number;
   readonly hasChatTemplate: boolean;
   /** Null for a language model. */

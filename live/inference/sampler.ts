@@ -95,10 +95,7 @@ function argmax(logits: Float32Array): number {
   return best;
 }
 
-/**
- * Returns the heaviest tokens in descending order: `count` of them, or enough to reach `mass`. The heaviest weight is 1.
- * The threshold is lowered until enough tokens pass it, so only a small part of the vocabulary is sorted.
- */
+/** Returns the top `count` tokens, or enough to reach `mass`, without a full sort. The largest weight must be 1. */
 function listHeaviest(weights: Float32Array, count: number, mass: number): number[] {
   const ids: number[] = [];
   let sum = 0;

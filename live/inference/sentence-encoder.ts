@@ -1,7 +1,4 @@
-/**
- * Sentence embeddings with a transformer. Each text is run alone: batching gains nothing on a CPU thread, and it would
- * make a quantised model's vector depend on the other texts.
- */
+/** Transformer embeddings. Texts are not batched: that gains nothing on a CPU, and would perturb quantised vectors. */
 import type { EmbeddingConfig } from './embedding-config.ts';
 import type { IsolatedTokenizer } from './isolated-tokenizer.ts';
 import { UnsupportedModel, exportCommand } from './model.ts';

@@ -20,10 +20,7 @@ export const PROFILE_NAMES: Readonly<Record<Provider, string>> = {
 /** Matches the fused and quantised variants too, such as `MatMulInteger`, `QLinearConv` and `GroupQueryAttention`. */
 const HEAVY_OPERATOR = /MatMul|Gemm|Conv|Attention|Einsum|MoE|LSTM|GRU|RNN/;
 const QUANTISED_OPERATOR = /Integer|NBits|Bnb4|Quantize|^Q[A-Z]/;
-/**
- * The largest accepted distance between a GPU's output and the CPU's, relative to the output's length. The limits leave
- * room for NVIDIA's TF32 arithmetic, and for fp16 and quantised kernels, which round differently on each provider.
- */
+/** Maximum relative error of a GPU's output against the CPU's. It allows for TF32, fp16 and quantised rounding. */
 const TOLERANCE = { full: 0.01, reduced: 0.1 };
 
 /** Runs a model on a fixed input and returns its output. */

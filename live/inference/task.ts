@@ -1,4 +1,4 @@
-/** The work that a compute node gives to a model, and the result. Local ONNX models and upstream servers both implement `Backend`. */
+/** Inference jobs and their results. Local ONNX models and upstream servers both implement `Backend`. */
 
 /** Generation settings. An absent field takes the default of the model or of the upstream server. */
 export interface Sampling {
@@ -92,7 +92,7 @@ export interface InferenceResult {
 }
 
 export interface Backend {
-  /** Rejects with `InvalidRequest` if the client is at fault, and with any other error if the model or the machine is. */
+  /** Rejects with `InvalidRequest` for a client error. Any other error means that the model or the machine failed. */
   run(job: InferenceJob): Promise<InferenceResult>;
 }
 
@@ -104,7 +104,7 @@ export const INVALID_REQUEST_CODES = [
 ] as const;
 export type InvalidRequestCode = (typeof INVALID_REQUEST_CODES)[number];
 
-/** The client's error (R5.3-7). The message is stored in journals, so it is at most 160 ASCII characters and never quotes the request. */
+/** A client error (R5.3-7). Journals store the message, so it never quotes the request. Limit: 160 ASCII characters. */
 export class InvalidRequest extends Error {
   override readonly name = 'InvalidRequest';
   readonly code: InvalidRequestCode;

@@ -1,4 +1,4 @@
-/** Decodes each token once, at load time, so that the decode loop needs only a table lookup and runs none of the model's patterns. */
+/** Decodes each token once at load time, so the decode loop needs only a lookup and runs no untrusted regex. */
 import type { TokenizerJson } from './control-tokens.ts';
 
 export interface TokenBytes {

@@ -1,7 +1,4 @@
-/**
- * Rewrites the steps of tokenizer.json for which `@huggingface/tokenizers` treats Unicode differently from the Rust
- * library that Python uses. test/interop/models.test.ts compares the two.
- */
+/** Patches tokenizer.json where `@huggingface/tokenizers` handles Unicode differently from Python's tokenizers. */
 import { asConfig } from './model-folder.ts';
 
 /** JavaScript's \s includes the byte order mark and excludes U+0085, unlike this class. */

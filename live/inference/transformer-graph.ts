@@ -66,7 +66,7 @@ export class TransformerGraph {
   }
 }
 
-/** onnxruntime's own message can contain token ids of the request, so it is only the `cause`, which trials report. */
+/** A graph run failed. onnxruntime's message may contain the request's token ids, so it is kept only as the `cause`. */
 export class GraphFailure extends Error {}
 
 function integers(input: Metadata, values: Int32Array | number[], shape: number[]): Tensor {

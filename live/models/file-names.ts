@@ -1,6 +1,6 @@
 /** Rules for the names of a model's files. Archives, ONNX graphs and the hub all supply names, and none of them is trusted. */
 
-/** A model that cannot be used. The message names the cause and, where there is one, the remedy. */
+/** A model cannot be used. The message names the cause and any remedy. */
 export class ModelFault extends Error {
   override readonly name = 'ModelFault';
 }

@@ -24,7 +24,7 @@ const RETRY_MS = 250;
 
 export class CachedRepository {
   readonly listing: Listing;
-  /** Why the listing comes from the cache; null if the hub was asked, or did not need to be. */
+  /** Why the cached listing was used as a fallback. Null if the hub answered or was not needed. */
   readonly offlineReason: string | null;
   readonly folder: string;
   private readonly client: HubClient;
@@ -87,7 +87,7 @@ export class CachedRepository {
     if (revision !== commit) writeIfChanged(join(this.folder, 'refs', revision), commit);
   }
 
-  /** Puts a verified file into the snapshot. A cached blob is verified too. `onBytes` receives the number of the file's bytes that are on disk. */
+  /** Puts a file into the snapshot and verifies it, even if cached. `onBytes` receives its size on disk so far. */
   async fetch(file: HubFile, onBytes: (bytes: number) => void): Promise<void> {
     const blob = this.blobOf(file);
     if (!(await this.isIntact(blob, file))) {
@@ -203,7 +203,7 @@ export class CachedRepository {
   }
 }
 
-/** Returns the stored listing of a revision. For a snapshot that another library downloaded, the listing is rebuilt from its links. */
+/** Returns a revision's stored listing, or rebuilds it from the links of a snapshot that another library downloaded. */
 function readListing(folder: string, revision: string): Listing | null {
   const commit = COMMIT.test(revision) ? revision : (readText(join(folder, 'refs', revision))?.trim() ?? '');
   const snapshot = join(folder, 'snapshots', commit);

@@ -46,7 +46,7 @@ export function selectFiles(origin: string, names: readonly string[], variant?: 
   return { prefix, graph: graph.slice(prefix.length), companions };
 }
 
-/** Some repositories keep a copy of the tokenizer in onnx/ but the pooling files at the top. The top wins then. */
+/** A tokenizer in onnx/ does not count if the pooling files are only in the top folder. */
 function hasConfiguration(names: readonly string[], prefix: string): boolean {
   return names.includes(prefix + TOKENIZER_FILE) && (prefix === '' || !names.includes(TOKENIZER_FILE));
 }

@@ -29,7 +29,7 @@ export interface HubOptions {
   /** Defaults to the `HF_*` environment variables. */
   readonly settings?: HubSettings;
   readonly signal?: AbortSignal;
-  /** Called before anything is downloaded, and again if the graph turns out to need more. Throw to decline. */
+  /** Called before any download, and again if the graph needs more files than planned. Throw to decline. */
   readonly confirm?: (plan: DownloadPlan) => Promise<void> | void;
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
   readonly onNote?: (note: string) => void;
@@ -120,7 +120,7 @@ async function fetchBasePooling(
   } catch (error) {
     if (!(error instanceof HubFault)) throw error;
     if (pooling !== undefined) return [];
-    // A guess would give plausible but wrong vectors.
+    // Guessing the pooling method would give plausible but wrong vectors.
     throw new HubFault(
       `cannot read the pooling configuration of the base model: ${error.message}\nTo do without it, publish with --pooling mean, cls, max or last.`,
     );

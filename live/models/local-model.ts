@@ -36,7 +36,7 @@ async function openFolder(path: string, variant: string | undefined): Promise<Mo
   };
 }
 
-/** A graph that takes tokens is opened with the folder around it. Any other graph stands alone. */
+/** Opens an ONNX file. If the graph takes tokens, its folder is included for the tokenizer. */
 async function openGraph(path: string): Promise<ModelFiles> {
   const stats = statSync(path);
   if (!stats.isFile()) throw new ModelFault(`${path} is neither a file nor a folder`);
@@ -76,10 +76,7 @@ function listFiles(top: string): string[] {
   return names;
 }
 
-/**
- * Resolves the names of a model's files. A cloned repository can contain links to private files, so a link must stay inside the model's
- * folder. In a snapshot of the Hugging Face cache, where every file is a link to a blob, it must stay inside the cache.
- */
+/** Resolves a model's file names. Links must stay inside its folder or hub cache, so they cannot expose private files. */
 class ModelFolder {
   readonly path: string;
   readonly origin: ModelFiles['origin'];

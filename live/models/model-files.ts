@@ -1,4 +1,4 @@
-/** The checked list of files that make up one model version, and the two things done with it: packing, and laying it out for the runtime. */
+/** The validated files of one model version. They can be packed for upload, or laid out for the runtime. */
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
@@ -36,7 +36,7 @@ export interface PackedModel {
 
 const COPY_BYTES = 4 * 1024 * 1024;
 
-/** A lone graph is packed as the plain file, which earlier releases can load too. Equal files give equal bytes. */
+/** Packs a version deterministically. A single ONNX file stays unwrapped, so that earlier releases can load it. */
 export function packModel({ graph, files }: Pick<ModelFiles, 'graph' | 'files'>): PackedModel {
   const parts = files.toSorted((left, right) => (left.name < right.name ? -1 : 1));
   if (parts.length > 1) {

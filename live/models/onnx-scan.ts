@@ -1,7 +1,4 @@
-/**
- * Reads the structure of an ONNX file through a small window and seeks past the weights, so memory use does not depend on the file's
- * size. Field numbers are those of onnx.proto.
- */
+/** Reads an ONNX file's structure in constant memory, by seeking past the weights. Field numbers follow onnx.proto. */
 import { open, type FileHandle } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { findPathFault, MAX_FILES, ModelFault, quoteName } from './file-names.ts';
@@ -48,10 +45,7 @@ interface Field {
   readonly end: number;
 }
 
-/**
- * Scans the ONNX file at `path`, whose name inside the model's folder is `graph`. Throws a ModelFault if the file is not ONNX, or if an
- * external data location is not a safe path below the graph's own folder.
- */
+/** Scans the file at `path`, named `graph` in the model. Throws ModelFault on invalid ONNX or an unsafe data path. */
 export async function scanGraph(path: string, graph: string): Promise<GraphOutline> {
   const file = await open(path, 'r');
   try {
@@ -165,7 +159,7 @@ class Scanner {
     return text;
   }
 
-  /** Yields the length-delimited fields of a message. Anything that this parser cannot follow is refused, because it could hide a tensor. */
+  /** Yields a message's length-delimited fields. Throws on anything unparsable, because it could hide a tensor. */
   private async *fieldsOf({ start, end }: Field): AsyncGenerator<Field> {
     let at = start;
     const readVarint = (maxBytes: number): number => {

@@ -1,4 +1,4 @@
-/** Downloads one large content over HTTP, and resumes with a range request after an interruption. */
+/** Downloads one large blob over HTTP, and resumes with a range request after an interruption. */
 import { get, type IncomingMessage } from 'node:http';
 import type { Identity } from '../base/identity.ts';
 import { peerRequest } from './peer-tls.ts';
@@ -50,11 +50,10 @@ export async function fetchContent(
   return { end: isTrue ? 'fetched' : part.isFull ? 'false' : 'lost', bytes, cameBytes: part.cameBytes };
 }
 
-/** The bytes downloaded so far. */
 class PartialDownload {
   have = 0;
   cameBytes = 0;
-  /** True if the server sent more than the content's size. */
+  /** True if the server sent more than the blob's size. */
   isOver = false;
   private readonly bytes: Uint8Array;
 

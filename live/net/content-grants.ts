@@ -1,4 +1,4 @@
-/** Download tokens. The recipient of an envelope that refers to a large content may fetch it for a limited time. */
+/** Download tokens. The recipient of an envelope that refers to a large blob may fetch it for a limited time. */
 import { randomBytes } from 'node:crypto';
 import type { Ref } from '../../core/kernel/shape.ts';
 
@@ -8,7 +8,7 @@ const TOKEN = /^[0-9a-f]{32}$/;
 const GRANT_MS = 120_000;
 /** The oldest tokens are evicted. */
 const MAX_GRANTS = 4_096;
-/** A token allows this multiple of the content's size, so that interrupted downloads can resume. */
+/** A token allows downloading this multiple of the blob's size, so that interrupted downloads can resume. */
 const MAX_TIMES = 4;
 
 interface Grant {
@@ -29,7 +29,7 @@ export class ContentGrants {
     return token;
   }
 
-  /** Returns the token's content, or null if the token is expired, used up or for another hash. */
+  /** Returns the token's blob, or null if the token is expired, used up or for another hash. */
   find(token: string, hash: string): Ref | null {
     const grant = this.grants.get(token);
     if (grant === undefined || grant.content.hash !== hash) return null;
@@ -42,7 +42,6 @@ export class ContentGrants {
   }
 }
 
-/** Returns true if the value has the format of a token. */
 export function isGrant(sent: unknown): sent is string {
   return typeof sent === 'string' && TOKEN.test(sent);
 }

@@ -1,7 +1,7 @@
 /**
- * Transfers contents between nodes. Small contents travel in the envelope's frame. For a large model chunk the frame
- * carries a token, and the receiver downloads the chunk from the sender over HTTP. The envelope is delivered once all
- * its contents are verified, and is otherwise dropped.
+ * Transfers blobs between nodes. Small blobs travel in the envelope's frame. For a large model chunk the frame carries
+ * a token, and the receiver downloads the chunk from the sender over HTTP. The envelope is delivered once all its blobs
+ * are verified, and is otherwise dropped.
  */
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
@@ -15,7 +15,7 @@ import { isContentOf, MAX_CONTENT_BYTES, type Contents } from '../devices/conten
 /** Model chunks above this size are downloaded separately. */
 export const MAX_INLINE_BYTES = 1024 * 1024;
 
-/** Returns true if a content is downloaded separately, because a large frame would block the frames behind it. */
+/** Returns true if a blob is downloaded separately, because a large frame would block the frames behind it. */
 export function isOutOfBand(kind: number, { sizeBytes }: Ref): boolean {
   return sizeBytes > MAX_INLINE_BYTES && (kind === CHUNK || kind === MODEL_STOCK);
 }
@@ -24,7 +24,7 @@ export function isOutOfBand(kind: number, { sizeBytes }: Ref): boolean {
 const MAX_WAITING = 32;
 const MAX_WAITING_PER_PEER = 16;
 
-/** The reason why an envelope was not delivered. `isLie` is true if a content did not match its hash. */
+/** The reason why an envelope was not delivered. `isLie` is true if a blob did not match its hash. */
 export interface Fault {
   readonly reason: string;
   readonly isLie: boolean;
@@ -33,7 +33,7 @@ export interface Fault {
 const fault = (reason: string, isLie = false): Fault => ({ reason, isLie });
 
 export class ContentTransfer {
-  /** Bytes of large contents served and downloaded, including incomplete transfers. */
+  /** Bytes of large blobs served and downloaded, including incomplete transfers. */
   servedBytes = 0;
   fetchedBytes = 0;
   readonly grants = new ContentGrants();
@@ -45,10 +45,7 @@ export class ContentTransfer {
     this.contents = contents;
   }
 
-  /**
-   * Returns the contents or tokens for a frame, or the reason why it cannot be sent.
-   * @param isReachable false on an outbound-only node, which sends all contents in the frame
-   */
+  /** Returns a frame's blobs or download tokens, or an error message. An unreachable node sends all blobs inline. */
   pack(kind: number, refs: readonly Ref[], isReachable = true): FrameContent[] | string {
     const packed: FrameContent[] = [];
     for (const content of refs) {
@@ -60,7 +57,7 @@ export class ContentTransfer {
     return packed;
   }
 
-  /** Stores a frame's contents. Returns null if all are present, or a promise while the rest are downloaded. */
+  /** Stores a frame's blobs. Returns null if all are present, or a promise while the rest are downloaded. */
   unpack(
     kind: number,
     refs: readonly Ref[],
@@ -104,7 +101,7 @@ export class ContentTransfer {
     this.ended.abort();
   }
 
-  /** Returns the download that a large content needs, a fault, or null if it is already stored. */
+  /** Returns the download that a large blob needs, a fault, or null if the blob is already stored. */
   private planDownload(content: Ref, sent: unknown): Fault | { content: Ref; token: string } | null {
     if (content.sizeBytes > MAX_CONTENT_BYTES) return fault('content too large');
     if (this.contents.has(content)) return null;
@@ -137,7 +134,7 @@ function check(content: Ref, sent: unknown): Fault | null {
   return isContentOf(content, sent) ? null : fault('other content', true);
 }
 
-/** Returns the distinct contents that an envelope refers to. */
+/** Returns the distinct blobs that an envelope refers to. */
 export function refsOf(envelope: Envelope): Ref[] {
   const entry = KINDS[envelope.kind]!;
   const found = new Map<string, Ref>();

@@ -50,7 +50,7 @@ export interface LinkEvents {
   onBareFrame(frame: unknown[]): void;
   /** Called when the peer opens a stream in a TLS connection. Returns false to refuse it. */
   onStream(stream: Duplex): boolean;
-  /** Signs a frame. */
+  /** Signs a frame for sending. */
   seal(parcel: OutgoingFrame, place: FramePosition): FrameArguments;
   /** Opens a session with the key that the peer offered. Returns null if it offered none. */
   openSession(nonce: Uint8Array, offered: unknown): { session: Session; opening: SessionOpening } | null;
@@ -64,10 +64,7 @@ export interface LinkEvents {
   onFrame(frame: unknown[], hearer: FrameReceiver): void;
 }
 
-/**
- * A lazy, reconnecting connection to one peer. The peer may have several known addresses, and another node may now use
- * a stale one. The link tries them in turn, and sends only after the peer has authenticated.
- */
+/** A lazy, reconnecting connection to one peer. It tries each known address, and sends only after authentication. */
 export class Link {
   /** The address of the current connection or attempt. */
   address = '';

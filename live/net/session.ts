@@ -84,7 +84,7 @@ export class Session {
     return key === null ? null : new Session(idOfPublicKey(publicKey), key);
   }
 
-  /** Returns null if the parcel is too large. Like a signature, the HMAC covers the contents through their hashes in the envelope. */
+  /** Returns null if the frame is too large. The HMAC covers the blobs through their hashes in the envelope. */
   seal({ bytes, contents }: OutgoingFrame, n: number): SessionFrame | null {
     const size = contents.reduce((sum, content) => sum + (content?.length ?? 0), bytes.length);
     if (size > MAX_SESSION_FRAME_BYTES) return null;

@@ -46,7 +46,7 @@ const MAX_HELLOS = 4;
 const MAX_CHALLENGE_BYTES = 64;
 /** The interval at which an outbound-only node looks for members to connect to. */
 const LINK_MS = 250;
-/** The time for which a newly admitted or peered node may read the decision log before it is known as such. */
+/** How long a newly admitted or peered node may read the decision log while it still counts as a stranger. */
 const WELCOME_MS = 60_000;
 const NOWHERE: readonly string[] = [];
 
@@ -69,9 +69,9 @@ export interface TransportOptions {
   readonly tls?: KnownPeers | undefined;
   /** Returns a cluster member's address from the membership table, or ''. */
   readonly addressOf: (id: string) => string;
-  /** Delivers a verified envelope whose contents are stored. Returns null, or the reason for rejecting it. */
+  /** Delivers a verified envelope whose blobs are stored. Returns null, or the reason for rejecting it. */
   readonly deliver: (envelope: Envelope, bytes: Uint8Array) => string | null;
-  /** Called when an envelope is dropped because its contents do not match their hashes. */
+  /** Called when an envelope is dropped because its blobs do not match their hashes. */
   readonly onFalse?: (envelope: Envelope) => void;
   /** Called when a message's destination refuses connections. */
   readonly onUnreached?: (id: string) => void;
@@ -89,7 +89,6 @@ export class Transport {
   readonly refused = new Map<string, number>();
   /** Counts of dropped outbound envelopes, by reason. */
   readonly unsent = new Map<string, number>();
-  /** By node id. */
   readonly sentTo = new Map<string, SentCount>();
   received = 0;
   readonly carrier: ContentTransfer;
@@ -204,7 +203,7 @@ export class Transport {
     if (from === null) this.acceptPlain(back, hearer);
     else {
       socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
-      // An outbound-only member may have nothing to say, and must still be reachable.
+      // Remember the connection now, because an outbound-only member must be reachable even if it sends nothing.
       if (nonce !== null && this.announcedBy(from) === null) this.rememberInbound(from, back);
       socket.once('disconnect', () => this.returns.get(from) === back && this.returns.delete(from));
     }
@@ -229,7 +228,7 @@ export class Transport {
     socket.on('envelope', (...frame: unknown[]) => this.receive(readSignedFrame(frame, ids, hearer), back));
   }
 
-  /** Closes unused links to applicants and former members. An outbound-only node keeps a link to every member with an address. */
+  /** Closes unused links to non-members. An outbound-only node also keeps a link to every member with an address. */
   private tendLinks(): void {
     for (const [id, link] of this.links) {
       if (performance.now() < link.usedMs + WELCOME_MS || this.standingOf(id) !== 'stranger') continue;
@@ -358,7 +357,7 @@ export class Transport {
     else increment(this.refused, reason);
   }
 
-  /** Returns null if the envelope was delivered, the reason if it was rejected, or undefined while contents download. */
+  /** Returns null if the envelope was delivered, the reason if it was rejected, or undefined while blobs download. */
   private tryReceive(frame: AuthenticFrame, back: InboundConnection | null): string | null | undefined {
     const { from, bytes, contents } = frame;
     const { ids, identity } = this.options;
@@ -384,7 +383,7 @@ export class Transport {
     return undefined;
   }
 
-  /** Delivers an envelope unless its contents failed. Returns null, or the reason for rejecting it. */
+  /** Delivers an envelope unless its blobs failed to arrive. Returns null, or the reason for rejecting it. */
   private finish(envelope: Envelope, bytes: Uint8Array, fault: Fault | null): string | null {
     if (fault === null) return this.options.deliver(envelope, bytes);
     if (fault.isLie) this.options.onFalse?.(envelope);

@@ -1,4 +1,4 @@
-/** Upload authorisation. Only a node's publishers may upload, with a signature for one content and one node. */
+/** Upload authorisation. Only publishers may upload, and each signature is valid for one blob at one node. */
 import { pathOf } from '../net/content-fetch.ts';
 import { idOfPublicKey, type Identity } from '../base/identity.ts';
 import type { LiveNode } from './live-node.ts';

@@ -79,10 +79,7 @@ export class Driver {
     return null;
   }
 
-  /**
-   * Queues an envelope from a local device or user. It is encoded and decoded first, so that the journal holds exactly
-   * what the step receives. Returns null, or the reason for rejecting it.
-   */
+  /** Queues a local envelope, re-encoded so that the step sees exactly what is journaled. Returns an error or null. */
   deliverOwn(envelope: Envelope): string | null {
     const bytes = this.encoder.envelope(envelope);
     const arrived = new Envelope();

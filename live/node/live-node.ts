@@ -110,10 +110,7 @@ export class LiveNode {
   private readonly acceleratorDevice: Device;
   private readonly upstreams: ReadonlyMap<string, Upstream>;
 
-  /**
-   * Opens the node's devices and port without booting it. Rejects if the folder is unusable, the configuration is
-   * invalid, the provider or a model is missing, or the port is in use.
-   */
+  /** Opens the node's devices and port without booting it. Rejects on a bad folder, configuration, model or port. */
   static async open(folder: string, config: LiveConfig, events: LiveNodeEvents): Promise<LiveNode> {
     const { provider, models, cpuThreads = 1 } = config;
     // Load the models before counting the boot, because a node cannot start without its accelerator.
@@ -291,7 +288,7 @@ export class LiveNode {
     return this.names.get(id) ?? id;
   }
 
-  /** Tells the core that a received content did not match its hash. */
+  /** Tells the core that a received blob did not match its hash. */
   private reportBadContent({ from, origin, originBoot, n, attempt }: Envelope): void {
     const body: ContentFalse = { peer: from };
     this.notifyCore({ kind: CONTENT_FALSE, origin, originBoot, n, attempt, body });
@@ -333,10 +330,7 @@ function runsPublishedModels({ node }: LiveConfig): boolean {
   return isCompute && Array.isArray(publishers) && publishers.length > 0;
 }
 
-/**
- * Timers run before sockets are read. After a long turn, a connection that has timed out may hold an unread request
- * that arrived in time, and closing it at once would reset that request.
- */
+/** Closes a timed-out socket unless it has an unread request, which is possible because timers run before reads. */
 function closeIfIdle(socket: Socket): void {
   const { bytesRead } = socket;
   setImmediate(() => {
@@ -362,7 +356,7 @@ function withAddress({ host, node, tls }: LiveConfig, port: number): object {
     : fields;
 }
 
-/** Tells the core where each upstream is. Deriving this from the entries that the node connects with keeps the two from disagreeing. */
+/** Adds each upstream's region to the core's configuration, from the same entries that the node connects with. */
 function withUpstreams(node: object, upstreams: readonly UpstreamConfig[]): object {
   if (upstreams.length === 0) return node;
   return {

@@ -4,7 +4,6 @@ import { eligiblePlaces } from '../../core/pods/replication/placement.ts';
 import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/state.ts';
 import { missingOf } from '../../core/pods/metadata/confirmations.ts';
 
-/** Pod statistics of one host. */
 export interface PodCounts {
   /** The number and total size of its replicas. */
   readonly held: number;
@@ -19,11 +18,11 @@ export interface PodCounts {
 /** A pod host's state after a long absence or a clock jump (R6.2-2). */
 export interface PodAbsence {
   readonly isQuarantined: boolean;
-  /** The names of the hosts whose metadata it needs before the quarantine ends. */
+  /** The names of the hosts whose metadata this host needs before its quarantine ends. */
   readonly waitingFor: readonly string[];
   /** The length of the clock jumps that retention ignores until they are confirmed; 0 if there are none. */
   readonly unconfirmedMs: number;
-  /** The time on its clock. */
+  /** The host's wall clock time. */
   readonly wallMs: number;
 }
 

@@ -134,7 +134,7 @@ class Replay {
   isSealed = false;
   /** The chain hash after the last line read. */
   chain: string;
-  /** The first step at which this version differs from the version that wrote the journal. After it, only the chain and seal are checked. */
+  /** The first step whose outputs differ in a journal from another version. Later steps only get integrity checks. */
   divergence: ReplayDifference | null = null;
   readonly header: JournalHeader;
   private readonly ids: LiveIds;

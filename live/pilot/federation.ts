@@ -32,7 +32,7 @@ export interface FederationOptions extends LayoutOptions {
   readonly restartAfterMs?: number;
   /** Called when a node's process exits unexpectedly. */
   readonly onLost?: (name: string, reason: string) => void;
-  /** Called when that node is running again. */
+  /** Called when a node that exited is running again. */
   readonly onBack?: (name: string) => void;
   /** Aborts the start, and stops any nodes that have started. */
   readonly signal?: AbortSignal;
@@ -74,10 +74,7 @@ const MAX_NODES = 64;
 const PID_FILE = 'pid';
 const MAX_RESTART_MS = 60_000;
 
-/**
- * Starts a federation, and resolves when all nodes are ready. On failure it stops them all, and rejects with the failed
- * node's name and the cause.
- */
+/** Starts all nodes and waits until they are ready. If a node fails, stops them all and rejects with the cause. */
 export async function startFederation(
   scenario: ResolvedScenario,
   options: FederationOptions,
@@ -94,7 +91,7 @@ export async function startFederation(
 async function startIn(scenario: ResolvedScenario, options: FederationOptions): Promise<Federation> {
   if (scenario.nodes.length > MAX_NODES)
     throw new Error(`${scenario.nodes.length} nodes: a live federation has at most ${MAX_NODES}`);
-  // Each node checks its own folder too, but by then its configuration has been replaced.
+  // Check the stored formats now. A node checks its own folder only after its configuration has been replaced.
   const nodes = join(options.folder, 'nodes');
   if (existsSync(nodes)) for (const name of readdirSync(nodes)) checkStoredFormat(join(nodes, name));
   const release = withReserve(options.folder, () => lockFolder(options.folder));

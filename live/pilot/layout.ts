@@ -41,8 +41,8 @@ export interface LayoutOptions {
   /** Threads that each compute node gives to a model on the CPU. Default 1. */
   readonly cpuThreads?: number;
   /**
-   * By model name, an ONNX file, a folder in the hub's layout, or the result of `fetchHubModel`. A model with a `source` needs an entry
-   * here or an upstream. Any other model defaults to the built-in n-gram embedding.
+   * Maps each model name to an ONNX file, a folder in the hub's layout, or the result of `fetchHubModel`. A model with
+   * a `source` needs an entry here or an upstream. Any other model defaults to the built-in n-gram embedding.
    */
   readonly modelFiles?: Readonly<Record<string, string | ModelLocation>>;
   /** OpenAI-compatible servers that compute some models, as `readUpstreamsFile` returns them. */
@@ -53,7 +53,6 @@ export interface LayoutOptions {
   readonly onWarning?: (problem: string) => void;
 }
 
-/** A node that is ready to start. */
 export interface PreparedNode {
   readonly spec: ResolvedNode;
   readonly folder: string;
@@ -131,7 +130,7 @@ export function layOut(
   });
 }
 
-/** Builds the configurations of a first start. Their certificates only mark the admitted nodes; `keepDocuments` supplies the real ones. */
+/** Builds the configurations for a first start, with placeholder certificates that `keepDocuments` replaces. */
 function configureLive(
   scenario: ResolvedScenario,
   ids: LiveIds,

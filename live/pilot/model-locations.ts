@@ -47,7 +47,7 @@ export function modelsNeedingFiles(
   return scenario.models.filter(({ name }) => names.has(name));
 }
 
-/** Checks the given models as a node checks a received version, and writes the built-in embedding for the others. Downloads nothing. */
+/** Validates the given model files, and writes the built-in embedding for models without files. Downloads nothing. */
 export async function locateModels(
   scenario: ResolvedScenario,
   folder: string,
@@ -84,7 +84,7 @@ async function locateGiven(
   signal?: AbortSignal,
 ): Promise<ModelLocation> {
   const location = await locateModel(await openLocalModel(path, graph), copies, signal);
-  // Copies from earlier starts can be large.
+  // Delete the model copies from earlier starts, which can be large.
   for (const name of existsSync(copies) ? readdirSync(copies) : [])
     if (!location.path.startsWith(join(copies, name)))
       rmSync(join(copies, name), { recursive: true, force: true });

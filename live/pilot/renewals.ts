@@ -1,7 +1,4 @@
-/**
- * Renews the running nodes' admission certificates before they expire, using the operator keys in the federation's
- * folder. Certificates that operators signed by hand must be renewed by hand.
- */
+/** Renews running nodes' admission certificates, if the operators' keys are in the federation's folder. */
 import type { Logger } from 'pino';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { LiveIds } from '../base/identity.ts';

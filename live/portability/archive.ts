@@ -60,7 +60,7 @@ const manifestSchema = z.strictObject({
   /** The prefix of the pod's IRIs. */
   root: z.literal(POD_ROOT),
   contents: z.enum(['tree', 'bytes', 'none']),
-  /** Independent of the RDF format. */
+  /** The hash of the resource tree, which is independent of the RDF format. */
   treeHash: hash,
   documents: z.unknown(),
   containers: z.array(z.string()),

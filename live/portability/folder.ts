@@ -36,10 +36,7 @@ const ANY_BYTES = 'application/octet-stream';
 /** Metadata files of desktop systems, in lower case. */
 const DESKTOP_FILES = ['.ds_store', 'thumbs.db', 'desktop.ini'];
 
-/**
- * Turtle, JSON-LD and N-Quads files become graphs, with IRIs relative to the file. `card$.ttl` becomes the resource
- * `card`. The `output` file is skipped. Throws ArchiveError.
- */
+/** Reads a folder, except for `output`. RDF files become graphs, e.g. `card$.ttl` becomes `card`. Throws ArchiveError. */
 export async function readFolder(folder: string, output?: string): Promise<ResourceTree> {
   const resources: Resource[] = [];
   const containers: string[] = [];

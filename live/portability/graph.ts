@@ -1,7 +1,4 @@
-/**
- * Canonicalises a resource's triples as N-Quads by RDFC-1.0 (https://www.w3.org/TR/rdf-canon/), so that equal graphs
- * have equal text whatever their order and blank node labels.
- */
+/** Canonicalises triples by RDFC-1.0 (https://www.w3.org/TR/rdf-canon/), so that equal graphs have equal N-Quads. */
 import type { BaseQuad, Literal, Term } from '@rdfjs/types';
 import { canonize } from 'rdf-canonize';
 import { ArchiveError } from './archive-error.ts';
@@ -43,10 +40,7 @@ export class GraphReader {
   private readonly blankNodes = new Map<string, string>();
   private characters = 0;
 
-  /**
-   * @param where the location for error messages
-   * @param iri the resource's IRI, the only graph name that its quads may use
-   */
+  /** `where` is the location for error messages. `iri` is the resource's IRI, and the only graph name allowed. */
   constructor(where: string, iri: string) {
     this.where = where;
     this.iri = iri;

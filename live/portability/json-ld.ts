@@ -19,10 +19,7 @@ const NOTHING_IS_LOADED = {
 /** A JSON-LD node object, which describes one subject. */
 type NodeObject = Record<string, unknown[] | string>;
 
-/**
- * Writes one object per subject with fully typed values. Native numbers, lists and JSON literals are avoided, because
- * they would lose the exact lexical form.
- */
+/** Writes one object per subject. It avoids native numbers, lists and JSON literals, which lose the lexical form. */
 export function writeJsonLd(canonical: string): string {
   const nodes = new Map<string, NodeObject>();
   for (const { subject, predicate, object } of quadsOf(canonical)) {

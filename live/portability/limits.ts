@@ -1,7 +1,4 @@
-/**
- * Archive limits. A reader holds in memory the archive, a second copy for comparison, the tree, and the triples of the
- * current resource.
- */
+/** Archive size limit. A reader holds two copies in memory, plus the tree and the current resource's triples. */
 
 export const MAX_ARCHIVE_BYTES = 64 * 1024 * 1024;
 /** Applies to a resource's file and to its canonical text, which prefix expansion can make much larger. */
@@ -14,8 +11,5 @@ export const MAX_IRI = 2_048;
 export const MAX_PATH = 512;
 export const MAX_PATH_SEGMENTS = 32;
 export const MAX_JSON_DEPTH = 64;
-/**
- * Limits the deep iterations of canonicalisation (plus one per triple), which take exponential time on "poison graphs".
- * See RDF Dataset Canonicalization, section 7.1.
- */
+/** Limit on deep iterations (plus one per triple), as "poison graphs" take exponential time (RDFC-1.0, section 7.1). */
 export const MAX_DEEP_ITERATIONS = 20_000;

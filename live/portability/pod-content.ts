@@ -1,7 +1,4 @@
-/**
- * Encodes a resource tree as a pod's content, which the core treats as opaque bytes. Equal trees give equal bytes, and
- * so have the same hash in every federation. A content that is not a tree is carried unchanged.
- */
+/** Encodes a resource tree deterministically as a pod's data, so that it has the same hash in every federation. */
 import { z } from 'zod';
 import { ArchiveError } from './archive-error.ts';
 import { RDF_FORMATS } from './rdf-formats.ts';

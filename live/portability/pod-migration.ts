@@ -17,7 +17,7 @@ export interface ExportOptions {
   readonly nowMs: number;
   /** A hash prefix that selects one of several concurrent versions. */
   readonly version?: string;
-  /** Standing consents that the owner gave to readers. Hosts learn of one only when it is used. */
+  /** Standing consents that the owner gave to readers. Hosts learn of a consent only when it is used. */
   readonly patterns?: readonly Pattern[];
   /** Merges the hosts' receipts with those that the owner has collected. By default only the hosts' are archived. */
   readonly usesWith?: (held: readonly Receipt[]) => readonly Receipt[];
@@ -143,10 +143,7 @@ export async function importPod(
   };
 }
 
-/**
- * Hosts accept a batch atomically, so withdrawals go first on their own, and delegations precede the delegates'
- * decisions. Returns the number of requests left out.
- */
+/** Imports withdrawals in their own batch, then delegations before decisions. Returns the number of skipped requests. */
 async function importConsent(owner: PodOwner, number: number, log: ConsentLog): Promise<number> {
   const { withdrawals, all, patterns } = log;
   const matters = log.matters.filter(({ proposal, understood, decided }) =>

@@ -1,14 +1,8 @@
-/**
- * Resource paths in a pod's tree. A path is relative, and each segment is encoded as by `encodeURIComponent`, so it is
- * ASCII and has one spelling.
- */
+/** Resource paths in a pod. They are relative and encoded as by `encodeURIComponent`, so each has one spelling. */
 import { ArchiveError } from './archive-error.ts';
 import { MAX_PATH, MAX_PATH_SEGMENTS } from './limits.ts';
 
-/**
- * The placeholder root of a pod's IRIs, which never resolves (RFC 2606). It keeps links independent of the pod's
- * location. A server that hosts the pod substitutes the real address.
- */
+/** The placeholder root of a pod's IRIs (RFC 2606). A server that hosts the pod substitutes the real address. */
 export const POD_ROOT = 'https://pod.invalid/';
 
 /** The containers that every pod has (Solid: a container is a path that ends with `/`). */

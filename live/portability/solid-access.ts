@@ -69,10 +69,7 @@ export function writeAccess(language: AccessLanguage, container: string, access:
   return language === 'wac' ? writeWac(of, agents) : writeAcp(of, agents);
 }
 
-/**
- * Writes temporary rules for an empty container: only the owner controls access, but anyone may delete it. Some servers
- * also require read access for deletion.
- */
+/** Writes temporary rules for an empty container. Only the owner controls access, but anyone may read and delete it. */
 export function writeTemporaryAccess(
   language: AccessLanguage,
   container: string,

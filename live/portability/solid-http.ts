@@ -19,10 +19,7 @@ export class SolidError extends Error {
 const SILENT_MS = 30_000;
 const ALREADY_EXISTS = 'already exists and will not be replaced; choose an unused address';
 
-/**
- * Throws SolidError if there is no response.
- * @param path a path relative to the pod, or an absolute URL on the same server
- */
+/** `path` is relative to the pod, or an absolute URL on the same server. Throws SolidError if there is no response. */
 export async function solidRequest(
   { url, headers }: SolidLocation,
   method: string,
@@ -50,7 +47,7 @@ export async function solidRequest(
   }
 }
 
-/** Like `ask`, but also throws SolidError on an error status. */
+/** Like `solidRequest`, but also throws SolidError on an error status. */
 export async function solidRequestOk(
   ...[place, method, path, more]: Parameters<typeof solidRequest>
 ): Promise<Answer> {

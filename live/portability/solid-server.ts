@@ -16,7 +16,7 @@ const PLAIN_CHARSETS = ['', 'utf-8', 'us-ascii'];
 
 export interface FoundOnServer {
   readonly tree: ResourceTree;
-  /** The original archive. Null if there was none or the pod has changed, in which case the owner signs a new one. */
+  /** The original archive, or null if there was none or the pod has changed. The owner then signs a new archive. */
   readonly packed: Uint8Array | null;
   /** A warning for each piece of information that is lost. */
   readonly notKept: readonly string[];

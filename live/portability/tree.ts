@@ -1,7 +1,4 @@
-/**
- * A pod's resource tree, as in Solid (https://solidproject.org/TR/protocol). Each resource is an RDF graph, kept as
- * canonical N-Quads, or bytes with a media type.
- */
+/** A pod's resource tree, as in Solid. Each resource is an RDF graph in canonical N-Quads, or bytes with a media type. */
 import { createHash } from 'node:crypto';
 import { ArchiveError } from './archive-error.ts';
 import { checkMediaType } from './rdf-formats.ts';

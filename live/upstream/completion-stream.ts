@@ -62,7 +62,7 @@ export class CompletionStream {
     const end = last >= 0xd800 && last <= 0xdbff ? text.length - 1 : text.length;
     this.heldBack = text.slice(end);
     this.text += text.slice(0, end);
-    // The text is empty while the model reasons or calls a tool. The call then serves as a keep-alive.
+    // The text is empty while the model reasons or calls a tool. `onText` then serves as a keep-alive.
     this.onText?.(text.slice(0, end));
   }
 

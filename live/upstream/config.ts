@@ -83,7 +83,7 @@ export function readUpstreams(json: unknown, nodeRegion: string): UpstreamConfig
   return configs;
 }
 
-/** Reads an operator's YAML or JSON file. A relative `apiKeyFile` is resolved against the file's folder. Throws UpstreamConfigError. */
+/** Reads a YAML or JSON upstreams file. `apiKeyFile` is relative to its folder. Throws UpstreamConfigError. */
 export function readUpstreamsFile(path: string): UpstreamEntry[] {
   const document = parseFile(path);
   const isWrapped = isObject(document) && Object.keys(document).join() === 'upstreams';

@@ -1,7 +1,4 @@
-/**
- * Errors of upstream servers. Messages go to journals and clients, and a server may quote the prompt or the API key. So the server's
- * text only selects one of the fixed messages below, and is never copied.
- */
+/** Maps upstream errors to fixed messages. The server's own text is never copied: it may quote a prompt or API key. */
 import { InvalidRequest, UPSTREAM_FIELDS } from '../inference/task.ts';
 import { isObject } from './config.ts';
 

@@ -184,7 +184,7 @@ function requestOf(task: GenerateTask, maxTokens: number, { upstreamModel, serve
   return request;
 }
 
-/** llama.cpp ignores a `tool_choice` that names a function. Offering only that function, and requiring a call, has the same effect. */
+/** llama.cpp ignores a `tool_choice` that names a function, so offer only that function and require a call. */
 function forcedTool({ tools, tool_choice: choice }: UpstreamFields): UpstreamFields {
   if (!isObject(choice)) return {};
   const nameOf = (tool: unknown): unknown =>

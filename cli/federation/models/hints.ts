@@ -7,7 +7,7 @@ export function placeFlag(place: string | undefined): Record<string, string | un
   return gatewaysIn(place) === null ? { federation: place } : { gateway: place };
 }
 
-/** `words` are printed as they are, and flag values are quoted if needed. Undefined flags are left out. A long command is continued with backslashes. */
+/** Prints a command, wrapped with backslashes. Flag values are quoted if needed, and undefined flags are omitted. */
 export function sayCommand(
   words: readonly string[],
   flags: Readonly<Record<string, string | readonly string[] | undefined>>,

@@ -11,7 +11,7 @@ import { MODEL, REGION } from '../../../sim/scenario/fields.ts';
 import { printError, formatNumber } from '../../terminal/lines.ts';
 import { MAX_TEST_LOAD_BYTES, testLoad, withCopy } from './source.ts';
 
-/** The signed entry has no field for a version's origin, so the origin is the last line of its purpose. */
+/** The signed entry has no field for a version's origin, so it is stored as the last line of the `purpose` text. */
 const SOURCE_LINE = /(?:^|\n)source: (hf:\S+@[0-9a-f]{40})$/;
 
 export function purposeWithSource(purpose: string, { origin }: ModelFiles): string {
@@ -52,7 +52,7 @@ function describeModel({ task, contextTokens, hasChatTemplate, pooling }: ModelD
   return `Tested: ${kind}, for up to ${formatNumber(contextTokens)} tokens.`;
 }
 
-/** Refuses the common kinds of unsupported graph by the names of their inputs and outputs, for a model that is too large to load. */
+/** For a model too large to test-load, rejects common unsupported graphs by their input and output names. */
 function checkSignature(source: string, { outline: { inputs, outputs } }: ModelFiles): void {
   if (inputs.includes(INPUT_NAME)) return;
   if (!inputs.includes('input_ids') || inputs.some((name) => /^(encoder|decoder|pixel)_/.test(name)))

@@ -18,7 +18,6 @@ import { publishModel, type PublishOptions } from './publish.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './wait.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
-/** Exit code when a node rejects the request. */
 const REFUSED = 1;
 const MB = 1_000_000;
 /** Timeout for an order. It is long because large downloads and trials are slow. */
@@ -32,7 +31,6 @@ const POLL_MS = 200;
 /** The shell's exit code for Ctrl-C. */
 const INTERRUPTED = 130;
 
-/** `watershed model VERB`: returns the exit code. */
 export async function runModelVerb(
   verb: string,
   where: ModelTarget,
@@ -59,7 +57,6 @@ export async function runModelVerb(
   }
 }
 
-/** Implements the `model` subcommands, with one method for each. */
 class ModelCommands {
   private readonly where: ModelTarget;
   private readonly nodes: ModelNodes;
@@ -211,7 +208,7 @@ class ModelCommands {
     });
   }
 
-  /** A release reaches other nodes by gossip. Waits until the target node knows the newest stable version that any node knows. */
+  /** Waits until gossip has told the target node of the newest stable version that any node knows. */
   private async awaitRelease(name: string): Promise<void> {
     const target = this.nodes.target();
     const tell = (): void => printError(`${target.name}: waiting for news of the release`);
@@ -251,7 +248,7 @@ class ModelCommands {
     }
   }
 
-  /** Only warns, because the region may have nodes that run elsewhere. */
+  /** Warns about regions without a known node. This is not an error, because nodes may run on other machines. */
   private async warnOfRegions(regions: readonly string[]): Promise<void> {
     const known = regions.length === 0 ? null : await this.nodes.regions();
     if (known === null) return;

@@ -3,7 +3,7 @@ import { COLUMNS } from '../../terminal/lines.ts';
 
 const BAR_COLUMNS = 24;
 const REDRAW_MS = 100;
-/** Without a terminal, progress is a new line, so it is printed rarely. */
+/** Interval between progress lines without a terminal, where each update adds a line. */
 const LOG_MS = 5_000;
 
 export function formatBytes(bytes: number): string {

@@ -33,7 +33,7 @@ export interface PublishOptions {
 interface Target {
   readonly name: string;
   readonly card: NodeCard;
-  /** The options that selected it, for suggested commands. */
+  /** The options that selected the node, for use in suggested commands. */
   readonly where: { readonly dir?: string; readonly node?: string; readonly key?: string };
   /** Warns about regions that have no node. */
   check(regions: readonly string[]): Promise<void>;

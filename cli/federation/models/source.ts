@@ -13,7 +13,7 @@ import { withPooling } from '../../../live/models/pooling-files.ts';
 import { printError } from '../../terminal/lines.ts';
 import { formatBytes, ProgressBar } from './progress.ts';
 
-/** Loading a model takes memory in proportion to its size. Larger models are not test-loaded, which keeps memory use bounded. */
+/** Larger models are not test-loaded, because loading takes memory in proportion to the model's size. */
 export const MAX_TEST_LOAD_BYTES = 2 ** 30;
 
 type SourceOptions = Pick<HubOptions, 'file' | 'pooling' | 'signal' | 'confirm'>;
@@ -72,10 +72,7 @@ export async function withCopy<T>(
   }
 }
 
-/**
- * Loads the model and runs it once, as a compute node does. Throws a ModelFault if that fails. `shown` names the model in messages.
- * Returns null if the runtime is not installed.
- */
+/** Loads the model and runs it once. Returns null if the runtime is not installed. `shown` names it in errors. */
 export async function testLoad(shown: string, location: ModelLocation): Promise<ModelDescription | null> {
   const name = 'tried';
   try {

@@ -19,7 +19,7 @@ const WAIT_LIMITS: WaitLimits = { lookMs: 2_000, stallMs: 60_000 };
 
 const STILL = Symbol('still waiting');
 
-/** Resolves with the result of `asked`, or rejects if progress stalls. Calls `tell` whenever the reason for waiting changes. */
+/** Awaits `asked`, and rejects if progress stalls. Calls `tell` whenever the reason for waiting changes. */
 export async function awaitOrder<T>(
   asked: Promise<T>,
   look: () => Promise<Wait>,

@@ -105,7 +105,7 @@ export async function importArchive(
     throw GatewayRefused.definitely('NAME_TAKEN', `this pod is already in your list as ${known.name}`);
   const namesake = records.living(name);
   const isTaken = namesake !== undefined && namesake !== known;
-  // An archive of a deleted pod does not take a name, so it cannot conflict.
+  // Importing the archive of a deleted pod uses no pod name, so there can be no name conflict.
   if (isTaken && archive.contents.kind !== 'none')
     throw GatewayRefused.definitely('NAME_TAKEN', `another pod is already named ${name}`);
   const imported = await importPod(owner, archive, {
@@ -209,7 +209,7 @@ export async function uploadArchive(
   return changed.length === 0 ? 0 : REFUSED;
 }
 
-/** Downloads a pod from a Solid server: the signed archive if nothing has changed, otherwise the unsigned resources. */
+/** Downloads a pod from a Solid server: as the signed archive if it is unchanged, or else as unsigned resources. */
 export async function fetchArchive(
   owner: PodOwner,
   url: string,

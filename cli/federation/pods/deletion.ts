@@ -10,7 +10,7 @@ import { TRY_AGAIN } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
 
-/** Safe to repeat: it then reports the progress of the deletion. */
+/** Deletes a pod. Repeating the command is safe, and reports the progress of the deletion. */
 export async function deletePod(
   owner: PodOwner,
   records: PodRecords,
@@ -39,10 +39,7 @@ async function sendDeletion(
   return TRY_AGAIN;
 }
 
-/**
- * Hosts return a certificate only in reply to a deletion. This resends the deletion, but only if a host proves that the
- * owner signed one before.
- */
+/** Hosts return a certificate only in reply to a deletion, so resend it if a host proves that the owner signed it. */
 export async function showCertificate(owner: PodOwner, records: PodRecords, name: string): Promise<number> {
   const pod = records.find(name);
   // Query the hosts first. Otherwise a host that recovers between the two queries could make "not deleted" look
@@ -66,10 +63,7 @@ export async function showCertificate(owner: PodOwner, records: PodRecords, name
   return REFUSED;
 }
 
-/**
- * Returns false if the user declines a policy that deletes the pod at once. Retention counts from the pod's creation,
- * so `--days 30` deletes an older pod. Without a terminal, this only prints a warning.
- */
+/** Asks before a policy deletes the pod at once, as `--days 30` does to an older pod. Without a terminal, only warns. */
 export async function confirmExpiry(
   name: string,
   terms: PolicyTerms,

@@ -1,4 +1,4 @@
-/** Explains errors for pods that have no contents. Each host redirects the owner to another, so retrying cannot help. */
+/** Explains errors for pods that were never written. Each host redirects to another host, so retrying cannot help. */
 import { GatewayRefused, type PodOwner, type ReplicaState } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import { checkPodIsKnown } from '../owner.ts';
@@ -12,7 +12,7 @@ function isUnwritten(places: readonly ReplicaState[]): boolean {
   return places.length > 0 && places.every(({ isSilent, sizes }) => !isSilent && sizes.length === 0);
 }
 
-/** Rewrites the message of a refusal if its cause is that no host has contents of the pod. */
+/** Rewrites an error's message if its cause is that no host has any data for the pod. */
 export async function explainUnwritten(
   error: unknown,
   owner: PodOwner,

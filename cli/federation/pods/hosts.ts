@@ -29,7 +29,7 @@ const RUNS = 'runs';
 const REFUSED = 1;
 const HOUR_MS = 3_600_000;
 
-/** Prints the state of every pod host, and what to do about it. Returns 75 unless all of them answer and none is waiting. */
+/** Prints each pod host's state and the remedy. Returns 75 if any host is unreachable or waiting. */
 export function showHosts({ at, key }: HostOptions): Promise<number> {
   return reportingErrors(async () => {
     const reader = key === undefined ? null : readIdentity(key);

@@ -50,7 +50,6 @@ const OFFLINE_VERBS: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch
 /** Subcommands whose first argument names an existing pod. */
 const POD_VERBS = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
 
-/** `watershed pod VERB`: returns the exit code. */
 export async function runPodVerb(
   verb: string,
   where: { readonly at?: string; readonly owner: string },
@@ -90,7 +89,6 @@ export async function runPodVerb(
   }
 }
 
-/** Implements the `pod` subcommands, with one method for each. */
 class PodCommands {
   private readonly owner: PodOwner;
   private readonly records: PodRecords;
@@ -169,8 +167,7 @@ class PodCommands {
     }
     if (options.out === undefined) process.stdout.write(chosen[0]!.bytes);
     else writeOutput(options.out, chosen[0]!.bytes, options.force);
-    // The next write replaces every version that this device has seen, so record them only after a read that printed
-    // data.
+    // A write replaces all versions recorded as seen, so record versions only if the read showed their data.
     const isOwn = this.records.lookUp(name) !== undefined;
     const last = new Set(currentVersionsOf(found.versions).map(({ content }) => content.hash));
     if (isOwn && last.has(chosen[0]!.content.hash)) {

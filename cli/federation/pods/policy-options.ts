@@ -23,7 +23,6 @@ const PLAIN: DataLocationPolicy = {
 };
 const DAY_US = 86_400_000_000;
 
-/** Returns `before` with the given options applied. */
 export function policyOf(
   home: string,
   { allow, require, encrypt, days, hold }: PolicyOptions,

@@ -78,7 +78,7 @@ export function errorOfEnding({ code, refused, question }: RequestOutcome, hasSt
     );
   }
   const reasons = new Set(refused?.struck.map(({ reason }) => reason));
-  // Other regions help only if a region was the reason, and not a debt or a missing peering.
+  // Suggest other regions only if a node rejected the region, and not for a debt or a missing peering.
   if (name === 'NO_ELIGIBLE_NODE' && reasons.size > 0 && !reasons.has(REJECTED_REGION)) {
     const message = `No node may serve this request: ${[...reasons].map((reason) => REJECTION_REASONS[reason]).join('; ')}.`;
     return new ApiError(STATUS[name], name.toLowerCase(), message);

@@ -143,7 +143,7 @@ function generationRequest(fields: Fields, task: Task, maxTokens: number): ApiRe
   return { model: readModel(fields), task, maxTokens, isStreamed: stream, includesUsage, isBase64: false };
 }
 
-/** Returns the fields of an object, without those that are null or have their default value. Any other unknown field is an error. */
+/** Returns an object's fields, omitting null and default values. Throws on any remaining unknown field. */
 function readFields(value: unknown, path: string, known: readonly string[]): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw path === ''

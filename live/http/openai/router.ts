@@ -1,4 +1,4 @@
-/** The OpenAI-compatible API of a gateway. A request is made for the authenticated caller, or else for the gateway's own user. */
+/** A gateway's OpenAI-compatible API. Requests run as the authenticated caller, or else as the default user. */
 import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
 import type { Grant } from '../../../core/economy/api-keys/documents.ts';
 import { memoryOf } from '../../../core/models/registry.ts';
@@ -22,7 +22,7 @@ import { readChatRequest, readCompletionRequest, readEmbeddingRequest, type ApiR
 import { ApiResponse } from './responses.ts';
 
 export const OPENAI_PATH = '/openai';
-/** Below the 4 MiB that one prompt may have. */
+/** This is below the 4 MiB limit for a prompt. */
 const BODY_LIMIT = '3mb';
 const REGIONS_HEADER = 'Watershed-Regions';
 const TRUST_HEADER = 'Watershed-Min-Trust';
