@@ -142,7 +142,7 @@ function findKey(keys: readonly ListedKey[], word: string): ListedKey {
   const matches = keys.filter(
     ({ id, grant }) => grant.label === word.normalize() || (prefix !== undefined && id.startsWith(prefix)),
   );
-  // A name may be used again after its key has ended.
+  // A key's name can be reused after the key is revoked or expires.
   const open = matches.filter(({ status }) => status !== 'revoked' && status !== 'expired');
   const found = open.length > 0 ? open : matches.slice(-1);
   if (found.length === 1) return found[0]!;
@@ -152,7 +152,7 @@ function findKey(keys: readonly ListedKey[], word: string): ListedKey {
   throw new UsageError(`several keys match; give one of their ids: ${ids}`);
 }
 
-/** Adds the consequence and the remedy to an error after which the outcome is unknown. */
+/** Returns a handler that appends `remedy` to errors that leave the outcome of a call unknown. */
 function explain(remedy: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof GatewayRefused) || error.definite) throw error;

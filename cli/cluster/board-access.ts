@@ -71,7 +71,7 @@ async function callFolder(folder: string, route: string, body?: object): Promise
   }
 }
 
-/** Serves the board of a first node that has never been a member. Its cluster can have no decisions yet. Returns null for any other node. */
+/** Serves the board from the folder of a founding node that has never been a member. Returns null for other nodes. */
 function callFounder(folder: string, body?: object): Fields | null {
   const ids = new LiveIds([]);
   const [documents, state] = [readDocuments(folder, ids), readState(folder, ids)];
@@ -90,7 +90,7 @@ function callFounder(folder: string, body?: object): Fields | null {
 
 const batchesShape = list(batchShape, MAX_BATCHES);
 
-/** A board as a node has shown it, verified against the decision log that came with it. */
+/** A board received from a node, verified against the decision log that came with it. */
 export class BoardView {
   readonly log: DecisionLog;
   readonly board: Board;
@@ -114,7 +114,7 @@ export class BoardView {
   }
 }
 
-/** Sends batches to a node. Returns its new board, and the reasons why it has refused any of them. */
+/** Sends batches to a node. Returns the node's updated board, and the reason for each rejected batch. */
 export async function submitBatches(
   call: Call,
   batches: Batch[],

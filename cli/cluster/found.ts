@@ -85,7 +85,7 @@ function readParameters(pairs: readonly string[]): Parameters {
   return parameters;
 }
 
-/** Prints only the line to stdout, so that scripts can capture it. */
+/** Prints only the invitation to stdout, so that scripts can capture it. */
 export async function invite(folder: string | undefined, options: AccessOptions): Promise<number> {
   const call = accessOf({ ...options, ...(folder !== undefined && { folder }) });
   const { line } = await call('/invitations', { purpose: 'join' });

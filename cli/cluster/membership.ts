@@ -11,7 +11,7 @@ import { AdminError, callAdmin, NodeNotRunning } from '../../live/host/admin-soc
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 
 const POLL_MS = 250;
-/** A node that downloads a model boots later than this. The commands then go on without it. */
+/** How long to wait for a node to boot. If it takes longer, e.g. to download a model, the command continues. */
 const BOOT_MS = 15_000;
 
 interface Membership {

@@ -66,7 +66,7 @@ async function asOperator(
       "--node cannot be combined with --gateway here; give that node's own user port with --gateway",
     );
   try {
-    // Neither command goes through a gateway's relay: the node at the address does the work itself.
+    // Both commands call the addressed node directly, without a gateway's relay.
     const url = urlOf(options.gateway ?? (await new ClusterClient(options).first()).url).origin;
     await act(url, readIdentity(keyFolder(options, (await readCard(url)).cluster)));
     return 0;

@@ -21,7 +21,7 @@ export function showKey(folder: string): number {
   return 0;
 }
 
-/** The checksum matters because a mistyped founder could never be corrected. */
+/** Formats a key with a checksum, because a typo in a founder's key could never be corrected. */
 function formatKey(publicKey: string): string {
   return PREFIX + publicKey + hashBytes(publicKey).slice(0, 6);
 }

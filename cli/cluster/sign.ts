@@ -110,7 +110,7 @@ function select({ board, agenda }: BoardView, items: readonly Item[], options: S
       );
     const [first] = item.terms.admissions;
     if (item.kind !== 'admission' || first === undefined) return item;
-    // An operator who names another level than the first signer did starts a batch of their own.
+    // An operator who chooses a different trust level from the first signer starts a separate batch.
     const wanted = choicesOf({ runBy: first.runBy, ...options }, first.trust);
     if (wanted.trust === first.trust && wanted.runBy === first.runBy) return item;
     const same = items.find(

@@ -1,4 +1,4 @@
-/** Tells apart the places that --gateway, --federation and --node can name. */
+/** Classifies the values of --gateway, --federation and --node as addresses, folders or node names. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasIdentity } from '../../live/base/identity.ts';
@@ -17,7 +17,7 @@ export function isNodeFolder(word: string): boolean {
   return hasIdentity(word) && [ADMIN_SOCKET, 'node.yaml'].some((file) => existsSync(join(word, file)));
 }
 
-/** Returns true if a node has this name, with or without its cluster's. */
+/** Returns true if `word` is the node's name, with or without the `cluster/` prefix. */
 export function isNamed({ name }: { readonly name: string }, word: string): boolean {
   return [name, name.slice(name.indexOf('/') + 1)].some((one) => one.normalize() === word.normalize());
 }

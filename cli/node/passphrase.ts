@@ -1,4 +1,4 @@
-/** Reads the passphrase of a backup from a file, the environment or the terminal. It is never an argument, which other users could see. */
+/** Reads a backup's passphrase from a file, the environment or the terminal. Other users could see an argument. */
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
@@ -11,7 +11,7 @@ const MIN_LENGTH = 12;
 /** A new passphrase must be long enough, and is typed twice. Throws UsageError. */
 export async function readPassphrase(file: string | undefined, isNew: boolean): Promise<string> {
   const given = file === undefined ? process.env[VARIABLE] : fromFile(file);
-  // Editors and shells add spaces and line ends that nobody sees.
+  // Trim the invisible whitespace that editors and shells add.
   const passphrase = (given ?? (await prompt('Passphrase: '))).trim();
   if (isNew && passphrase.length < MIN_LENGTH)
     throw new UsageError(`the passphrase protects the node's key; use at least ${MIN_LENGTH} characters`);

@@ -4,7 +4,7 @@ import { NodeHost } from '../../live/host/node-host.ts';
 import { SettingsError } from '../../live/host/settings.ts';
 import { printError } from '../terminal/lines.ts';
 
-/** Exit codes from sysexits.h: EX_UNAVAILABLE, EX_SOFTWARE and EX_CONFIG. Only the last is not worth a restart. */
+/** Exit codes from sysexits.h: EX_UNAVAILABLE, EX_SOFTWARE and EX_CONFIG. A restart cannot fix EX_CONFIG. */
 const NOT_STARTED = 69;
 const FAILED = 70;
 const BAD_SETTINGS = 78;

@@ -99,7 +99,7 @@ async function rule(
   const caller = await Caller.open(url, identity, ids);
   try {
     for (const { node, level, ceiling, runBy } of wanted) {
-      // Use the node's clock, because the local one may be wrong, and outrank every known ruling.
+      // Use the node's clock, because the local one may be wrong. The time must be later than every known ruling.
       const wallUs = Math.max(view.wallUs, ...node.rulings.map((one) => one.wallUs + 1));
       const terms = {
         ...{
@@ -129,7 +129,7 @@ async function rule(
   warnOfBridges(view, wanted);
 }
 
-/** Reports which members have the rulings. The node that received them could be the one that they demote. */
+/** Reports which members have stored the rulings, because a node that they demote might not forward them. */
 async function confirm(context: TrustContext, view: TrustView, rulings: readonly Ruling[]): Promise<void> {
   const members = view.nodes.filter(({ types }) => types.length > 0);
   const untilMs = performance.now() + CONFIRM_MS;

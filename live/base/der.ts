@@ -1,4 +1,4 @@
-/** The little of DER that self-signed X.509 certificates (RFC 5280) need. Node can read certificates but not write them. */
+/** A minimal DER encoder for self-signed X.509 certificates (RFC 5280), which Node can read but not write. */
 
 /** Encodes one value of less than 64 KiB. */
 export function der(tag: number, ...parts: Uint8Array[]): Buffer {

@@ -66,7 +66,7 @@ export async function connect({ gateway, key, ca }: ClientOptions): Promise<Clie
   return new Client(identity, gateways, calls);
 }
 
-/** It holds no connection, and need not be closed. */
+/** A client holds no connection, so it need not be closed. */
 export class Client {
   /** The id of the key, which an operator needs to open an account. */
   readonly id: string;

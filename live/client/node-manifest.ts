@@ -1,4 +1,4 @@
-/** A node's manifest in the form that the specification gives it. */
+/** A node's manifest in its public JSON form. */
 import type { Now } from '../../core/kernel/time.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
@@ -6,7 +6,7 @@ import { manifestFor, type NodeManifest as ManifestIdentity } from '../../sim/co
 
 export type TrustLevel = Exclude<(typeof TRUST_LEVELS)[number], ''>;
 
-/** The specification's `health` is absent: other nodes observe it, so a node does not state its own. */
+/** There is no `health` field, because a node's health is observed by other nodes and not self-reported. */
 export interface NodeManifest extends ManifestIdentity {
   /** Sizes are in GB, and 0 if the node lacks the role. */
   readonly capabilities: {

@@ -18,7 +18,7 @@ import type { NodeManifest } from './node-manifest.ts';
 
 /** Downloads, trials and handovers are slow, and admission waits for operators. */
 const ORDER_MS = 24 * 3_600_000;
-/** How long a pull waits for a model of which the node has not heard yet. Releases spread by gossip. */
+/** How long a pull waits for gossip to tell the node about an unknown model. */
 const NEWS_MS = 10_000;
 const POLL_MS = 200;
 
@@ -86,7 +86,7 @@ export class OwnNode implements ClusterDiscovery, ModelSync {
     }
   }
 
-  /** Sends a message of the core as an order, and resolves to the reply's body. Rejects with CallFailed on a refusal. */
+  /** Sends a protocol message to the core, and resolves to the reply's body. Rejects with CallFailed on a refusal. */
   async ask<T>(kind: number, body: unknown): Promise<T> {
     const reply = await this.order(kind, body);
     if (reply.kind !== REFUSED) return reply.body as T;

@@ -1,7 +1,4 @@
-/**
- * The trust levels of a cluster, combined from the reports of several nodes. Signatures are verified here, so an index
- * node cannot make an attestor renew a level that nobody has granted.
- */
+/** Combines nodes' trust reports. It verifies signatures, so an index node cannot get a forged attestation renewed. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { hashRuling, resolveRulings, rulingShape, type Ruling } from '../../core/rulings/ruling.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
@@ -17,7 +14,6 @@ import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 
 const PATIENCE_MS = 3_000;
 
-/** Rejects with CallFailed. */
 export async function readTrustReport(url: string, identity: Identity): Promise<TrustReport> {
   const call = { method: 'GET', path: '/v1/trust', patienceMs: PATIENCE_MS } as const;
   const answer = await new GatewayCalls(identity, [url]).ask(call).catch((error: unknown) => {
@@ -49,7 +45,7 @@ export class TrustView {
   private readonly ids: LiveIds;
   private readonly genesis: Genesis;
 
-  /** @param first the report of the node that the user has chosen, which alone supplies the attestors and the members */
+  /** @param first the report of the user's chosen node, which is the only source for the attestors and members */
   constructor(ids: LiveIds, genesis: Genesis, first: TrustReport, others: readonly TrustReport[]) {
     this.ids = ids;
     this.genesis = genesis;
@@ -67,7 +63,7 @@ export class TrustView {
       .sort((left, right) => left.name.localeCompare(right.name, 'en', { numeric: true }));
   }
 
-  /** Returns what a node would be attested as if exactly these keys were attestors. */
+  /** Returns the node's attested trust level, assuming that exactly these keys are attestors. */
   attestedOf(node: NodeTrust, attestors = this.attestors): Attested {
     const authority = { genesis: { ...this.genesis, operators: [...attestors] }, attestors: [] };
     const { ceiling, grant } = resolveRulings(authority, this.ids.peerOf(node.id), node.rulings);
@@ -82,7 +78,7 @@ export class TrustView {
     return { ...root, ceiling, issuers: [...issuers] };
   }
 
-  /** Returns true if the node's ceiling comes only from former attestors. Nodes that join later do not learn of it. */
+  /** Returns true if only former attestors cap this node's trust level. Nodes that join later will not see the cap. */
   hasOrphanedCeiling(node: NodeTrust, attestors = this.attestors): boolean {
     const rulings = node.rulings.filter(({ issuer }) => attestors.includes(issuer));
     return (
@@ -94,7 +90,7 @@ export class TrustView {
     const { ids } = this;
     const [subject, cluster] = [ids.peerOf(id), genesisHash(ids, this.genesis)];
     const listings = reports.flatMap(({ listed }) => listed ?? []);
-    // Only the first node is believed about the rulings of former attestors, which anybody could sign.
+    // Anyone could pose as a former attestor, so accept such rulings only from the user's chosen node.
     const rulings = reports.flatMap((report, i) =>
       report.rulings
         .map((json) => fromJson(rulingShape, json, ids, 'ruling'))

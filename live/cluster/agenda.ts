@@ -1,4 +1,4 @@
-/** Works out what waits for the operators' signatures, and drafts the batches. It runs on the operator's machine. */
+/** Lists the items that need operators' signatures, and drafts their batches. It runs on the operator's machine. */
 import { MAX_ADMITTED } from '../../core/documents/documents.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { peeringHash } from '../../core/peering/peering.ts';
@@ -22,7 +22,6 @@ import {
 } from './shapes.ts';
 import { hasAddress, memberCardsOf, nodeNamesOf } from './supply.ts';
 
-/** Something that waits for signatures. */
 export interface Item {
   readonly kind: 'admission' | 'renewal' | 'record' | 'peering' | 'ending' | 'other';
   /** The word that selects the item: a fingerprint, `renewal` or `record`. */
@@ -71,7 +70,7 @@ export class Agenda {
           : []),
       ...offers.map((terms) => this.draft({ peerings: [terms] })),
     ].map((terms) => this.itemOf(terms, []));
-    // Two operators may have drafted the same thing differently. The hash of each batch then tells them apart.
+    // Two operators may have drafted different batches for one item. The batch hash then distinguishes them.
     const distinct = begun.map((item) =>
       begun.find(({ code }) => code === item.code) === item
         ? item
@@ -106,7 +105,7 @@ export class Agenda {
     return this.draft({ peerings: [dated(terms, relation, forUs)] });
   }
 
-  /** Drafts the end of the peering with a cluster, and of every later offer by either side. */
+  /** Drafts the revocation of the peering with a cluster, and of every later peering offer by either side. */
   draftEnding({ peering, revocation, ownOffers, partner, open, name }: Relation): BatchTerms {
     if ((peering === null || revocation !== null) && open === null)
       throw new ClusterError(`there is no peering with ${name}, and no offer of one`);
@@ -159,7 +158,7 @@ export class Agenda {
     return isRenewal ? 'renewal' : 'other';
   }
 
-  /** Equal for two peerings that differ only in their version and start. */
+  /** Returns a comparison key for a peering that ignores its version and start time. */
   private essenceOf(terms: PeeringTerms): string {
     const untilWallUs = terms.untilWallUs - terms.fromWallUs;
     return peeringHash(this.board.ids, { ...terms, version: 0, fromWallUs: 0, untilWallUs });

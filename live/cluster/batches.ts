@@ -25,7 +25,7 @@ export function batchHash(terms: BatchTerms, ids: LiveIds): string {
   return hashOf('batch', batchTermsShape, terms, ids);
 }
 
-/** Returns the hashes that an operator signs: the batch, the certificates, the attestations, the peerings, the revocations and the record. */
+/** Returns the hashes that an operator signs: one for the batch, then one for each document in it. */
 function hashesOf(terms: BatchTerms, operator: Peer, ids: LiveIds): string[] {
   const { genesis, fromWallUs, untilWallUs, admissions, record } = terms;
   return [

@@ -1,7 +1,4 @@
-/**
- * Keeps a running node's board, and applies it. The replica stores every change, supplies the resulting documents to
- * the core, and makes the node join once it is admitted. sync.ts does the talking to other nodes.
- */
+/** A running node's copy of the board. It stores changes, passes documents to the core, and joins once admitted. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { DOCUMENTS, type SuppliedDocuments } from '../../core/documents/documents.ts';
@@ -23,9 +20,9 @@ import { displayNamesOf, suppliedDocumentsOf } from './supply.ts';
 import { Sync } from './sync.ts';
 
 const TICK_MS = 500;
-/** The documents are supplied again this often, which repeats an announcement that an index node may have missed. */
+/** Interval for passing the documents to the core again, in case an index node missed their announcement. */
 const RESUPPLY_MS = 600_000;
-/** The core refuses a JOIN sooner than this, after its rounds through the contacts. */
+/** Upper bound on a JOIN. The core gives up earlier, once it has tried all contacts. */
 const JOIN_MS = 300_000;
 const JOIN_RETRY_MS = 5_000;
 
@@ -46,7 +43,7 @@ export class BoardReplica {
   hasLeft: boolean;
   /** Why the latest attempt to join failed, or null. */
   joinFault: string | null = null;
-  /** The first contacts for joining. A node that returns may find none of the members that it remembers. */
+  /** The seeds for joining. They are needed because all the members that a returning node remembers may be gone. */
   sponsors: Seed[];
   private readonly console: LiveConsole;
   private timer: NodeJS.Timeout | undefined;
@@ -104,7 +101,7 @@ export class BoardReplica {
     this.storedRevision = board.revision;
   }
 
-  /** Tells the other members, so that the node is not renewed again, and then hands over its work and its pods. */
+  /** Announces the departure, so that the admission is not renewed, and then hands over the node's work and pods. */
   async leave(): Promise<Left> {
     this.hasLeft = this.isLeaving = true;
     try {
@@ -164,7 +161,7 @@ export class BoardReplica {
     }
   }
 
-  /** Makes the node join or leave, as its owner has last asked. */
+  /** Makes the node join or leave, according to its owner's latest command. */
   private followWish(): void {
     const { node } = this.live.driver;
     const isIn = this.isMember && !isDeparting(node);
@@ -184,7 +181,7 @@ export class BoardReplica {
     const certificate = certificateOf(node) === null ? null : supplied.certificate;
     this.console.ask(DOCUMENTS, { ...supplied, certificate }, () => true);
     for (const [peer, name] of displayNamesOf(board)) live.names.set(live.ids.idOf(peer), name);
-    // Writing comes last, so that a node with a full disk still takes its renewal.
+    // Write last, so that a node with a full disk still applies its renewed documents.
     if (board.revision !== this.storedRevision) this.store();
     if (certificate !== null && this.isMember) this.storeDocuments(supplied);
   }

@@ -49,7 +49,7 @@ export class Board {
   readonly batches = new Map<string, Batch>();
   /** By genesis hash. */
   readonly partners = new Map<string, Partner>();
-  /** Rises with every change. */
+  /** Incremented on every change. */
   revision = 0;
   private readonly authorityOf: () => Genesis;
 
@@ -64,7 +64,7 @@ export class Board {
     return this.authorityOf();
   }
 
-  /** Takes contents without verifying them. They must come from the node's own disk, or from the sponsor that its invitation names. */
+  /** Merges data without verifying it. The data must come from the node's own disk or from its invitation's sponsor. */
   adopt({ cards, batches, partners }: BoardContents): this {
     for (const card of cards) this.cards.set(card.node, card);
     for (const batch of batches) this.batches.set(batchHash(batch.terms, this.ids), batch);
@@ -73,7 +73,7 @@ export class Board {
     return this;
   }
 
-  /** Takes the contents that a node shows to an operator. A complete batch needs the signatures of the operators of its date. */
+  /** Merges the board that a node shows to an operator. Complete batches are verified against the operators at their date. */
   review({ cards, batches, partners }: BoardContents): this {
     const isSigned = ({ terms, endorsements, isComplete }: Batch): boolean => {
       const { operators, threshold } = termAt(this.authority, terms.fromWallUs);
@@ -217,7 +217,7 @@ export class Board {
     };
   }
 
-  /** Equal on two nodes if they have nothing to exchange. */
+  /** A checksum for anti-entropy: it is equal on two nodes if they have nothing to exchange. */
   get digest(): string {
     const { cards, batches, partners } = this.contents;
     const signatures = [

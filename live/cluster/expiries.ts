@@ -21,7 +21,7 @@ export function isDue({ fromWallUs, untilWallUs }: Validity): boolean {
   return wallUs() >= (fromWallUs + untilWallUs) / 2;
 }
 
-/** Covers every member, because one signing renews them all. */
+/** Includes every member's documents, because operators renew them all in one batch. */
 export function expiriesOn(board: Board): DocumentExpiry[] {
   const names = nodeNamesOf(board);
   const entry = (kind: DocumentExpiry['kind'], subject: string, validity: Validity): DocumentExpiry => ({

@@ -1,7 +1,4 @@
-/**
- * Invitations. A line names a sponsor by address and id, pins the cluster by its genesis hash, and carries a secret.
- * The secret lets one node apply, or one cluster introduce itself. Only the operators' signatures grant anything.
- */
+/** One-line invitations: a sponsor node, a genesis hash and a secret. They allow applying, but grant no membership. */
 import { randomBytes } from 'node:crypto';
 import { integer, record, text, type Of } from '../../core/kernel/shape.ts';
 import { hashBytes } from '../base/identity.ts';
@@ -62,7 +59,7 @@ function checksumOf(bytes: Buffer, host: string): Buffer {
   return Buffer.from(hashBytes(Buffer.concat([bytes, Buffer.from(host)])), 'hex').subarray(0, CHECKSUM_BYTES);
 }
 
-/** Returns a new secret, and the list of invitations with it and without the expired ones. */
+/** Creates a secret. Returns it with the updated list of invitations, from which expired ones are removed. */
 export function issue(issued: readonly Issued[], purpose: Purpose): { secret: string; issued: Issued[] } {
   const open = issued.filter(({ untilWallUs }) => untilWallUs > wallUs());
   if (open.length >= MAX_INVITATIONS)

@@ -1,4 +1,4 @@
-/** What a node does for the callers of its cluster routes. Each operation takes and returns JSON, and throws ClusterError. */
+/** The handlers of the cluster routes. Each takes and returns JSON, and throws ClusterError. */
 import { list } from '../../core/kernel/shape.ts';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
@@ -88,7 +88,7 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
   return { documents, isAdmitted: board.grants.has(card.node), needed: board.authority.threshold };
 }
 
-/** For a node outside the cluster: returns its certificate and the board once the operators have signed, and nothing before. */
+/** For an applicant node: returns its certificate and the board, but only once the operators have signed. */
 export function admission({ live, board }: BoardReplica, _body: Fields, id: string): object {
   const peer = live.ids.find(id);
   const grant = board.members.find((one) => one.grant.subject === peer)?.grant;

@@ -52,7 +52,7 @@ export class PartnerExchange {
       );
   }
 
-  /** Sends this cluster's report to a bridge of another, and merges the report in its answer. */
+  /** Sends this cluster's report to another cluster's bridge, and merges the report in the reply. */
   async exchange(genesis: string, contact: Contact, secret?: string): Promise<void> {
     const body = { report: this.reportFor(genesis), secret };
     const answer = await callPeer(this.live.identity, contact, 'report', body);
@@ -123,7 +123,7 @@ export class PartnerExchange {
     };
   }
 
-  /** A partner sees the decisions only once it needs them to follow a change of operators or the removal of a node. */
+  /** Returns the decision log for a partner, but only if it has changed the operators or removed a node. */
   private decisions(): string {
     const { config, given } = this.live.driver.node;
     if (config.genesis === given.genesis) return '';

@@ -11,7 +11,7 @@ export interface Contact {
   readonly address: string;
 }
 
-/** Throws ClusterError if the node is unreachable, is another node, or refuses. */
+/** Throws ClusterError if the node is unreachable, has the wrong key, or refuses the request. */
 export async function callPeer(
   identity: Identity,
   { id, address }: Contact,
@@ -45,7 +45,6 @@ export async function callPeer(
   throw new ClusterError(`${address} refuses: ${detailOf(fields)}`);
 }
 
-/** Returns the text of an error response. */
 export function detailOf({ error, detail }: Record<string, unknown>): string {
   const text = detail ?? (error as { detail?: unknown } | null | undefined)?.detail;
   return typeof text === 'string' ? text.slice(0, 500) : 'no reason was given';

@@ -1,4 +1,4 @@
-/** Verifies the reports of other clusters against the operators that their own decision logs put in office. */
+/** Verifies another cluster's report against the operators that are in office according to its decision log. */
 import { MAX_PARTNERS } from '../../core/documents/documents.ts';
 import { clusterRecordHash } from '../../core/peering/cluster-record.ts';
 import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
@@ -46,7 +46,7 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
     refuse('its signature is invalid');
   const authority = authorityOf(report, ids) ?? refuse('its decision log is invalid');
   const sinceWallUs = presentSinceWallUs(authority);
-  // A later term wins over any version, which the earlier operators could have raised.
+  // A later operator term wins over any version number, because former operators could have inflated the version.
   if (isOld && sinceWallUs <= held.sinceWallUs) return held;
   if (sinceWallUs < (held?.sinceWallUs ?? 0)) refuse('it omits a change of operators');
   const isSigned = (hash: string, signatures: readonly OperatorSignature[]): boolean =>
@@ -82,7 +82,7 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   };
 }
 
-/** A newer record wins over a later date, so that a bridge that was dropped from the record cannot hold on to its place. */
+/** Compares cluster records before dates, so that a bridge dropped from the record cannot win with a later date. */
 function isNewer(report: Report, held: Report): boolean {
   const order = compareVersions(report.record.version, held.record.version);
   return (order || report.issuedWallUs - held.issuedWallUs) > 0;

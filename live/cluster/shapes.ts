@@ -154,7 +154,7 @@ export function jsonOf<T>(shape: Shape<T>, value: T, ids: Ids): unknown {
   return toJson(shape, value, (one) => ids.idOf(one));
 }
 
-/** The shape fixes the order of the fields, so the text is canonical. `domain` keeps the kinds of document apart. */
+/** Hashes a value's canonical JSON, whose field order the shape fixes. `domain` separates the kinds of document. */
 export function hashOf<T>(domain: string, shape: Shape<T>, value: T, ids: Ids): string {
   return hashBytes(`watershed ${domain}\n${JSON.stringify(jsonOf(shape, value, ids))}`);
 }

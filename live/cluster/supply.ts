@@ -28,7 +28,7 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     .filter((card) => card.node !== self && hasAddress(card))
     .slice(0, SEEDS)
     .map(({ node, address }) => ({ peer: node, address }));
-  // The node's own entries come first and win, because it reserves memory by them.
+  // The node's own model entries take precedence, because it reserves memory according to them.
   const models = new Map(given.models.map((model) => [model.name, model]));
   const offered = [...cards, ...relations.filter(isPeered).map(({ partner }) => partner.report)];
   for (const model of offered.flatMap((one) => one.models))
@@ -52,7 +52,7 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
   };
 }
 
-/** Returns each node's own name. A name that an earlier member has is followed by the start of the node's id. */
+/** Returns each node's name. If an earlier member has the same name, an id prefix is appended. */
 export function nodeNamesOf(board: Board): Map<Peer, string> {
   const names = new Map<Peer, string>();
   const taken = new Set<string>();

@@ -1,7 +1,4 @@
-/**
- * A node's outgoing calls about the board. A member exchanges boards with other members, and a bridge exchanges reports
- * with its partners, after every change and periodically. A node outside the cluster polls for its admission.
- */
+/** Outgoing board traffic: members exchange boards, bridges exchange reports, and applicants poll for admission. */
 import { randomInt } from 'node:crypto';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
@@ -15,7 +12,7 @@ import { hasAddress, memberCardsOf } from './supply.ts';
 /** The number of members that a node contacts after a change. Each of them passes the change on. */
 const FANOUT = 3;
 const PERIOD_MS = 30_000;
-/** Nobody can call a node without an address, so it asks more often. */
+/** A node without an address cannot be told of changes, so it polls more often. */
 const OUTBOUND_PERIOD_MS = 10_000;
 const FIRST_RETRY_MS = 1_000;
 const MAX_POLL_MS = 15_000;

@@ -1,7 +1,4 @@
-/**
- * The admin socket: HTTP over a Unix socket in the node's folder, which only the folder's owner can open. On Windows the file
- * holds the random name of a named pipe instead.
- */
+/** The admin socket: HTTP over an owner-only Unix socket in the node's folder, or over a named pipe on Windows. */
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';

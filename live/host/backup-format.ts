@@ -16,7 +16,6 @@ const TAG_BYTES = 16;
 const SCRYPT = { N: 2 ** 17, r: 8, p: 1, maxmem: 2 ** 28 };
 export const MAX_MESSAGE_BYTES = 1 << 20;
 
-/** The message names the cause and the remedy. */
 export class BackupError extends Error {
   override readonly name = 'BackupError';
 }

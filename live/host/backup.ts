@@ -42,11 +42,11 @@ export interface BackupProgress {
   bytes: number;
   /** The size of the files when the backup began. */
   totalBytes: number;
-  /** Contents that the records name but the folder lacks. A restored node fetches them from other hosts. */
+  /** The number of blobs that records refer to but the folder lacks. A restored node fetches them from other hosts. */
   missing: number;
 }
 
-/** Returns the encrypted backup as a stream, and updates `progress` as it is read. Throws BackupError or KeyFault. */
+/** Returns the encrypted backup as a stream, and updates `progress` as it is read. Throws BackupError or KeyError. */
 export function backUp(folder: string, passphrase: string, progress: BackupProgress): AsyncGenerator<Buffer> {
   const summary: BackupSummary = { id: readIdentity(folder).id, release: VERSION, createdMs: Date.now() };
   checkStoredFormat(folder);
@@ -76,10 +76,7 @@ export function backUp(folder: string, passphrase: string, progress: BackupProgr
     }
   }
 
-  /**
-   * The node writes a content before the record that names it, and never changes it. A snapshot of the log is therefore
-   * consistent with the backup once all the contents that it names are in the backup.
-   */
+  /** Blobs are immutable and written before their records, so a log snapshot is consistent once its blobs are copied. */
   function* recordsOf(): Generator<Buffer> {
     const path = join(folder, RECORDS_FILE);
     const unwritten = (): string[] => listFiles(folder, CONTENTS).filter((name) => !written.has(name));
@@ -91,7 +88,7 @@ export function backUp(folder: string, passphrase: string, progress: BackupProgr
       const { records } = new RecordLog(path, new LiveIds([]), bytes.toString('latin1'));
       const named = [...records.values()].flatMap(({ record }) => refsOf(record));
       const missed = named.map(({ hash }) => `${CONTENTS}/${hash}`).filter((name) => !written.has(name));
-      // A content that two snapshots name and that was absent in between is lost, not replaced.
+      // If a blob is missing for two successive log snapshots, it is lost. It was not just replaced during the backup.
       if (missed.every((name) => missedBefore.includes(name))) {
         progress.missing = new Set(missed).size;
         return yield* fileOf(RECORDS_FILE, bytes);
@@ -130,7 +127,7 @@ export async function restore(
     const summary = await unpack(decrypt(input, passphrase), staging);
     checkStoredFormat(staging);
     chmodSync(folder, 0o700);
-    // The key moves last, so that a node cannot start from a part of its data.
+    // Move the key last, so that the node cannot start from a partial restore.
     const names = readdirSync(staging).sort((left, right) => +(left === 'key.pem') - +(right === 'key.pem'));
     for (const name of names) renameSync(join(staging, name), join(folder, name));
     rmdirSync(staging);

@@ -11,7 +11,7 @@ const WARN_CLOCK_MS = 2_000;
 const LOW_DISK_BYTES = 1e9;
 
 export interface Problem {
-  /** An error stops the node from doing its work. A warning needs attention before it becomes one. */
+  /** An error stops the node from doing its work. A warning needs attention before it becomes an error. */
   readonly severity: 'error' | 'warning';
   readonly area:
     | 'process'
@@ -182,7 +182,7 @@ function* checkClocks({ members, report }: Facts): Generator<Problem> {
     const make = Math.abs(offsetMs) >= MAX_CLOCK_ERROR_MS ? error : warning;
     return make('clock', `The clock of ${whose} is ${gap} ${others}.`, `${remedy}, on ${where}.`);
   };
-  // If several members agree with each other and none with this machine, the fault is here.
+  // If several members' clocks agree with each other but not with this machine's, the local clock is wrong.
   const isOwn =
     offsets.length > 1 &&
     offsets.every(({ offsetMs }) => Math.abs(offsetMs - offsets[0]!.offsetMs) < WARN_CLOCK_MS);

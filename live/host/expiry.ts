@@ -8,7 +8,7 @@ import { attestedLevelOf } from '../../core/trust/standing-log.ts';
 import { PEER } from '../../core/trust/attestation.ts';
 
 export const DAY_MS = 24 * 3_600_000;
-/** The log and `node status` warn about a document from half its lifetime, or else from this many days before it expires. */
+/** Days of warning before expiry, for a document without a start date. Others get a warning from half their lifetime. */
 export const WARN_DAYS = 60;
 const RENEW = 'the operators renew it with `watershed cluster sign`';
 
@@ -17,7 +17,6 @@ export interface Expiry {
   readonly what: string;
   readonly untilMs: number;
   readonly remedy: string;
-  /** Defaults to WARN_DAYS. */
   readonly warnDays?: number;
 }
 
@@ -29,7 +28,6 @@ export function expiriesOf({ genesis, certificate, attestations, peerings }: Sig
   const add = (what: string, { fromWallUs, untilWallUs }: Validity, remedy = RENEW): void => {
     const untilMs = Math.floor(untilWallUs / 1_000);
     const halfDays = Math.floor((untilWallUs - fromWallUs) / 2_000 / DAY_MS);
-    // A document without a start date has no half time.
     const warnDays = fromWallUs === 0 ? WARN_DAYS : Math.max(1, halfDays);
     if (untilMs > (latest.get(what)?.untilMs ?? 0)) latest.set(what, { what, untilMs, remedy, warnDays });
   };
@@ -38,7 +36,7 @@ export function expiriesOf({ genesis, certificate, attestations, peerings }: Sig
     add('the trust attestation', attestation, `${RENEW} or \`watershed trust renew\``);
   for (const { peering, revocation } of peerings) {
     const { left, right, untilWallUs } = peering;
-    // A peering that ended long ago was meant to end.
+    // Do not warn about a peering that was revoked or expired long ago.
     if (revocation !== null || untilWallUs / 1_000 < Date.now() - WARN_DAYS * DAY_MS) continue;
     const partner = left.cluster === genesis.cluster ? right : left;
     add(`the peering with ${partner.cluster}`, peering, `${RENEW} in both clusters`);
@@ -48,7 +46,7 @@ export function expiriesOf({ genesis, certificate, attestations, peerings }: Sig
 
 export function expiriesOfNode(node: Node): Expiry[] {
   const { genesis, peerings } = node.config;
-  // Only the attestations that give the node its level matter, and a ruling may be one of them.
+  // Only the attestations and rulings that determine the node's trust level matter.
   const inForce = attestationsInForce(node.config, node.self, node.config.attestations);
   const { level } = attestedLevelOf(inForce, Date.now() * 1_000);
   const attestations = inForce.filter((one) => one.level >= Math.max(level, PEER));

@@ -13,7 +13,7 @@ import type { Documents } from './documents.ts';
 import { formatEndpoint, PUBLISHED, REMOTE, type Endpoint } from './settings-schema.ts';
 import type { NodeSettings } from './settings.ts';
 
-/** A claim is only an upper limit on the level that attestations give, so every node claims the highest. */
+/** A claimed trust level only caps the attested level, so every node claims the highest. */
 const CLAIMED_TRUST = 4;
 
 export interface NodeParts {
@@ -102,7 +102,7 @@ export function addressOf({ address }: NodeSettings): string {
   return address === null ? NO_ADDRESS : `https://${formatEndpoint(address)}`;
 }
 
-/** Returns where the node listens for peers, or null if it does not. Only a loopback address keeps it off the other interfaces. */
+/** Returns the peer port's endpoint, or null. The default is all interfaces, unless the node's address is loopback. */
 export function listenerOf({ address, listen }: NodeSettings): Endpoint | null {
   if (listen !== undefined || address === null) return listen ?? null;
   if (isLoopback(address.host)) return address;

@@ -1,7 +1,4 @@
-/**
- * The process behind `watershed node start`. It locks the node's folder, serves the admin socket, and runs the node as soon as
- * the folder has signed documents.
- */
+/** The `watershed node start` process. It serves the admin socket, and boots the node once it has signed documents. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';

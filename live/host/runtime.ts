@@ -1,7 +1,4 @@
-/**
- * A running node with everything around its core: the gateway's user, the HTTP routes, the console and the log. Both
- * `watershed node start` and the processes of `watershed live` run a node through this class.
- */
+/** Runs a node with its HTTP routes, console and log, for both `watershed node start` and `watershed live`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { isDrained } from '../../core/joining/leaving.ts';
@@ -73,7 +70,7 @@ export class NodeRuntime {
     events: RuntimeEvents,
   ): Promise<NodeRuntime> {
     const live = await LiveNode.open(folder, config, {
-      // The core notes nothing before `start`, when `runtime` exists.
+      // The core emits no notes before `start`, and by then `runtime` is assigned.
       onNoted: (envelope, wallUs) => runtime.onNoted(envelope, wallUs),
       onFailed: (error) => events.onFailed(error),
       onUnwritten: ({ message: reason }) => log.warn({ reason }, 'cannot write the journal; retrying later'),
@@ -159,7 +156,7 @@ export class NodeRuntime {
     const endMs = performance.now() + withinMs;
     live.isDraining = true;
     this.console.ask(DRAIN, {}, () => true);
-    // The pauses let the core take the command, and the last answers leave the process.
+    // The pauses give the core time to process the command, and the last responses time to be sent.
     let wasDrained = false;
     while (performance.now() < endMs && signal?.aborted !== true) {
       await sleep(DRAIN_POLL_MS);

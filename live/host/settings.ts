@@ -176,7 +176,7 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   object: 'a map of keys and values',
 };
 
-/** Words the errors of fields that have no message of their own, as `Problems` expects them. */
+/** Returns the expected form of a field that has no error message of its own, for `Problems` to print. */
 function expectationOf(issue: z.core.$ZodRawIssue): string | undefined {
   if (issue.code === 'unrecognized_keys') return oneOf(Object.keys((issue.inst as z.ZodObject).shape));
   if (issue.code === 'invalid_type') return TYPE_NAMES[issue.expected];

@@ -32,7 +32,7 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly problems: readonly Problem[];
 }
 
-/** Throws SettingsError or KeyFault if the folder is not a node's. */
+/** Throws SettingsError or KeyError if the folder is not a node's. */
 export async function statusOf(folder: string): Promise<NodeStatus> {
   const problems: Problem[] = [];
   const fail = (area: Problem['area'], message: string, remedy: string): void =>

@@ -17,7 +17,7 @@ export type VouchOrder = Of<typeof orderShape>;
 export interface Vouched {
   readonly voucher: string;
   readonly subject: string;
-  /** How long index nodes observe the subject before the vouch can raise it. */
+  /** How long index nodes observe the subject before the vouch can raise its trust level. */
   readonly observationUs: number;
 }
 
@@ -37,7 +37,7 @@ export async function vouch(host: AdminHost, json: unknown): Promise<Vouched> {
   if (level === 0 && before.length === 0)
     throw new AdminError(`this node does not vouch for ${subject.name}`);
   const fromWallUs = Date.now() * 1_000;
-  // A timestamp also outranks vouches that were made after the backup from which this node was restored.
+  // Use a timestamp, so that the version also exceeds those of vouches lost by restoring a backup.
   const version = Math.max(Date.now(), ...before.map((one) => one.version + 1));
   const terms = {
     voucher: self,

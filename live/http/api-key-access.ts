@@ -44,7 +44,7 @@ const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParamete
   ],
 };
 
-/** Throws Denied unless the key may be used now. Only a caller who has the secret learns why. */
+/** Throws Denied unless the key may be used now. The reason is revealed only to a caller with the right secret. */
 export function authenticateKey({ driver }: LiveNode, text: string): ApiKey {
   const token = readToken(text);
   const grant = token === null ? undefined : apiKeysIn(driver.node)?.entries.get(token.id)?.grant;
@@ -79,7 +79,7 @@ export class KeyRequests {
     idempotencyKey: string | null,
     client: Client,
   ): Promise<RequestOutcome> {
-    // The guard saw only the headers. A client can hold back the body until after a revocation.
+    // Check again, because the key may have been revoked between the request's headers and its body.
     requireActive(this.live.driver, id);
     const forbidden = asked.regions.find((region) => !isRegionAllowed(grant.regions, region));
     if (forbidden !== undefined)

@@ -17,12 +17,12 @@ import type { LiveNode, SignedClients } from '../node/live-node.ts';
 import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
 import { sendError } from './http-replies.ts';
 
-/** The core checks each of these against the signatures in it, or against the sender's office. */
+/** Message kinds that clients may send. The core authorises each by its signatures or by the sender's role. */
 const CLIENT_KINDS: ReadonlySet<number> = new Set([
   ...[GOVERNANCE_SUBMIT, LEDGER_SUBMIT, REMITTANCE, RULE, kinds.FIND_CLUSTERS],
   ...[kinds.MODEL_NEWS, kinds.MODEL_STOCK, kinds.MODEL, kinds.POD_OVERRIDE],
 ]);
-/** Body limits, with room for base64. Only a publisher sends contents. */
+/** Body limits, with room for base64. Only publishers send blobs. */
 const MAX_BYTES = 2 * MAX_ENVELOPE_BYTES;
 const MAX_PUBLISHER_BYTES = MAX_BYTES + 2 * MAX_POD_BYTES;
 
@@ -70,7 +70,7 @@ class EnvelopeCalls implements SignedClients {
       return sendError(response, 403, 'NOT_ADMITTED', `this key may not send ${nameOfKind(kind)}`);
     const lack = await transport.carrier.unpack(kind, refsOf(envelope), read.contents, '', undefined);
     if (lack !== null) throw new JsonError(`frame: ${lack.reason}`);
-    // The signature names the sender. The number is this node's, because two programs may use the same key.
+    // This node assigns the request number, because two programs may sign with the same key.
     const n = this.nextN++;
     const place = { from: call.person, origin: call.person, to: driver.node.self, originBoot: 0, n };
     const refusal = driver.deliver(Object.assign(envelope, place), this.encoder.envelope(envelope));

@@ -1,8 +1,4 @@
-/**
- * The guard that every HTTP request passes before it reaches a route. It checks Origin and Host on every listener. On the
- * user port and the peer port it also authenticates the caller and applies the route policy. The plain loopback listener
- * of `watershed live` has anonymous routes.
- */
+/** Checks Origin and Host on every request. On the user and peer ports, it also applies the route policy. */
 import { Router, type Request, type RequestHandler, type Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { tokenIn } from '../base/api-token.ts';
@@ -17,7 +13,6 @@ import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
 import { userPortOf } from './user-listener.ts';
 
-/** An authenticated caller. */
 export interface Principal {
   readonly peer: Peer;
   readonly roles: readonly Role[];

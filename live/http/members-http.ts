@@ -1,7 +1,4 @@
-/**
- * Lets a client reach every member through one gateway. The gateway lists the members, and relays requests to them over
- * the peer port. The member checks the caller's own signature, on a connection that carries none of the gateway's rights.
- */
+/** Lists members and relays requests to them. A member checks the caller's signature; the relay adds no rights. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { request as send } from 'node:https';
 import { pipeline } from 'node:stream';
@@ -100,7 +97,7 @@ function relay(live: LiveNode, agents: Map<string, PeerAgent>, request: Request,
 
 function relayedHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const kept = Object.entries(headers).filter(([name]) => RELAYED_HEADER.test(name));
-  // Without its framing, the body of a GET would reach the member as a second request.
+  // Keep the body's framing headers, or the member would parse the body of a GET as a second request.
   return Object.fromEntries(
     'transfer-encoding' in headers ? [...kept, ['transfer-encoding', 'chunked']] : kept,
   );

@@ -16,11 +16,11 @@ import { isInForce } from '../../core/trust/standing.ts';
 export interface NodeTrustReport {
   readonly id: string;
   readonly name: string;
-  /** Empty if the node is not a member, but has a ruling. */
+  /** The node's roles. Empty for a non-member that is listed only because it has a ruling. */
   readonly types: readonly string[];
   /** The signed rulings on the node, including those of former attestors. */
   readonly rulings: readonly unknown[];
-  /** Null unless the responding node is an index node that lists this node. */
+  /** The node's directory entry. Null unless the responder is an index node that has one. */
   readonly listed: {
     readonly level: number;
     readonly claimed: number;

@@ -48,7 +48,7 @@ function isUsable(file: string, keyFile: string, names: readonly string[]): bool
       (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)) !== undefined;
     return expiresMs > Date.now() && names.every(covers);
   } catch (error) {
-    // A read error says nothing about the certificate.
+    // A read error does not mean that the certificate is invalid, so do not replace it.
     if ((error as Error).cause !== undefined) throw error;
     return false;
   }
@@ -91,7 +91,7 @@ function readPem<T>(path: string, setting: string, expected: string, parse: (pem
   }
 }
 
-/** The key is P-256 because browsers refuse Ed25519. The certificate is no authority, so it cannot vouch for other sites. */
+/** Uses P-256, because browsers refuse Ed25519. The certificate is not a CA, so it cannot sign for other sites. */
 function selfSign(names: readonly string[], nowMs: number): UserCertificate['pem'] {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const ecdsaWithSha256 = sequence(oid('2a8648ce3d040302'));

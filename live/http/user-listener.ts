@@ -107,7 +107,7 @@ export class UserListener {
     return `${this.certificate === null ? 'http' : 'https'}://${isIPv6(name) ? `[${name}]` : name}:${this.port}`;
   }
 
-  /** Applies new host names, proxies and certificate files. Open connections go on. Throws without changing anything. */
+  /** Applies new host names, proxies and certificates, keeping connections open. If it throws, nothing has changed. */
   reload({ users }: Pick<LiveConfig, 'users'>): void {
     const config = users === undefined ? null : usersSchema.parse(users);
     const { host, port } = this.config;

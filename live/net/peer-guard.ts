@@ -1,7 +1,4 @@
-/**
- * Limits what unknown keys can consume on the peer listener. Members and peered bridges are not counted against these
- * limits, so strangers cannot use up their connections.
- */
+/** Limits the resources that unknown keys can use on the peer listener. Members and peered bridges are exempt. */
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -9,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { isRelayed, provenIdOf } from './peer-tls.ts';
 import type { Standing } from './standing.ts';
 
-/** Limits on unfinished handshakes and on strangers' connections. The source that has the most loses its oldest. */
+/** Limits on handshakes and on unknown keys' connections. When full, the busiest source loses its oldest socket. */
 const MAX_HANDSHAKES = 256;
 export const MAX_STRANGER_CONNECTIONS = 32;
 /** Number of source addresses that are remembered. The oldest are evicted. */
@@ -80,7 +77,7 @@ export class PeerGuard {
   private readonly onRefused: (reason: string) => void;
   private readonly handshakes = new Pool(MAX_HANDSHAKES);
   private readonly strangers = new Pool(MAX_STRANGER_CONNECTIONS);
-  /** The TCP sockets of unfinished handshakes by remote endpoint, because a TLS socket does not expose its own. */
+  /** The TCP sockets of unfinished handshakes, by remote endpoint. A TLS socket does not expose its TCP socket. */
   private readonly pending = new Map<string, Socket>();
   private readonly open = new Set<TLSSocket>();
   private readonly dialled = new Source();
@@ -96,10 +93,7 @@ export class PeerGuard {
     server.prependListener('secureConnection', (socket: TLSSocket) => this.onSecured(socket));
   }
 
-  /**
-   * Counts a message of an unknown key. Returns false if it exceeds the rate.
-   * @param socket null on a connection that this node has opened. All of those share one allowance.
-   */
+  /** Rate-limits messages from unknown keys. `socket` is null for outbound connections, which share one allowance. */
   admitsMessage(socket: Socket | null): boolean {
     return (socket === null ? this.dialled : this.allowancesOf(socket)).messages.take();
   }

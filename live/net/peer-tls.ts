@@ -49,7 +49,7 @@ export function peerIdOf(socket: Duplex): string | null {
   return socket instanceof TLSSocket && !isRelayed(socket) ? (provenIds.get(socket) ?? null) : null;
 }
 
-/** Returns true if a gateway relays its users' requests on this connection. They have none of the gateway's rights. */
+/** Returns true if a gateway relays users' requests on this connection. Such requests get none of its rights. */
 export function isRelayed(socket: Duplex): boolean {
   return socket instanceof TLSSocket && socket.alpnProtocol === RELAY_PROTOCOL;
 }
@@ -71,10 +71,7 @@ export class PeerAgent extends Agent {
   private readonly protocolName: string;
   private readonly openStream: (() => Duplex | null) | undefined;
 
-  /**
-   * @param expectedId null accepts any node, for a first contact
-   * @param openStream replaces TCP, for a node that accepts no connections
-   */
+  /** A null `expectedId` accepts any node. `openStream` replaces TCP for a node that accepts no connections. */
   constructor(
     identity: Identity,
     expectedId: string | null,

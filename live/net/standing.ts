@@ -12,10 +12,7 @@ import type { LiveIds } from '../base/identity.ts';
 /** A `bridge` belongs to a peered cluster. A node that has left, expired or been removed is a `stranger`. */
 export type Standing = 'member' | 'bridge' | 'stranger';
 
-/**
- * The messages that an unknown key may send. It needs them to apply, or to show a certificate or a peering that this
- * node has not seen yet, e.g. after a restart. The core verifies their signed documents.
- */
+/** Messages that an unknown key may send, to apply or to present a certificate or peering. The core verifies them. */
 const STRANGER_KINDS: ReadonlySet<number> = new Set([
   ...[kinds.JOIN, kinds.JOINED, kinds.PENDING, kinds.REFUSED],
   ...[kinds.PING, kinds.ACK, kinds.GOSSIP, kinds.FIND_MEMBERS, kinds.MEMBERS],
@@ -49,18 +46,15 @@ function memberIdsOf({ membership }: Node, ids: Ids): string[] {
   return found;
 }
 
-/** Returns true if this node sends the kind only to a node that its operators have admitted or peered with. */
+/** Returns true for a welcome: a message kind that is sent only to admitted or peered nodes. */
 export function isWelcome(kind: number): boolean {
   return kind === kinds.JOINED || kind === kinds.PEERING;
 }
 
-/**
- * Returns true if a peer may send this kind on the peer listener.
- * @param isWelcomed true if this node has just sent it a welcome, which it may need the decision log to verify
- */
+/** Returns true if a peer may send this kind. A newly welcomed peer may read the decision log, to verify the welcome. */
 export function maySend(standing: Standing, kind: number, isWelcomed: boolean): boolean {
   if (standing === 'member') return true;
-  // A gateway takes a user's request from any key, so only the user listener may let one in from outside the cluster.
+  // A gateway's core accepts user requests from any key, so bridges must not be able to send them on this port.
   if (standing === 'bridge') return !KINDS[kind]!.isOfUsers;
   return STRANGER_KINDS.has(kind) || (isWelcomed && kind === GOVERNANCE_QUERY);
 }

@@ -7,12 +7,12 @@ import { isRemoved } from '../../core/trust/genesis.ts';
 import type { LiveNode } from './live-node.ts';
 
 const BOOT_PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
-/** The number of addresses that a reason lists. */
+/** Maximum number of addresses to list in `reason`. */
 const MAX_LISTED = 4;
 
 export interface Readiness {
   readonly isReady: boolean;
-  /** `outside`: not admitted, expired or left. `isolated`: it knows other members and reaches none. `draining`: about to stop. */
+  /** `outside`: not admitted, expired or left. `isolated`: reaches no other known member. `draining`: about to stop. */
   readonly phase: (typeof BOOT_PHASES)[number] | 'outside' | 'isolated' | 'draining';
   /** Why the node is not ready, or null. */
   readonly reason: string | null;

@@ -96,7 +96,7 @@ export class ActivityFeed {
   private readonly countOpen: () => number;
   private readonly reports: NodeReports;
   private messages: FeedMessage[] = [];
-  /** The number of messages before the first one that is still held. */
+  /** The number of messages that have been evicted from the buffer. */
   private dropped = 0;
   private polledMs = 0;
   private timer: NodeJS.Timeout | null = null;
@@ -107,7 +107,7 @@ export class ActivityFeed {
     this.reports = new NodeReports(live);
   }
 
-  /** Returns the messages after a cursor. Without a cursor of this boot, it returns none. */
+  /** Returns the messages after a cursor, or no messages if the cursor is not from this boot. */
   read(cursor: string): FeedPage {
     this.polledMs = performance.now();
     if (this.timer === null) {
@@ -136,7 +136,7 @@ export class ActivityFeed {
   onEnded(ending: RequestOutcome): void {
     if (this.timer === null) return;
     const { story, computedUs } = this.reports.ended(ending);
-    // A model's complaint about a request can quote the prompt.
+    // A model's error message about an invalid request can quote the prompt.
     const detail = ending.code === INVALID_REQUEST ? '' : story.detail.slice(0, 512);
     const shown = { ...story, request: hideUser(story.request), detail };
     this.add({ type: 'ended', story: shown, priority: null, computedUs });

@@ -38,7 +38,7 @@ export class ClusterRecorder {
   private readonly feed: ActivityFeed;
   private readonly onSource: (source: FrameSource) => void;
   private readonly pollers = new Map<string, Poller>();
-  /** The last description of each member, which outlives its connection. */
+  /** The last description of each member, which is kept after the member disconnects. */
   private readonly descriptions = new Map<string, Description>();
   private recording: Recording | null = null;
   private cursor = '';
@@ -62,7 +62,7 @@ export class ClusterRecorder {
   tick(grant: Grant): void {
     const topology = topologyOf(this.live, this.descriptions);
     const { recorder, decisions, ids } = this.recordingOf(topology);
-    // A member without an address cannot be polled, but the failure detector knows whether it is alive.
+    // A member without an address cannot be polled, so ask the failure detector whether it is alive.
     const alive = new Set(membersOf(this.live).flatMap(({ id, isAlive }) => (isAlive ? [id] : [])));
     for (const { bridges } of topology.partners) for (const { id, isUp } of bridges) if (isUp) alive.add(id);
     ids.forEach((id, place) => {
@@ -88,7 +88,7 @@ export class ClusterRecorder {
     );
     const outlines = header.nodes.map((node) => JSON.stringify(node));
     const { recording } = this;
-    // A new recording loses the history, so a change to a member that has stopped responding does not start one.
+    // A new recording loses the history, so ignore changes to members that have stopped responding.
     const isSettled = (i: number): boolean =>
       recording?.outline.includes(outlines[i]!) === true ||
       (recording?.ids.includes(ids[i]!) === true &&
@@ -145,7 +145,7 @@ export class ClusterRecorder {
     for (const message of messages) recorder.onMessage(place, this.localize(message, name, shiftUs));
   }
 
-  /** Gives a message this node's clock and the header's names. */
+  /** Converts a message's times to this node's clock, and its node names to those in the header. */
   private localize(message: FeedMessage, node: string, shiftUs: number): FeedMessage {
     const { ids, recorder } = this.recording!;
     const named = (name: string): string =>

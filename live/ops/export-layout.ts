@@ -11,7 +11,7 @@ import type { Server } from './traffic-log.ts';
 
 /** Nodes in one region that are closer than this share a site. */
 const SITE_US = 3_000;
-/** The assumed round trip between nodes that nothing connects. */
+/** The assumed round-trip time between nodes with no measured path. */
 const UNKNOWN_US = 50_000;
 /** The shortest round trip in the scenario. */
 const NEAR_US = 200;
@@ -102,7 +102,7 @@ export class ExportLayout {
     this.nodes.push({ ...node, region: cleanRegion(node.region), cluster, name, site: '' });
   }
 
-  /** A partner discloses its bridges and its exports. Each of its answers also tells which node computed it, and where. */
+  /** Adds a partner's disclosed bridges and exported models, and the compute nodes that its answers have named. */
   private addPartner({ cluster, region, imports, bridges }: Partner): void {
     const [first] = bridges;
     if (first === undefined) return;
@@ -156,8 +156,8 @@ export class ExportLayout {
   }
 
   /**
-   * Returns the typical transit time without the lookup at an index node. A gateway picks one at random, so the median
-   * is taken over the fastest requests, in the share that the nearest index nodes served.
+   * Returns the typical transit time without the index lookup, as the median of the fastest requests. The fraction used
+   * is the share of requests that the nearest index nodes served, given that gateways pick one at random.
    */
   private afterLookupUs(gateway: string, { transitsUs }: Server): number {
     const lookupsUs = this.idsOf('index').map((id) => this.shortestUs(gateway, id));

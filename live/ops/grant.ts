@@ -1,7 +1,4 @@
-/**
- * A grant is an operator's signed permission for one node to read the reports of the other members until a given time.
- * Reports show when which model was requested, so membership alone is not enough to read them.
- */
+/** A grant is an operator's signed, expiring permission for one node to read other members' private activity reports. */
 import { isOperatorInOffice } from '../../core/trust/authority.ts';
 import { idOfPublicKey, signRequest, type Identity } from '../base/identity.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
@@ -42,7 +39,7 @@ export function isInForce({ ids, driver }: LiveNode, { operator, untilMs }: Gran
   return Date.now() < untilMs && peer !== null && isOperatorInOffice(driver.node.config, peer);
 }
 
-/** The text of a signed HTTP request has six lines, so neither signature can stand in for the other. */
+/** Returns the text to sign. Signed HTTP requests have six lines, so their signatures can never pass as grants. */
 function signedText(holder: string, untilMs: number): string {
   return `read reports\n${holder}\n${untilMs}`;
 }

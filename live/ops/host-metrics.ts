@@ -1,4 +1,4 @@
-/** The metrics that deploy/alerts.yaml needs. ../http/metrics.ts has those of requests, pods and billing. */
+/** The metrics that deploy/alerts.yaml needs. Request, pod and billing metrics are in ../http/metrics.ts. */
 import { statfsSync } from 'node:fs';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { VERSION } from '../../core/node/version.ts';
@@ -154,14 +154,14 @@ class ClockOffset {
     const { live } = this;
     this.nextMs = Infinity;
     const members = membersOf(live).filter(({ isAlive, address }) => isAlive && address !== NO_ADDRESS);
-    // A wrong clock can make every certificate look expired, and then only the seeds are left to ask.
+    // Also ask the seeds, because a wrong clock can make every member's certificate look expired.
     const seeds = live.driver.node.config.seeds.flatMap(({ peer, address }) =>
       peer === null || peer === live.driver.node.self ? [] : [{ id: live.ids.idOf(peer), address }],
     );
     const targets = (members.length > 0 ? members : seeds).slice(0, CLOCK_PEERS);
     const probes = await Promise.all(targets.map((target) => probe(live, target, 1)));
     const offsets = probes.flatMap((found) => (found === null ? [] : [found.offsetMs / 1_000]));
-    // With three or more clocks, this one votes too, so that one wrong clock does not raise an alert on every node.
+    // Include this node's own clock in the median, so that one wrong clock does not raise an alert on every node.
     this.seconds = offsets.length === 0 ? NaN : median(offsets.length % 2 === 0 ? [0, ...offsets] : offsets);
     this.nextMs = performance.now() + (offsets.length === 0 ? 0 : CLOCK_PERIOD_MS);
   }

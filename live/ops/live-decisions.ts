@@ -25,7 +25,7 @@ export class LiveDecisions {
     this.heights[node] = height;
   }
 
-  /** Keeps the most complete report of each proposal. On a tie the earlier wins, because a restarted node lacks the times. */
+  /** Keeps each proposal's most complete report. Ties go to the earlier report, as a restarted node lacks timestamps. */
   take(node: number, { proposals, rules }: Decisions): void {
     const { cluster } = this.nodes[node]!;
     const known = this.byCluster.get(cluster) ?? { proposals: [], rules: [] };

@@ -42,10 +42,7 @@ export class LiveRecorder {
   private outcomes: Record<string, number> = {};
   private served = { local: 0, cluster: 0, federation: 0 };
 
-  /**
-   * @param ids node ids, in the order of `header.nodes`
-   * @param storyDelayMs how long after the end of a request the notes of other nodes can still arrive
-   */
+  /** `ids` follows the order of `header.nodes`. `storyDelayMs` is how long to wait for notes after a request ends. */
   constructor(header: FrameHeader, ids: readonly string[], storyDelayMs = STORY_DELAY_MS) {
     this.storyDelayMs = storyDelayMs;
     this.source = new MemoryFrameSource(header);

@@ -34,9 +34,9 @@ export type Profile = z.output<typeof profileSchema>;
 const partnerSchema = z.object({
   cluster: textSchema,
   region: textSchema,
-  /** The models that it offers to this cluster now. */
+  /** The models that the peered cluster currently offers to this cluster. */
   imports: z.array(textSchema),
-  /** The models that the peering lets it request, or `*`. */
+  /** The models that the peered cluster may request, or `*`. */
   exports: z.array(textSchema),
   maxInFlight: amountSchema,
   bridges: z.array(

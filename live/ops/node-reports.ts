@@ -60,10 +60,7 @@ export class NodeReports {
     return { type: 'ended', story, priority, computedUs: answer?.computedUs ?? null };
   }
 
-  /**
-   * @param open the number of open requests at this gateway
-   * @param decisions the height of the decision log, or null if there is no charter
-   */
+  /** `open` counts this gateway's open requests. `decisions` is the decision log's height, or null without a charter. */
   status(open: number, decisions: number | null): NodeReport {
     const { live, lastSent } = this;
     const traffic: [string, number, number][] = [];

@@ -12,7 +12,7 @@ import { MIN_ANSWERS, type Server } from './traffic-log.ts';
 
 /** The median of a simulated round trip, as a share of the 95th percentile that a scenario gives. */
 const MEDIAN_SHARE = 0.93;
-/** The run is long enough for about this many requests, within the two bounds. */
+/** The run lasts for about this many requests, within a minimum and a maximum duration. */
 const REQUESTS = 2_000;
 const [MIN_MINUTES, MAX_MINUTES] = [3, 15];
 const ASSUMED_SLOTS = 4;

@@ -15,10 +15,7 @@ export function sumOf(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0);
 }
 
-/**
- * Returns `steps + 1` evenly spaced quantiles. The last one is lowered from the maximum until the interpolated table has
- * the mean of the values, so that one outlier does not stand for a whole step.
- */
+/** Returns `steps + 1` evenly spaced quantiles. The last is lowered to preserve the mean, which dampens outliers. */
 export function quantileTable(values: readonly number[], steps: number): number[] {
   const table = Array.from({ length: steps + 1 }, (_, i) => quantile(values, i / steps));
   const others = sumOf(table.slice(0, -1)) - table[0]! / 2;

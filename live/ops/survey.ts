@@ -38,7 +38,7 @@ export async function measure(live: LiveNode, traffic: TrafficLog): Promise<Meas
   const roundTrips = await Promise.all(
     targets.map(async (target): Promise<[string, number]> => {
       const probed = await Promise.race([probe(live, target, PROBES), late]);
-      // The core's own figure also covers nodes without an address, but a slow first connection inflates it for minutes.
+      // The failure detector's RTT also covers nodes without an address, but a slow first connection inflates it.
       return [target.id, Math.min(probed?.roundTripUs ?? Infinity, target.rttUs || Infinity)];
     }),
   );
@@ -78,7 +78,7 @@ export async function surveyCluster(live: LiveNode, traffic: TrafficLog, grant: 
   };
 }
 
-/** Users type the regions of a request, so only those in which the federation has nodes are passed on. */
+/** Region names in requests are user input, so export only those in which the federation has nodes. */
 function keepKnownRegions<T extends Demand>(demand: T, { members, partners }: Topology): T {
   const places = [...members, ...partners.flatMap(({ bridges }) => bridges), ...demand.servers];
   const isKnown = (selector: string): boolean => places.some(({ region }) => coversRegion(selector, region));

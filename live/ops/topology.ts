@@ -66,7 +66,7 @@ function nodeName(known: string | undefined, cluster: string, id: string): strin
   return known?.startsWith(`${cluster}/`) === true ? known : `${cluster}/${known ?? id.slice(0, 8)}`;
 }
 
-/** Each bridge reports every partner. A partner's bridge is up if any of them has a session with it. */
+/** Merges all local bridges' reports. A partner's bridge is up if any local bridge has a session with it. */
 function mergePartners(reports: readonly Partner[]): Partner[] {
   return [...new Set(reports.map(({ cluster }) => cluster))].sort().map((cluster) => {
     const same = reports.filter((one) => one.cluster === cluster);

@@ -66,7 +66,7 @@ function readChain(folder: string, genesis: Genesis, ids: LiveIds): Chain | null
   try {
     log = new RecordLog(join(folder, RECORDS_FILE), ids);
   } catch (error) {
-    // The node itself reports such a log when it starts.
+    // Skip an unreadable log. The node reports the error itself when it starts.
     if (error instanceof UnknownFormat || (error as NodeJS.ErrnoException).syscall !== undefined) return null;
     throw error;
   }

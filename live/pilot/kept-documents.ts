@@ -25,10 +25,7 @@ export interface FederationFolders {
   readonly nodes: readonly string[];
 }
 
-/**
- * Returns the configurations with the documents of earlier starts in place of equivalent new ones, and stores each node's
- * documents. `warn` receives the nodes whose admission is due and cannot be signed.
- */
+/** Reuses earlier starts' equivalent documents, and stores them. `warn` gets the nodes whose renewal cannot be signed. */
 export function keepDocuments(
   configs: readonly NodeConfig[],
   { federation, nodes }: FederationFolders,
@@ -36,7 +33,7 @@ export function keepDocuments(
   warn: (node: number, problem: string) => void,
 ): NodeConfig[] {
   const stored = nodes.map((folder) => readSigned(folder, ids));
-  // The nodes must agree on the shared documents, even if an earlier start was interrupted. So all choose from one list.
+  // All nodes choose shared documents from one list, so that they agree even after an interrupted start.
   const records = stored.flatMap((one) => one?.record ?? []);
   records.sort((left, right) => right.version.epoch - left.version.epoch);
   const peerings = stored.flatMap((one) => one?.peerings ?? []).map(({ peering }) => peering);
@@ -112,7 +109,7 @@ function isSameRecord(old: ClusterRecord, fresh: ClusterRecord): boolean {
   return isDeepStrictEqual(termsOf(old), termsOf(fresh));
 }
 
-/** A scenario counts the dates of a peering from each start, so only a peering without dates can be the same. */
+/** A scenario's peering dates are relative to each start, so only a peering without dates can be reused. */
 function isSamePeering(old: Peering, fresh: Peering): boolean {
   const termsOf = ({ left, right, fromWallUs, maxInFlight, price }: Peering): unknown => [
     [left, right].map(({ genesis, exports }) => [genesis, exports]),

@@ -28,7 +28,7 @@ const REGISTRY_TYPES: readonly string[] = ['compute', 'bridge', 'gateway'];
 
 export class ModelNodes {
   readonly all: readonly ModelNode[];
-  /** The key that signs reads, if one was named. */
+  /** The key that signs read requests, if the user gave one. */
   readonly reader: Identity | null;
   private readonly where: ModelTarget;
   private readonly folder: string | null;
@@ -116,7 +116,7 @@ export class ModelNodes {
     }
   }
 
-  /** Gives orders to the target for the duration of `act`: as its owner, or in a local federation as an operator. */
+  /** Lets `act` send orders to the target node, as the node's owner or, in a local federation, as an operator. */
   async withOrders(
     act: (node: Pick<Caller, 'ask'>, name: string, region: string) => Promise<void>,
   ): Promise<void> {
