@@ -51,7 +51,7 @@ export async function whyRun(
 }
 
 function suggest(name: string, names: readonly string[]): string {
-  if (names.length === 0) return ', and none of that kind';
+  if (names.length === 0) return ', and no others of that kind';
   const near = nearestSpelling(name, names);
   if (near !== null) return `; did you mean ${near}?`;
   const rest = names.length - MOST_LISTED;

@@ -187,10 +187,10 @@ function describeSettlement(told: SettlementReport, nowUs: number): void {
     limitedWallUs <= nowUs ? 'until the debt is paid' : `from ${formatTime(limitedWallUs, nowUs)}`;
   if (arrears !== null)
     printLine(
-      `  It is overdue with ${amountOf(arrears.micros)}, so it gets only lifeline requests served ${limit(arrears)}.`,
+      `  That cluster is ${amountOf(arrears.micros)} overdue, so we serve only its lifeline requests ${limit(arrears)}.`,
     );
   if (notice !== null)
     printLine(
-      `  We are overdue with ${amountOf(notice.micros)}, so it serves only our lifeline requests ${limit(notice)}.`,
+      `  We are ${amountOf(notice.micros)} overdue, so that cluster serves only our lifeline requests ${limit(notice)}.`,
     );
 }

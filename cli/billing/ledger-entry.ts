@@ -82,7 +82,7 @@ export async function enter(
     return;
   }
   checkDraft(session, document);
-  if (lacking === treasurer.lacking(drafted)) printLine('You have already signed this.');
+  if (lacking === treasurer.lacking(drafted)) printLine('You have already signed this entry.');
   const path = out ?? `${entryOf(document)[0]}-${entryId(name)}.json`;
   const json = toJson(ledgerDocumentShape, document, (peer) => caller.ids.idOf(peer));
   writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json }, null, 1)}\n`), force);

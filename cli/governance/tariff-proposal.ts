@@ -11,7 +11,8 @@ export function describeProposedTariff(
   name: string,
 ): string[] {
   const proposed = tariffs.get(name)?.tariff;
-  if (proposed === undefined) return ['its prices are missing here; a node that has the tariff shows them'];
+  if (proposed === undefined)
+    return ['this node does not have the proposed prices; ask another node with --node'];
   const { fromWallUs, noticeUs } = proposed;
   const before = [...tariffs.values()]
     .filter((one) => one.fromWallUs !== null && one.tariff.fromWallUs < fromWallUs)

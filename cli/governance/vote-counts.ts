@@ -69,7 +69,7 @@ export function checkDelegation(log: DecisionLog, chain: Chain, from: Peer, to: 
     );
   const notes: string[] = [];
   if (!voters.includes(from))
-    notes.push('You have no vote yet, so the delegation counts only once you have one.');
+    notes.push('You cannot vote yet, so the delegation does not count until you can.');
   if (!voters.includes(to))
     notes.push(`${name(to)} has no vote yet, so the delegation does not count until then.`);
   const next = delegates.get(to);

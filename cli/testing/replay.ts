@@ -29,7 +29,7 @@ function nextOf(path: string): string | null {
 
 function explainOtherVersion(version: string, detail: string): number {
   const writer = `Watershed ${escapeControls(version)}`;
-  printLine(`cannot verify: ${writer} wrote this journal, and this is ${VERSION}.`);
+  printLine(`cannot verify: ${writer} wrote this journal, but you are running Watershed ${VERSION}.`);
   printLine(detail);
   printLine(`Replay it with ${writer}.`);
   return EXIT_CODES.unknown;
@@ -48,7 +48,9 @@ export async function replayJournalFile(path: string): Promise<number> {
         printLine(`equal: ${compared}`);
         const next = nextOf(path);
         printLine(
-          next === null ? `${name} sealed it when it stopped` : `${name} sealed it, and continued in ${next}`,
+          next === null
+            ? `${name} sealed the journal when it stopped`
+            : `${name} sealed this part, and continued in ${next}`,
         );
       } else {
         printLine(`equal up to entry ${inputs}, where the journal ends: ${compared}`);
@@ -59,7 +61,9 @@ export async function replayJournalFile(path: string): Promise<number> {
         );
       }
       if (version !== VERSION)
-        printLine(`Watershed ${escapeControls(version)} wrote this journal; this is ${VERSION}.`);
+        printLine(
+          `Watershed ${escapeControls(version)} wrote this journal; you are running Watershed ${VERSION}.`,
+        );
       return 0;
     }
     const { entry, what, expected, found } = verdict;
@@ -74,7 +78,7 @@ export async function replayJournalFile(path: string): Promise<number> {
     return EXIT_CODES.nondeterministic;
   } catch (error) {
     if (error instanceof OtherVersionJournal)
-      return explainOtherVersion(error.version, 'This version cannot read its header.');
+      return explainOtherVersion(error.version, 'The running version cannot read its header.');
     if (!(error instanceof JournalError)) throw error;
     printError(error.message);
     return USAGE;

@@ -47,7 +47,7 @@ export function readReportedAccount(json: unknown, ids: LiveIds, place: string):
   const listOf = (name: string): unknown[] => {
     const list = fields[name];
     if (!Array.isArray(list))
-      throw new JsonError(`${place}: ${name} are missing: a file is expected as receipts --export writes it`);
+      throw new JsonError(`${place}: ${name} are missing: expected a file from watershed receipts --export`);
     return list;
   };
   const read = <T>(name: string, shape: Shape): T[] =>

@@ -152,7 +152,7 @@ export function findOperator(log: DecisionLog, word: string): number {
   const found = log.findOperator(word);
   if (found !== undefined) return found;
   const names = log.operators.map((one) => log.callOperator(one));
-  throw new RangeError(`there is no operator ${word}; there are ${names.join(', ')}`);
+  throw new RangeError(`there is no operator ${word}; the operators are ${names.join(', ')}`);
 }
 
 export function readParameter(text: string): Change {

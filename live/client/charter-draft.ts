@@ -30,7 +30,7 @@ export class CharterDraft {
     const { documents } = this.told;
     const written = Array.isArray(documents) ? (documents[0] as unknown) : undefined;
     const found = charter ?? (written === undefined ? null : readDocument(written, ids, what).charter);
-    if (found === null) throw new JsonError(`${what}: there is no charter in it`);
+    if (found === null) throw new JsonError(`${what}: the file contains no charter`);
     this.charter = found;
   }
 

@@ -55,7 +55,7 @@ export class DecisionLog {
   constructor(json: unknown, ids: LiveIds, what: string) {
     const { format, node, wallMs, genesis, names, documents, tariffs } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
-      throw new JsonError(`${what}: decisions are expected, as decisions --export writes them`);
+      throw new JsonError(`${what}: expected a file from watershed decisions --export`);
     this.ids = ids;
     this.node = String(node);
     this.wallUs = Math.floor(wallMs) * 1_000;

@@ -78,7 +78,7 @@ export class Operator {
     if (found !== undefined) return found.track;
     if (faults.length === 0)
       throw new CallFailed(
-        `there is no track ${name}; there are ${rules.tracks.map((one) => one.name).join(', ')}`,
+        `there is no track ${name}; the tracks are ${rules.tracks.map((one) => one.name).join(', ')}`,
       );
     const decides = faults.find(({ track }) => changes.every(({ what }) => doesDecide(track, what)));
     throw new CallFailed(

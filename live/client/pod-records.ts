@@ -63,7 +63,7 @@ export class PodRecords {
     const known = this.noted.filter(({ goneWallUs }) => goneWallUs === 0).map((pod) => pod.name);
     const hint =
       known.length === 0
-        ? 'there is none yet: watershed pod create NAME --home REGION'
+        ? 'you have no pods yet; create one with watershed pod create NAME --home REGION'
         : `there are ${known.join(', ')}`;
     throw GatewayRefused.definitely('UNKNOWN_POD', `no pod is called ${name}; ${hint}`);
   }

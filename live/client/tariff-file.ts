@@ -5,7 +5,7 @@ import { spellingHint } from './change-text.ts';
 import { TERMS, type TariffInput } from './tariff-text.ts';
 
 const KEYS = TERMS.map((term): string => (term === 'block' ? 'blocks' : term));
-const BLOCKS = 'blocks: a list as [{ upTo: 100000, price: 0.002EUR }, { price: 0.004EUR }] is expected';
+const BLOCKS = 'blocks: expected a list such as [{ upTo: 100000, price: 0.002EUR }, { price: 0.004EUR }]';
 
 /** Returns each value as it was typed, so that it is read like a command-line option. Throws RangeError. */
 export function readTariffFile(written: string, file: string): TariffInput {

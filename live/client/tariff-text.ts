@@ -155,7 +155,7 @@ export function describeTariff(tariff: Prices): string[] {
   return [
     `${formatAmount(fixedMicros, currency)} a month`,
     `${groupDigits(String(lifelineRequests))} answers a day cost nothing`,
-    ...(priced.length === 0 ? ['all others cost nothing more'] : priced),
+    ...(priced.length === 0 ? ['further answers cost nothing extra'] : priced),
     ...(storageMicros === null
       ? []
       : [`${formatAmount(storageMicros, currency)} for a thousand MiB-hours of pods`]),

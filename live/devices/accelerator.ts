@@ -282,10 +282,10 @@ function waitUntilReady(worker: Worker): Promise<void> {
 
 /** npm does not report an optional package that failed to install. */
 const RUNTIME_MISSING =
-  'onnxruntime-node is not installed, and compute nodes run their models with it. It is an optional package, so npm goes on ' +
-  'without it where it does not install. Set ONNXRUNTIME_NODE_INSTALL=skip, which skips its download of CUDA libraries ' +
+  'onnxruntime-node is not installed, and compute nodes run their models with it. It is an optional package, so npm silently ' +
+  'skips it if its installation fails. Set ONNXRUNTIME_NODE_INSTALL=skip, which skips its download of CUDA libraries ' +
   'from NuGet, and run `npm install onnxruntime-node` in the folder of node_modules. ' +
-  `It has builds for Linux and Windows (x64, arm64) and macOS (arm64); this is ${process.platform} ${process.arch}. ` +
+  `It has builds for Linux and Windows (x64, arm64) and macOS (arm64); this machine is ${process.platform} ${process.arch}. ` +
   'Everything but `live` works without it';
 
 function isRuntimeMissing(error: unknown): boolean {

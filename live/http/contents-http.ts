@@ -20,7 +20,7 @@ export function routeContents(app: Express, live: LiveNode): void {
     (request, response) => storeUpload(live, request, response),
   );
   app.all(PATH, (_request, response) => {
-    const detail = 'use GET to download a content, or PUT to upload one';
+    const detail = 'use GET to download a blob, or PUT to upload one';
     sendError(response.setHeader('Allow', 'GET, PUT'), 405, 'METHOD_NOT_ALLOWED', detail);
   });
 }
@@ -31,7 +31,7 @@ function serveContent({ contents, transport }: LiveNode, request: Request, respo
   const token = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '')?.[1] ?? '';
   const content = carrier.grants.find(token, String(request.params['hash']));
   if (content === null) {
-    const detail = 'downloading a content needs the bearer token from an envelope that refers to it';
+    const detail = 'downloading a blob needs the bearer token from an envelope that refers to it';
     return sendError(response.setHeader('WWW-Authenticate', 'Bearer'), 401, 'NOT_ADMITTED', detail);
   }
   // Read the whole blob, so that its hash is verified and corrupt data is never served.

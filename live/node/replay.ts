@@ -53,7 +53,7 @@ export class OtherVersionJournal extends JournalError {
   readonly version: string;
 
   constructor(path: string, version: string) {
-    super(`${path}: Watershed ${version} wrote this journal, and ${VERSION} cannot load it`);
+    super(`${path}: Watershed ${version} wrote this journal, and Watershed ${VERSION} cannot load it`);
     this.version = version;
   }
 }
@@ -163,7 +163,7 @@ class Replay {
     const { text, chain } = split;
     const value = split.value as unknown as JournalEntry | JournalSeal;
     if (!('sealed' in value) && value.entry !== number)
-      return differ(number, 'number of the entry: one was removed or moved', number, value.entry);
+      return differ(number, 'entry number: an entry was removed or moved', number, value.entry);
     const expected = chainOf(this.chain, text);
     if (chain !== expected) return differ(number, 'chain: the entry was changed', expected, chain);
     if ('sealed' in value) return this.takeSeal(value);

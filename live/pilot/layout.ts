@@ -105,7 +105,8 @@ export function layOut(
     configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort),
     { federation: folder, nodes: folders },
     ids,
-    (i, problem) => options.onWarning?.(`the admission of ${scenario.nodes[i]!.name} is due: ${problem}`),
+    (i, problem) =>
+      options.onWarning?.(`the admission of ${scenario.nodes[i]!.name} needs renewal: ${problem}`),
   );
   const assigned = upstreamsOf(scenario, options.upstreams);
   return scenario.nodes.map((spec, i): PreparedNode => {

@@ -100,7 +100,7 @@ export async function importPod(
   if (contents.kind === 'none') {
     const { isCertified, missing } = await owner.remove(number);
     if (isCertified) return 'deleted';
-    const detail = `the pod is deleted there; ${missing.join(', ')} has not confirmed`;
+    const detail = `the pod is deleted in the target federation; ${missing.join(', ')} has not confirmed`;
     throw new GatewayRefused({
       code: 'NOT_CERTIFIED',
       definite: false,
@@ -111,7 +111,10 @@ export async function importPod(
   }
   const places = await owner.where(number);
   if (places.some(({ isDeleted }) => isDeleted))
-    throw GatewayRefused.definitely('DELETED', 'the pod was deleted there, which cannot be undone');
+    throw GatewayRefused.definitely(
+      'DELETED',
+      'the pod was deleted in the target federation, which cannot be undone',
+    );
   const known = Math.max(0, ...places.map(({ policyVersion }) => policyVersion));
   const there = places.some(({ sizes }) => sizes.length > 0) ? await owner.read(number) : null;
   const bytes = contents.kind === 'tree' ? await contentOfTree(contents.tree) : contents.bytes;

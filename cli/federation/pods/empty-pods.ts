@@ -47,7 +47,7 @@ export async function warnOfGrant(
   else if (!isTold)
     console.error(
       isUnwritten(places)
-        ? `${name} has no contents yet; this grant cannot be revoked until you write some`
+        ? `${name} has no contents yet; this grant cannot be revoked until you write to the pod`
         : `no pod host answered; this grant is invalid if you have ever unshared ${name}`,
     );
 }
