@@ -132,7 +132,7 @@ export async function revokeKey(word: string, options: KeyOptions): Promise<numb
   await client.revoke(grant).catch(explain('some gateways may still accept the key; run this command again'));
   const seconds = KEY_LEASE_US / 1_000_000;
   printLine(`Revoked API key ${id.slice(0, SHORT_ID)} (${escapeControls(grant.label)}).`);
-  printLine(`No gateway will accept it after ${seconds} seconds, even one that is cut off.`);
+  printLine(`No gateway will accept the key after ${seconds} seconds, even in a network partition.`);
   return 0;
 }
 

@@ -37,12 +37,12 @@ export async function join(
   printLine(`This node's fingerprint is ${fingerprintOf(id)}.`);
   printLine(
     isAdmitted
-      ? 'The operators have admitted it before. It joins now, or once they have renewed an expired admission.'
-      : 'Give it to the operators, who compare it when they run `watershed cluster sign`. The node joins by itself once they have signed, within 30 days.',
+      ? 'The operators have admitted this node before. It joins now, or once they have renewed an expired admission.'
+      : 'Give the fingerprint to the operators, who compare it when they run `watershed cluster sign`. The node joins by itself once they have signed, within 30 days.',
   );
   if (!isRunning) printLine(`Start the node with: watershed node start ${folder}`);
   if (options.wait !== true) return 0;
-  printError('Waiting for the admission. Ctrl-C stops the waiting, and keeps the application.');
+  printError('Waiting for the admission. Ctrl-C stops waiting, but does not withdraw the application.');
   for (let fault: string | null = null; ; await sleep(4 * POLL_MS)) {
     const membership = await membershipOf(folder).catch(ignoreAdminError);
     if (membership?.isMember === true) break;

@@ -144,7 +144,7 @@ async function inviteCluster(view: BoardView, options: PeerOptions): Promise<num
 function listRelations({ board }: BoardView): number {
   const relations = relationsOf(board);
   if (relations.length === 0)
-    printLine('This cluster knows no other. `watershed cluster peer --invite` invites one.');
+    printLine('This cluster knows no other cluster. `watershed cluster peer --invite` invites one.');
   for (const relation of relations) {
     printLine(escapeControls(`${relation.name}: ${stateOf(relation)}`));
     const terms = isPeered(relation) ? relation.peering : relation.open?.terms;

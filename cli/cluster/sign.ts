@@ -95,7 +95,7 @@ export async function signItems(
     const signed = after.board.batches.get(batchHash(terms, ids))?.endorsements.length ?? 0;
     const missing = after.board.authority.threshold - signed;
     const more = `${counted(missing, 'more operator')} must run: watershed cluster sign`;
-    printLine(`Signed ${code}. ${missing > 0 ? more : 'It has all the signatures of this cluster.'}`);
+    printLine(`Signed ${code}. ${missing > 0 ? more : 'It needs no more signatures from this cluster.'}`);
   }
   return after;
 }
@@ -106,7 +106,7 @@ function select({ board, agenda }: BoardView, items: readonly Item[], options: S
     const item = items.find((one) => plain(one.code) === code);
     if (item === undefined)
       throw new ClusterError(
-        `nothing waits under ${options.approve!.find((one) => plain(one) === code)}; run the command without --approve to see what does`,
+        `no pending item has the code ${options.approve!.find((one) => plain(one) === code)}; run the command without --approve to list the items`,
       );
     const [first] = item.terms.admissions;
     if (item.kind !== 'admission' || first === undefined) return item;

@@ -62,7 +62,7 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
       'The keys of encrypted pods are left out, so that a deletion also covers this backup. A restored node gets them from the other hosts.',
     );
     if (progress.missing > 0)
-      printError(`warning: the folder lacks ${counted(progress.missing, 'data file')} that its records name`);
+      printError(`warning: the node's records refer to ${counted(progress.missing, 'missing data file')}`);
   });
 }
 
@@ -89,7 +89,7 @@ export function restoreBackup(file: string, folder: string, options: BackupOptio
     });
     printLine(`Restored the node ${id.slice(0, 12)} as it was at ${new Date(createdMs).toISOString()}.`);
     printLine(
-      'Make sure that the original no longer runs, and check the address in node.yaml. The node learns of later deletions before it serves any pod.',
+      'Make sure that the original node no longer runs, and check the address in node.yaml. The node learns of later deletions before it serves any pod.',
     );
     console.log(`  watershed node start ${folder}`);
   });

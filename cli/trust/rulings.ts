@@ -82,7 +82,7 @@ export async function renewTrust(options: GrantOptions & { from?: string }): Pro
   const missed = view.nodes.filter((node) => node.types.length > 0 && node.listed === null);
   if (missed.length > 0)
     warn(
-      `the attestations of ${missed.map(({ name }) => name).join(', ')} are unknown, because no index node lists them now; run this again when they are up`,
+      `the attestations of ${missed.map(({ name }) => name).join(', ')} are unknown, because no index node lists them now; run this again when those nodes are up`,
     );
   return 0;
 }
@@ -150,7 +150,7 @@ async function confirm(context: TrustContext, view: TrustView, rulings: readonly
   printLine(`In force on ${members.length - lacking.length} of ${counted(members.length, 'node')}.`);
   if (lacking.length > 0)
     warn(
-      `not confirmed by ${lacking.join(', ')}. A node learns of the change within seconds of reaching one that has it.`,
+      `not confirmed by ${lacking.join(', ')}. A node learns of the change within seconds of contacting any node that has stored it.`,
     );
 }
 

@@ -62,15 +62,15 @@ function describeNode(log: DecisionLog, view: TrustView, node: NodeTrust) {
     listed === null && (types.length === 0 ? 'not a member' : 'no index node lists it now'),
     listed !== null &&
       listed.claimed < level &&
-      `claims only ${TRUST_LEVELS[listed.claimed]}; its owner can raise that`,
+      `claims only ${TRUST_LEVELS[listed.claimed]}; its owner can raise the claimed level`,
     vouchers.length > 0 && `vouched for by ${vouchers.join(', ')}`,
     isAttested && untilWallUs < view.wallUs + WARN_US && 'its level expires soon; run watershed trust renew',
     ...former.map(
       (key) =>
-        `lost the level that ${nameOfKey(log, key)} had attested; see --from in watershed trust renew --help`,
+        `${nameOfKey(log, key)} is no longer an attestor, so the trust level that it attested has lapsed; see --from in watershed trust renew --help`,
     ),
     view.hasOrphanedCeiling(node) &&
-      'a former attestor demoted it, which new nodes do not learn; run watershed trust renew',
+      'a former attestor demoted this node, and new nodes will not see that ruling; run watershed trust renew',
   ].filter((note) => note !== false);
   const known = ceiling === EXPERIMENTAL ? ceiling : listed === null ? null : Math.min(listed.level, ceiling);
   return {

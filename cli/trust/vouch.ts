@@ -32,7 +32,7 @@ export async function vouch(
     ),
   );
   printLine(
-    `Vouches raise a node once it has enough of them and has been observed for ${describeDuration(observationUs)}.`,
+    `A node's trust level rises once it has enough vouches and has been observed for ${describeDuration(observationUs)}.`,
   );
   return 0;
 }

@@ -87,7 +87,7 @@ export class Agenda {
     if (grants.some(({ certificate }) => certificate.fromWallUs < sinceWallUs))
       return 'the operators have changed';
     const isOld = grants.some(({ certificate, attestations }) => [certificate, ...attestations].some(isDue));
-    return isOld || this.duePeerings.length > 0 ? 'more than half of the time has passed' : null;
+    return isOld || this.duePeerings.length > 0 ? 'documents are past half their lifetime' : null;
   }
 
   draftAdmission(card: Card, { trust, runBy }: AdmissionChoices): BatchTerms {

@@ -83,7 +83,7 @@ export async function applyToCluster(folder: string, invitation: Invitation): Pr
   const answer = await callPeer(identity, { id: sponsor, address }, 'apply', { secret, card });
   const documents = documentsFromJson(answer['documents'], ids, address);
   if (genesisHash(ids, documents.genesis) !== invitation.genesis)
-    throw new ClusterError(`${address} belongs to another cluster than the invitation names`);
+    throw new ClusterError(`${address} does not belong to the cluster that the invitation names`);
   const seeds = [{ peer: ids.peerOf(sponsor), address }];
   if (held === null) {
     const board = { cards: [], batches: [], partners: [] };

@@ -72,7 +72,8 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
     { ...founding, certificate: null, attestations: [], seeds: [], record: null, peerings: [] },
     ids,
   );
-  if (fieldsOf(body['card'], 'card')['node'] !== id) throw new ClusterError('the card is of another node');
+  if (fieldsOf(body['card'], 'card')['node'] !== id)
+    throw new ClusterError('the application describes a different node than its sender');
   const card = fromJson(cardShape, body['card'], ids.forStrangers, 'card');
   if (isRemoved(board.authority, card.node))
     throw new ClusterError(
@@ -120,7 +121,7 @@ export function report(replica: BoardReplica, body: Fields, id: string): object 
   checkMember(replica);
   partners.checkBridge();
   if (fieldsOf(body['report'], 'report')['bridge'] !== id)
-    throw new ClusterError('the report is of another node');
+    throw new ClusterError('the report names a different bridge than its sender');
   const genesis = partners.receive(body['report'], (sender) => {
     if (!board.partners.has(sender) && invitation?.usedBy !== '')
       throw new ClusterError('this cluster does not know yours; ask for an invitation to peer');

@@ -58,7 +58,7 @@ export class PartnerExchange {
     const answer = await callPeer(this.live.identity, contact, 'report', body);
     this.receive(answer['report'], (sender) => {
       if (sender !== genesis)
-        throw new ClusterError(`${contact.address} belongs to another cluster than expected`);
+        throw new ClusterError(`${contact.address} does not belong to the expected cluster`);
     });
   }
 

@@ -36,7 +36,7 @@ export async function callPeer(
     if (response.statusCode === 200) return fields;
   } catch (error) {
     if (error instanceof WrongPeer)
-      throw new ClusterError(`the node at ${address} has another key than expected; nothing was sent to it`);
+      throw new ClusterError(`the node at ${address} does not have the expected key; nothing was sent to it`);
     const { message, code } = error as NodeJS.ErrnoException;
     throw new ClusterError(
       `cannot reach ${address} (${message || code}); check that the node is running and that its port is open`,

@@ -199,8 +199,7 @@ function* checkDisk({ disk, report, settings, damagedLogs }: Facts): Generator<P
   const promised = (settings?.podStorage?.size ?? 0) - disk.dataBytes;
   if (report?.isDiskFull === true || disk.freeBytes < 1e6)
     yield error('disk', 'The disk is full, so the node refuses writes.', remedy);
-  else if (disk.freeBytes < LOW_DISK_BYTES)
-    yield warning('disk', `Only ${free} of the disk are free.`, remedy);
+  else if (disk.freeBytes < LOW_DISK_BYTES) yield warning('disk', `The disk has only ${free} free.`, remedy);
   else if (disk.freeBytes < promised)
     yield warning(
       'disk',

@@ -102,7 +102,7 @@ async function submit(user: GatewayUser, key: SignedKey, waitMs: number): Promis
     if (performance.now() + pauseMs > endMs)
       return refusal(
         UNKNOWN_OUTCOME,
-        `only ${stored} of the ${needed} nodes that must store this have done so`,
+        `only ${stored} of the ${needed} required nodes have stored the key change`,
       );
     await sleep(pauseMs);
   }

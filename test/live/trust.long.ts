@@ -114,7 +114,7 @@ describe('trust in a live cluster', function () {
     expect(await decide('Goodbye', '--remove 1')).to.contain('levels of france/gpu depend on a key');
     await expectLevel('experimental');
     await type('trust show --key 1', 1);
-    expect(await type('trust show --key 2')).to.contain('lost the level that operator 1 had attested');
+    expect(await type('trust show --key 2')).to.contain('operator 1 is no longer an attestor');
     await type('trust renew --from 1 --key 2');
     await expectAnswer(undefined);
   });
