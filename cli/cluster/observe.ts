@@ -58,7 +58,7 @@ export function exportCluster(file: string, options: ObserveOptions): Promise<nu
 
 /** Runs `act` at the first node that responds, and returns the exit code. */
 async function asOperator(
-  options: ClusterOptions,
+  options: ObserveOptions,
   act: (url: string, operator: Identity) => Promise<void>,
 ): Promise<number> {
   if (options.gateway !== undefined && options.node !== undefined)
