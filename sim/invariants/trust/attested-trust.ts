@@ -47,3 +47,10 @@ export function latestVouchesOf(world: World, machine: Machine): readonly Vouch[
     (one) => !due.some(({ subject, version }) => subject === one.subject && version > one.version),
   );
 }
+
+/** Returns true if an operator has demoted the node in this run. Other nodes may not have learned of a later promotion. */
+export function wasDemoted({ scenario, nowUs }: World, { spec }: Machine): boolean {
+  return (scenario.orders ?? []).some(
+    (order) => order.kind === 'demote' && order.atUs <= nowUs && order.nodes.includes(spec.name),
+  );
+}

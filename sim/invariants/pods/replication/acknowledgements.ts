@@ -48,6 +48,7 @@ import { findEligibleHosts } from './replica-counts.ts';
 import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
 import { mayBeExpired } from '../policy/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
+import { wasDemoted } from '../../trust/attested-trust.ts';
 
 /** Marks a withdrawal of all consents, which is identified by its time. Other withdrawals are identified by their target. */
 const EVERYTHING = 'everything';
@@ -246,7 +247,9 @@ export class PodAcknowledgementsCheck extends Guarantee {
         `${nameOf(pod)}: ${name} reports a write as safe with fewer than two durable replicas`,
       );
     const able = isFragile
-      ? findEligibleHosts(world, machine, pod, others).find((host) => isAlive(world, machine, host.peer))
+      ? findEligibleHosts(world, machine, pod, others).find(
+          (host) => isAlive(world, machine, host.peer) && !wasDemoted(world, host),
+        )
       : undefined;
     if (able !== undefined)
       this.violate(
