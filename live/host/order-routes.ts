@@ -1,15 +1,19 @@
 /** The admin routes through which a node's owner gives orders to its core. live/client/own-node.ts is their client. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
 import { KINDS } from '../../core/node/protocol.ts';
-import { MODEL, POD_OVERRIDE } from '../../core/schema/kinds.ts';
-import { NodeDiscovery, OrderRefused } from '../../sim/conform/cluster-discovery.ts';
+import { JOIN, LEAVE, MODEL, POD_OVERRIDE } from '../../core/schema/kinds.ts';
+import { NodeDiscovery, OrderRefused, type NodeConsole } from '../../sim/conform/cluster-discovery.ts';
 import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
 import { describeManifest } from '../client/node-manifest.ts';
+import { clusterOf, type BoardReplica } from '../cluster/board-replica.ts';
 import { listModels } from '../http/models-http.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from './admin-socket.ts';
 
 const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE];
+const REJOIN_MS = 60_000;
+const POLL_MS = 100;
 const DISCOVERY_METHODS = [
   'discoverClusters',
   'joinCluster',
@@ -42,10 +46,11 @@ export function routeOrders(app: Express, host: AdminHost): void {
   });
   for (const method of DISCOVERY_METHODS)
     app.post(`/discovery/${method}`, async (request, response) => {
-      const { console, booted } = runtimeOf(host);
+      const { live, console, booted } = runtimeOf(host);
       await booted;
       try {
-        const discovery = new NodeDiscovery(console);
+        const replica = clusterOf(live);
+        const discovery = new NodeDiscovery(replica ? throughBoard(console, replica) : console);
         response.json({
           result: await Reflect.apply(discovery[method], discovery, request.body as unknown[]),
         });
@@ -55,4 +60,25 @@ export function routeOrders(app: Express, host: AdminHost): void {
         response.json({ refusal: [code, message.slice(code.length + 2), canBeTriedAgain] });
       }
     });
+}
+
+/**
+ * A node made by `node init` joins and leaves as its board says, and would undo a direct order. This console changes the
+ * board first. The order then only reports the result.
+ */
+function throughBoard(console: NodeConsole, replica: BoardReplica): NodeConsole {
+  const prepare = async (kind: number): Promise<void> => {
+    if (kind === LEAVE) await replica.leave();
+    if (kind !== JOIN) return;
+    replica.hasLeft = false;
+    replica.store();
+    for (let ms = 0; !replica.isMember && ms < REJOIN_MS; ms += POLL_MS) await sleep(POLL_MS);
+  };
+  return {
+    node: console.node,
+    ask: (kind, body, hear) => {
+      const order = (): void => console.ask(kind, body, hear);
+      prepare(kind).then(order, order);
+    },
+  };
 }
