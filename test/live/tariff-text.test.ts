@@ -66,7 +66,7 @@ describe('tariffs, as operators write them', () => {
       ['fixed:\u00a03EUR\nlevy: 1%', /t.yaml:2: a no-break space/],
       ['fixd: 3EUR', /t.yaml:2: .*do you mean fixed/],
       ['currency:', /t.yaml:2: currency has no value/],
-      ['blocks: [0.1EUR]', /t.yaml:2: blocks: a list/],
+      ['blocks: [0.1EUR]', /t.yaml:2: blocks: expected a list/],
       ['jobs: 31%', /t.yaml:2: the key "jobs" appears twice/],
     ] as const)
       expect(() => readPrices(readTariffFile(`jobs: 30%\n${line}\n`, 't.yaml'), LAST), line).to.throw(
