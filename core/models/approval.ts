@@ -2,7 +2,7 @@
 import type { NodeConfig } from '../schema/config.ts';
 
 /** The version name of a pinned model, whether it is installed locally or served by an upstream server. */
-export const LOCAL_VERSION = 'local';
+const LOCAL_VERSION = 'local';
 
 /** Returns true if a model may run only after the operators have voted to approve it. */
 export function needsApproval({ parameters }: NodeConfig): boolean {

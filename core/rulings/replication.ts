@@ -31,7 +31,7 @@ export const syncShape = record({ sum: integer, isReply: flag });
 export type Sync = Readonly<Of<typeof syncShape>>;
 
 /** Returns the rulings of current attestors in a deterministic order. Other nodes would reject the rest. */
-export function currentRulings({ config, features }: Pick<Node, 'config' | 'features'>): Ruling[] {
+function currentRulings({ config, features }: Pick<Node, 'config' | 'features'>): Ruling[] {
   const all = [...((features['rulings'] as Rulings | null)?.rulings.values() ?? [])].flat();
   return all
     .filter(({ issuer }) => isAttestor(config, issuer))
@@ -39,7 +39,7 @@ export function currentRulings({ config, features }: Pick<Node, 'config' | 'feat
 }
 
 /** Returns the stored ruling of the same issuer on the same node. */
-export function storedVersionOf({ state }: RulingsStep, { subject, issuer }: Ruling): Ruling | undefined {
+function storedVersionOf({ state }: RulingsStep, { subject, issuer }: Ruling): Ruling | undefined {
   return state?.rulings.get(subject)?.find((one) => one.issuer === issuer);
 }
 

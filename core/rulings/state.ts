@@ -9,7 +9,7 @@ export const ROUND_US = 2 * SECOND_US;
 /** The number of nodes that one issuer may rule on. The limit is per issuer, so that no issuer can crowd out the others. */
 export const MAX_RULED = 1_024;
 export const MAX_ISSUERS = 256;
-export const MAX_BRIDGES = 64;
+const MAX_BRIDGES = 64;
 
 /** A bridge's report of the demoted bridges in its cluster, which may forward only test requests. */
 export const bridgeReportShape = record({ wallUs: integer, demoted: list(peer, MAX_BRIDGES) });

@@ -13,7 +13,7 @@ import { BUILT_IN, PUBLISHED, REMOTE } from './settings-schema.ts';
 import { pathIn, SETTINGS_FILE, SettingsError, type NodeSettings } from './settings.ts';
 
 /** The subfolder for generated models and for copies. The node can rebuild its contents. */
-export const MODELS_FOLDER = 'models';
+const MODELS_FOLDER = 'models';
 
 /** Throws SettingsError if a model's files are unusable, and HubFault if a download fails. */
 export async function locatePinnedModels(

@@ -69,7 +69,7 @@ export function liveConfigOf({ folder, identity, settings, documents, ids, model
   };
 }
 
-export function manifestOf(settings: NodeSettings, cluster: string, id: Peer): Manifest {
+function manifestOf(settings: NodeSettings, cluster: string, id: Peer): Manifest {
   const { roles, region, podStorage, compute, models, upstreams } = settings;
   const supported = Object.keys(models).filter((name) => models[name]!.source !== REMOTE);
   return {

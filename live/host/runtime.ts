@@ -15,6 +15,7 @@ import { hasType } from '../../core/schema/manifest.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { openUser } from '../base/identity.ts';
 import { BoardReplica } from '../cluster/board-replica.ts';
+import { routeCluster } from '../cluster/routes.ts';
 import { GatewayUser, type RequestOutcome } from '../http/gateway-user.ts';
 import { nameOf, requestIdOf } from '../http/http-replies.ts';
 import { createHttp } from '../http/http.ts';
@@ -120,7 +121,10 @@ export class NodeRuntime {
     const cluster = BoardReplica.open(live, this.console, log);
     if (cluster !== null) this.addListener(cluster);
     void this.booted.then(() => cluster?.start());
-    live.handler = createHttp(live, this.user, this.visitors, onFault, [this.operations]);
+    live.handler = createHttp(live, this.user, this.visitors, onFault, [
+      this.operations,
+      { mount: (app) => routeCluster(app, live) },
+    ]);
     log.info({ port: live.port, bootCount: live.bootCount, provider: live.config.provider }, 'listening');
     if (live.config.users === undefined) return;
     this.users = await UserListener.open(live, live.config.users, log);

@@ -27,7 +27,7 @@ export const BUILT_IN = 'built-in';
 export const PUBLISHED = 'published';
 export const REMOTE = 'remote';
 
-export const NODE_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
+const NODE_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
 const WILDCARDS = ['0.0.0.0', '::'];
 
 export interface Endpoint {

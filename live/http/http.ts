@@ -10,7 +10,6 @@ import type { Refused } from '../../core/schema/kinds.ts';
 import { loadOf } from '../../core/inference/load.ts';
 import { OVERLOADED } from '../../core/schema/outcomes.ts';
 import { attestedTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { routeCluster } from '../cluster/routes.ts';
 import { routeAccounts } from './accounts-http.ts';
 import { SignedAgents } from './signed-agents.ts';
 import { routeAgents } from './agents-http.ts';
@@ -97,7 +96,6 @@ export function createHttp(
   routeContents(app, live);
   routeModels(app, live);
   routeDecisions(app, live);
-  routeCluster(app, live);
   routeSettlements(app, live, authenticator);
   routeTrust(app, live, authenticator);
   if (user !== null && keys !== null) {

@@ -67,11 +67,16 @@ export async function eventually<T>(
   }
 }
 
+/** The kernel may offer a port again before its node has started to listen. */
+const takenPorts = new Set<number>();
+
 async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   await new Promise((resolve) => server.close(resolve));
+  if (takenPorts.has(port)) return freePort();
+  takenPorts.add(port);
   return port;
 }
 

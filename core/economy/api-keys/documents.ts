@@ -7,7 +7,7 @@ import { name } from '../../schema/manifest.ts';
 import { genesisHash } from '../../trust/genesis.ts';
 
 export const MAX_LABEL_BYTES = 64;
-export const MAX_KEY_REGIONS = 32;
+const MAX_KEY_REGIONS = 32;
 export const MAX_REQUESTS_PER_MINUTE = 60_000;
 
 /** The hash of a grant's terms. */

@@ -13,7 +13,7 @@ import { NEVER_US } from '../../../core/kernel/time.ts';
 import { Cast } from '../../cast.ts';
 
 export const cast = new Cast(['ann', 'ben', 'cid', 'gateway', 'other gateway']);
-export const [ANN, BEN, , GATEWAY] = cast.names.map((_, peer) => peer);
+export const [ANN, BEN] = cast.names.map((_, peer) => peer);
 
 /** As `2026-01-31T10:00`, in UTC. */
 export const at = (date: string): number => Date.parse(`${date}${date.includes('T') ? ':00Z' : ''}`) * 1_000;
