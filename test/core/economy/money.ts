@@ -14,6 +14,7 @@ import { Cast } from '../../cast.ts';
 
 export const cast = new Cast(['ann', 'ben', 'cid', 'gateway', 'other gateway']);
 export const [ANN, BEN] = cast.names.map((_, peer) => peer);
+const GATEWAY = 3;
 
 /** As `2026-01-31T10:00`, in UTC. */
 export const at = (date: string): number => Date.parse(`${date}${date.includes('T') ? ':00Z' : ''}`) * 1_000;
