@@ -151,6 +151,7 @@ class Subscriber {
 interface AskOptions extends AccountOptions {
   readonly model: string;
   readonly region?: readonly string[];
+  readonly minTrust?: string;
   readonly maxTokens?: number;
   readonly json?: boolean;
 }
@@ -159,12 +160,14 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   // A user who has not made a key yet asks anonymously. A mistyped --owner is still an error.
   const isAnonymous = options.owner === DEFAULT_OWNER && !existsSync(DEFAULT_OWNER);
   const subscriber = new Subscriber(options, isAnonymous ? ephemeralIdentity() : undefined);
-  const { model, region: regions, maxTokens, json = false } = options;
+  const { model, region: regions, minTrust, maxTokens, json = false } = options;
   const home = await subscriber.home();
   const findFault = await subscriber.limitGateways(home, options);
   const printer = new AnswerPrinter(json);
   const { answer, receipt, cluster } = await subscriber
-    .ask({ model, text, regions, maxTokens, stream: true }, findFault, (piece) => printer.write(piece))
+    .ask({ model, text, regions, minTrust, maxTokens, stream: true }, findFault, (piece) =>
+      printer.write(piece),
+    )
     .finally(() => printer.endLine());
   printer.finish(fieldsOf(answer, 'answer'));
   if (receipt === undefined) {

@@ -44,6 +44,12 @@ export function addFederationCommands(program: CliCommand): void {
     .argument('<text>', 'prompt, or text to embed')
     .requiredOption('--model <name>', 'model to run')
     .option('--region <region...>', "regions that may process the request (default: the gateway's region)")
+    .addOption(
+      new Option(
+        '--min-trust <level>',
+        'lowest trust level that may process the request (default: community; experimental under `watershed live`)',
+      ).choices(['experimental', 'peer', 'community', 'verified']),
+    )
     .option('--max-tokens <n>', 'maximum number of tokens to generate (default: 512)', parseTokens)
     .option('--json', 'print generated text as JSON, once it is complete')
     .examples('ask "Where is the river?" --model lifeos/sense-maker-v1 --region eu')

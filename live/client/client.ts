@@ -30,6 +30,7 @@ export interface Question {
   readonly text: string;
   /** Regions that may process the request. The default is the gateway's region. */
   readonly regions?: readonly string[];
+  /** The default is `community`, or `experimental` at a gateway of `watershed live`. */
   readonly minTrust?: TrustLevel;
   readonly maxTokens?: number;
   /** From 10 to 60,000. The default is 30,000. */

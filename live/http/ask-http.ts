@@ -9,13 +9,14 @@ import {
   STAGES,
   UNKNOWN_OUTCOME,
 } from '../../core/schema/outcomes.ts';
+import { COMMUNITY, EXPERIMENTAL } from '../../core/trust/attestation.ts';
 import { toJson } from '../base/json-shape.ts';
 import { isSigned } from '../base/signed-request.ts';
 import { answerToJson } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { disconnectSignal, readOutput, STREAM_HEADERS } from './answers.ts';
 import type { KeyRequests } from './api-key-access.ts';
-import { callerOf } from './guard.ts';
+import { callerOf, isGuarded } from './guard.ts';
 import type { Client, RequestOutcome, GatewayUser, InferenceRequest } from './gateway-user.ts';
 import {
   describeRefusal,
@@ -65,8 +66,12 @@ export function routeAsk(
     key: string | null,
     ask: (question: InferenceRequest, client: Client) => Promise<RequestOutcome>,
   ): Promise<void> {
-    const regions = callerOf(response.req)?.key?.grant.regions ?? [live.driver.node.config.manifest.region];
-    const question = readQuestion(body, regions);
+    const grant = callerOf(response.req)?.key?.grant;
+    const question = readQuestion(body, {
+      regions: grant?.regions ?? [live.driver.node.config.manifest.region],
+      // A prompt is personal unless its sender says otherwise. Only `watershed live` treats it as a test request.
+      minTrust: grant?.minTrust ?? (isGuarded(live, response.req) ? COMMUNITY : EXPERIMENTAL),
+    });
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
     try {
       const beganMs = beganMsOf(response);

@@ -16,14 +16,15 @@ const MAX_DEADLINE_MS = MAX_DEADLINE_US / 1_000;
 const DEFAULT_DEADLINE_MS = 30_000;
 const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 
-/** Parses the body, or returns an error message. Without `regions`, the prompt never leaves `home` (R5.3-4). */
-export function readQuestion(body: unknown, home: string | readonly string[]): InferenceRequest | string {
+/** Parses the body, or returns an error message. Without `regions`, the prompt never leaves the default regions (R5.3-4). */
+export function readQuestion(body: unknown, defaults: PlacementTerms): InferenceRequest | string {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     return 'a JSON object is expected, sent as application/json: {"model": "…", "text": "…"}';
   const fields = body as Record<string, unknown>;
   const unknown = findUnknownField(fields, FIELDS, 'a question');
   if (unknown !== null) return unknown;
-  const { model, text, minTrust = 1, regions = [home].flat(), deadlineMs = DEFAULT_DEADLINE_MS } = fields;
+  const { model, text, deadlineMs = DEFAULT_DEADLINE_MS } = fields;
+  const { minTrust = defaults.minTrust, regions = defaults.regions } = fields;
   if (!isName(model)) return `model: the name of a model is expected, found ${describeValue(model)}`;
   if (typeof text !== 'string' || text === '' || text.length > MAX_TEXT_CHARACTERS)
     return `text: a text of 1 to ${MAX_TEXT_CHARACTERS} characters is expected, found ${describeLength(text)}`;

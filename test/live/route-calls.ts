@@ -24,8 +24,11 @@ export interface Caller {
   body?: string;
 }
 
+/** The default address is 127.0.0.1. */
+export type Target = Pick<Host, 'id' | 'ca' | 'ports'> & { address?: string };
+
 /** `target` is called for each request, so the host need not exist yet. Call `close` in `after`. */
-export function routeCalls(target: () => Host) {
+export function routeCalls(target: () => Target) {
   const userAgent = new Agent({ keepAlive: true });
 
   function call(route: string, { signer, token, tlsKey, headers: more, body = '' }: Caller) {
@@ -54,7 +57,7 @@ export function routeCalls(target: () => Host) {
         ? { port: gate.ports.users, ca: readFileSync(gate.ca), servername: 'localhost', agent: userAgent }
         : { port: gate.ports.peers, agent: agentOf(tlsKey) };
     return new Promise<{ status: number; text: string }>((resolve, reject) => {
-      request({ host: '127.0.0.1', method, path, headers, ...port }, (reply) => {
+      request({ host: gate.address ?? '127.0.0.1', method, path, headers, ...port }, (reply) => {
         let text = '';
         reply
           .on('data', (data) => (text += data))
