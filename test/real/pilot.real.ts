@@ -1,0 +1,319 @@
+/**
+ * Follows the operator's guide command by command, on three hosts with separate networks, folders and keys. `step` takes
+ * the guide's next command. The test itself only carries text and files between the machines, causes faults, and checks.
+ */
+import { spawnSync } from 'node:child_process';
+import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'chai';
+import { readIdentity } from '../../live/base/identity.ts';
+import { eventually } from '../live/hosts.ts';
+import type { RouteCheck } from './pilot/call-routes.ts';
+import { contains, isTls, readStreams } from './pilot/capture.ts';
+import { Guide } from './pilot/guide.ts';
+import { Machines, ROOT, type Job } from './pilot/machines.ts';
+
+const HOSTS = { paris: 'Host A', lyon: 'Host B', berlin: 'Host C', gpu: 'Host C' };
+type NodeName = keyof typeof HOSTS;
+type Variables = Record<string, string>;
+
+describe("the operator's guide", function () {
+  this.timeout(300_000).bail(true);
+  const guide = new Guide();
+  const nodes = new Map<NodeName, Job>();
+  let machines: Machines;
+  let tcpdump: Job | null = null;
+  /** Text that must never cross the network in the clear. */
+  const secrets: Variables = {};
+  /** Commands of the guide that the test repeats later. */
+  let chat: Command, ask: Command, whereIsDiary: Command;
+
+  type Command = ReturnType<typeof take>;
+  function take(hint: string, variables?: Variables) {
+    const { machine, line } = guide.next(hint);
+    const run = (code = 0) => machines.run(machine, line, variables, code);
+    return Object.assign(run, { quoted: /'(.*)'/.exec(line)?.[1] ?? '' });
+  }
+  const step = (hint: string, variables?: Variables) => take(hint, variables)();
+  async function steps(...hints: string[]): Promise<void> {
+    for (const hint of hints) await step(hint);
+  }
+  const printed = async (hint: string) => (await step(hint)).out.trim();
+  const fingerprintIn = ({ said }: Job) => ({ FINGERPRINT: /fingerprint is ([\w-]+)/.exec(said)![1]! });
+  /** Repeats a command until its output matches, for effects that take a few seconds to spread. */
+  const until = (command: Command, pattern: RegExp, code = 0) =>
+    eventually(`${pattern}`, async () => void expect((await command(code)).said).to.match(pattern));
+
+  /** The control for a refusal: Berlin does serve the model to a request that accepts its level. */
+  const askAtLevel = (level: string) =>
+    machines.run('Uma', `watershed ask hello --model europe/embed --region eu --min-trust ${level}`);
+
+  const logged = (name: NodeName, text: string) =>
+    eventually(`${name} logs ${text}`, () => nodes.get(name)!.said.includes(text));
+  async function startNode(name: NodeName): Promise<void> {
+    const { machine, line } = guide.next(`node start ./${name}`);
+    nodes.set(name, machines.start(machine, line));
+    await logged(name, '"msg"');
+  }
+  const folderOf = (name: NodeName) => machines.path(HOSTS[name], name);
+  function hasOnDisk(name: NodeName, text: string): boolean {
+    const entries = readdirSync(folderOf(name), { recursive: true, withFileTypes: true });
+    return entries.some(
+      (one) => one.isFile() && contains(readFileSync(join(one.parentPath, one.name)), text),
+    );
+  }
+  async function sendCertificate(name: NodeName, ...people: string[]): Promise<void> {
+    for (const person of people)
+      await eventually('the certificate', () =>
+        machines.send(HOSTS[name], `${name}/users-cert.pem`, person, `${name}.pem`),
+      );
+  }
+
+  async function checkRoutes(areRemoved: boolean): Promise<void> {
+    const targets = (['paris', 'lyon'] as const).map((name, i) => ({
+      address: machines.network.localise(`192.0.2.${i + 1}`),
+      ports: { peers: 7400, users: 7443, metrics: 7490 },
+      id: readIdentity(folderOf(name)).id,
+      ca: join(folderOf(name), 'users-cert.pem'),
+    }));
+    const keys = { operator: machines.path('Cy', 'my-key'), node: folderOf('berlin') };
+    const CHECK = JSON.stringify({ targets, ...keys, areRemoved } satisfies RouteCheck);
+    const line = 'cd "$ROOT" && node --import tsx/esm test/real/pilot/call-routes.ts "$CHECK"';
+    await machines.run('Stranger', line, { ROOT, CHECK });
+  }
+
+  before(async () => {
+    machines = new Machines();
+    const { fallback, capture } = machines.network;
+    if (fallback !== null)
+      console.log(`    No network namespaces, so the hosts use loopback addresses: ${fallback}`);
+    if (spawnSync('tcpdump', ['--version']).error !== undefined) return;
+    const options = '--immediate-mode --packet-buffered --buffer-size 65536 -w -';
+    const job = machines.spawn('Wire', [
+      'sh',
+      '-c',
+      `exec tcpdump ${options} "$@" > all.pcap`,
+      '-',
+      ...capture,
+    ]);
+    const isListening = () => job.said.includes('listening on');
+    while (!isListening() && (await Promise.race([job.ended, sleep(100, null)])) === null);
+    if (isListening()) tcpdump = job;
+    else if (fallback === null) throw new Error(job.said);
+  });
+  after(() => machines?.close());
+  afterEach(function () {
+    if (this.currentTest?.state !== 'failed') return;
+    for (const [name, { said }] of nodes) console.log(`${name}:\n${said.split('\n').slice(-12).join('\n')}`);
+  });
+
+  it('founds a cluster of three operators', async () => {
+    const operators: Variables = {};
+    for (const name of ['ANN', 'BO', 'CY']) operators[name] = await printed('cluster key');
+    await step('node init');
+    const fingerprint = fingerprintIn(await step('cluster found', operators));
+    await startNode('paris');
+    await sendCertificate('paris', 'Ann', 'Bo', 'Cy', 'Uma');
+    for (let i = 0; i < 2; i++) {
+      await step('export');
+      await step('cluster sign', fingerprint);
+    }
+    await step('export');
+    await logged('paris', '"msg":"ready"');
+    await step('node status');
+  });
+
+  it('invites, joins and admits two more nodes', async () => {
+    for (const name of ['lyon', 'berlin'] as const) {
+      const LINE = await printed('cluster invite');
+      await step('node init');
+      const fingerprint = fingerprintIn(await step('node join', { LINE }));
+      await startNode(name);
+      await step('cluster sign', fingerprint);
+      expect(nodes.get(name)!.said, 'one signature is not enough').not.to.contain('"msg":"ready"');
+      await step('cluster sign', fingerprint);
+      await logged(name, '"msg":"ready"');
+    }
+    expect((await step('node status')).said)
+      .to.contain('paris')
+      .and.contain('lyon');
+  });
+
+  it('peers with a second cluster', async () => {
+    cpSync(join(ROOT, 'test/tiny-models/tiny-chat'), machines.path('Host C', 'chat-model'), {
+      recursive: true,
+    });
+    const DORA = await printed('cluster key');
+    await step('node init');
+    const fingerprint = fingerprintIn(await step('cluster found', { DORA }));
+    await startNode('gpu');
+    await sendCertificate('gpu', 'Dora');
+    await step('export');
+    await step('cluster sign', fingerprint);
+    const LINE = await printed('cluster peer --invite');
+    const CODE = /Signed (\S+)\./.exec((await step('cluster peer', { LINE })).said)![1]!;
+    await step('cluster sign', { CODE });
+    await until(take('cluster sign', { CODE }), /Signed/);
+    await until(take('cluster peer'), /lab: in force/);
+  });
+
+  it('sets a tariff and adopts a charter', async () => {
+    await step('ledger tariff');
+    machines.send('Ann', 'tariff.json', 'Bo');
+    await steps('ledger sign', '--validator', '--sign');
+    machines.send('Ann', 'charter.json', 'Bo');
+    await step('--sign');
+    machines.send('Bo', 'charter.json', 'Cy');
+    await step('--sign');
+  });
+
+  it('streams a chat from the other cluster to the openai client, and bills it once', async () => {
+    await step('export');
+    await step('ledger subscribe', { UMA: await printed('pod key') });
+    await steps('key create', 'export');
+    secrets['API key'] = (await machines.run('Uma', 'echo "$OPENAI_API_KEY"')).out.trim();
+    symlinkSync(join(ROOT, 'node_modules'), machines.path('Uma', 'node_modules'));
+    writeFileSync(machines.path('Uma', 'chat.mjs'), guide.program);
+    chat = take('chat.mjs');
+    const { out, said } = await chat();
+    expect(said).to.contain('Computed in lab.');
+    // A stream delivers the answer in pieces, so the search must not depend on all of it.
+    Object.assign(secrets, { prompt: chat.quoted, answer: /[\w ]{16}/.exec(out)![0] });
+    expect((await step('receipts --fetch')).said).to.contain('europe has recorded 1 answer.');
+    const bill = (await step('bill')).out;
+    const items = [...bill.matchAll(/UTC +(\d+) tokens/g)].map(([, tokens]) => Number(tokens));
+    expect(items, bill).to.have.length(1);
+    expect(bill).to.contain('bill matches');
+    const served = /served ([\d.]+) EUR/.exec((await step('ledger settle')).out)![1];
+    expect(Number(served), "lab's charge").to.be.closeTo((items[0]! * 0.002) / 1_000, 1e-9);
+  });
+
+  it('sends personal requests to a node only after its promotion', async () => {
+    cpSync(join(ROOT, 'test/tiny-models/tiny-embed'), machines.path('Ann', 'embedding-model'), {
+      recursive: true,
+    });
+    await steps('model publish', 'model pull');
+    const promote = take('trust attest berlin');
+    ask = take('ask');
+    secrets['question'] = ask.quoted;
+    await eventually('a public request', () => askAtLevel('peer'));
+    expect((await ask(1)).said).to.match(/trust/i);
+    await promote();
+    await until(ask, /\[-?\d/);
+    await logged('paris', '"server":"europe/berlin"');
+  });
+
+  it('keeps a pod in its region', async () => {
+    for (const pod of ['diary', 'recipes']) {
+      await step(`pod create ${pod}`);
+      const write = take(`pod write ${pod}`);
+      secrets[pod] = write.quoted;
+      await write();
+    }
+    whereIsDiary = take('pod where diary');
+    await until(take('pod where recipes'), /(1 version[^]*){3}/);
+    expect((await whereIsDiary()).said).to.match(/berlin +eu\/de +nothing/);
+    const holders = (text: string) => [...nodes.keys()].filter((name) => hasOnDisk(name, text));
+    expect(holders(secrets['recipes']!)).to.deep.equal(['paris', 'lyon', 'berlin']);
+    expect(holders(secrets['diary']!)).to.deep.equal(['paris', 'lyon']);
+  });
+
+  it('backs up a host, and erases a pod afterwards', async () => {
+    writeFileSync(machines.path('Host B', 'passphrase.txt'), 'a passphrase for the pilot\n');
+    await steps('node backup', 'pod delete');
+    await until(take('pod certificate'), /deleted from every pod host/);
+    for (const name of nodes.keys()) expect(hasOnDisk(name, secrets['recipes']!), name).to.equal(false);
+  });
+
+  it('serves the pod and the API key after the loss of a host', async () => {
+    await nodes.get('lyon')!.stop('SIGKILL');
+    rmSync(folderOf('lyon'), { recursive: true });
+    expect(await printed('pod read diary')).to.equal(secrets['diary']);
+    await until(take('node status'), /lyon/, 1);
+    await chat();
+  });
+
+  it('restores the host, which serves the pod but not the erased one', async () => {
+    await step('node restore');
+    expect(hasOnDisk('lyon', secrets['recipes']!), 'the backup predates the deletion').to.equal(true);
+    await startNode('lyon');
+    await logged('lyon', '"msg":"ready"');
+    await step('node status');
+    await eventually('the erasure', () => !hasOnDisk('lyon', secrets['recipes']!));
+    await until(whereIsDiary, /lyon +eu\/fr +1 version/);
+    expect(hasOnDisk('berlin', secrets['diary']!)).to.equal(false);
+  });
+
+  it('upgrades a node by draining and restarting it, while another serves the pod', async () => {
+    expect(await nodes.get('paris')!.stop('SIGTERM')).to.equal(0);
+    await sendCertificate('lyon', 'Uma');
+    const read = 'watershed pod read diary --gateway 192.0.2.2:7443 --ca lyon.pem';
+    expect((await machines.run('Uma', read)).out.trim()).to.equal(secrets['diary']);
+    await startNode('paris');
+    await logged('paris', '"msg":"ready"');
+    await step('node status');
+  });
+
+  it('sends no personal request to a demoted node', async () => {
+    await until(ask, /\[-?\d/);
+    await step('trust revoke berlin');
+    expect((await step('trust show')).said).to.match(/berlin +experimental/);
+    const served = () => nodes.get('paris')!.said.split('"server":"europe/berlin"').length;
+    const before = served();
+    for (let i = 0; i < 3; i++) expect((await ask(1)).said).to.match(/trust/i);
+    expect(served()).to.equal(before);
+    await askAtLevel('experimental');
+  });
+
+  it('revokes a model', async () => {
+    await step('model revoke');
+    await until(take('model versions'), /revoked/);
+  });
+
+  it('refuses a revoked API key', async () => {
+    await chat();
+    await step('key revoke');
+    expect((await chat(1)).said)
+      .to.contain('AuthenticationError')
+      .and.contain('401');
+  });
+
+  it('removes an operator and a node', async () => {
+    await checkRoutes(false);
+    await steps('propose', 'vote', 'vote');
+    await until(take('decisions'), /passed +Remove Cy/);
+    await steps('renewal', 'renewal', '--confirm', 'vote', 'vote');
+    await steps('--remove-node', 'vote', 'vote');
+    await until(take('decisions'), /passed +Remove berlin/);
+    expect(guide.remaining).to.deep.equal([]);
+  });
+
+  it('refuses a stranger, the removed operator and the removed node on every route that is not public', async () => {
+    await checkRoutes(true);
+  });
+
+  it('has sent no prompt, answer, API key or pod content in the clear', async function () {
+    if (tcpdump === null) return this.skip();
+    const { localise } = machines.network;
+    const file = machines.path('Wire', 'all.pcap');
+    function search() {
+      const streams = readStreams(file);
+      const haystack = Buffer.concat([readFileSync(file), ...streams.map(({ bytes }) => bytes)]);
+      const found = Object.keys(secrets).filter((name) => contains(haystack, secrets[name]!));
+      return { streams, found, plain: streams.filter((one) => !isTls(one)).map(({ to }) => to) };
+    }
+    const { streams, ...clean } = search();
+    expect(clean).to.deep.equal({ found: [], plain: [] });
+    const ports = ['1:7400', '1:7443', '2:7400', '2:7443', '3:7400', '3:7401', '3:7444'];
+    expect(streams.map(({ to }) => to)).to.include.members(ports.map((end) => localise(`192.0.2.${end}`)));
+
+    // The control: one host sends the same text to another without TLS, and both checks must notice.
+    const TEXT = JSON.stringify(secrets);
+    await machines.run('Host B', 'printf %s "$TEXT" > /dev/tcp/192.0.2.1/7443', { TEXT });
+    await eventually('the control', () => search().plain.length > 0);
+    expect(search().found).to.have.members(['API key', 'prompt', 'answer', 'question', 'diary', 'recipes']);
+    await tcpdump.stop('SIGINT');
+    expect(tcpdump.said).to.match(/^0 packets dropped by kernel/m);
+  });
+});

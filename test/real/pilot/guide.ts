@@ -1,0 +1,36 @@
+/** Reads the commands of the operator's guide, and hands them out in order. */
+import { readFileSync } from 'node:fs';
+import { expect } from 'chai';
+
+const TEXT = readFileSync(new URL('../../../docs/guides/operators.md', import.meta.url), 'utf8');
+
+export interface Step {
+  /** The text of the comment above the command, e.g. `Host A` or `Ann`. */
+  readonly machine: string;
+  readonly line: string;
+}
+
+export class Guide {
+  /** The program that the reader saves as chat.mjs. */
+  readonly program = /^```js\n([^]*?)^```$/m.exec(TEXT)![1]!;
+  /** The steps that have not been taken yet. The test uses the checkout instead of installing the package. */
+  readonly remaining = readSteps(TEXT.slice(TEXT.indexOf('\n## Found the cluster')));
+
+  /** Takes the next step. It must contain `hint`, so that a change to the guide cannot put the test out of step. */
+  next(hint: string): Step {
+    expect(this.remaining[0]?.line, "the guide's next command").to.contain(hint);
+    return this.remaining.shift()!;
+  }
+}
+
+function readSteps(text: string): Step[] {
+  return [...text.matchAll(/^```sh\n([^]*?)\n```$/gm)].flatMap(([, block]) =>
+    block!
+      .split(/^# /m)
+      .slice(1)
+      .flatMap((part) => {
+        const [machine, ...lines] = part.replaceAll('\\\n', '').trim().split('\n');
+        return lines.map((line) => ({ machine: machine!, line }));
+      }),
+  );
+}
