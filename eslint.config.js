@@ -215,8 +215,8 @@ export default tseslint.config(
   {
     files: ['live/client/**/*.ts'],
     rules: noImports(notFrom('viz|cli|test|bench', 'a client speaks with nodes'), {
-      regex: '^(\\.\\./)+sim/(?!scenario/|conform/(wire|report)\\.ts$)',
-      message: 'of the simulator, clients import how people write things, and what tests of a node are told',
+      regex: '^(\\.\\./)+sim/(?!scenario/|conform/(wire|report|cluster-discovery|model-sync)\\.ts$)',
+      message: 'from sim, clients may import only the scenario parser and the conformance interfaces',
     }),
   },
   {

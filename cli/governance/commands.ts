@@ -94,11 +94,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       repeatable,
     )
     .option('--remove <operator>', 'remove an operator, by name or number', repeatable)
-    .option(
-      '--remove-node <node>',
-      'expel a node, by name or id (default track: emergency)',
-      repeatable,
-    )
+    .option('--remove-node <node>', 'expel a node, by name or id (default track: emergency)', repeatable)
     .option('--threshold <n>', 'set the number of operator signatures needed to admit a node', count)
     .option('--rule <rule>', 'change a voting rule, e.g. policy.ballot=3d', repeatable)
     .renamedOption(

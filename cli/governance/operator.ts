@@ -135,7 +135,9 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
   const admit = options.admit?.map(readCandidate);
   return withOperator(options, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
-    const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url, at.reader)))).flat();
+    const model = (
+      await Promise.all((options.model ?? []).map((one) => withHashes(one, url, at.reader)))
+    ).flat();
     const removeNode = await findNodeIds({ at, url, log, identity }, options.removeNode ?? []);
     const changes = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
     if (changes.length === 0)
