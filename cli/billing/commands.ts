@@ -123,7 +123,7 @@ function addLedgerCommands(program: CliCommand): void {
     program.add(
       'ledger',
       'Manage tariffs and payments',
-      "Without a subcommand, it shows the cluster's prices and account balances.",
+      "Without a subcommand, this shows the cluster's prices and account balances.",
     ),
   )
     .option('--csv <file>', 'write the journal as CSV, and the balances to <file>-accounts.csv')
@@ -139,10 +139,10 @@ function addLedgerCommands(program: CliCommand): void {
     .argument('[file]', 'file with the prices, as an alternative to the options')
     .option(
       '--currency <code>',
-      'three-letter code, for the first tariff; any but EUR also needs --fixed and --block',
+      'three-letter currency code for the first tariff; a currency other than EUR also needs --fixed and --block',
     )
     .option('--fixed <amount>', 'monthly fee per account, e.g. 3.50EUR')
-    .option('--lifeline <n>', 'free requests per day, which are the last to be rejected under load')
+    .option('--lifeline <n>', 'free requests per account per day; under load, these are rejected last')
     .option(
       '--block <price>',
       'price per 1,000 tokens (repeatable): 100000=0.002EUR applies up to 100,000 tokens a month, and a plain 0.004EUR applies beyond that',
@@ -197,7 +197,7 @@ function addLedgerCommands(program: CliCommand): void {
     .argument('[amount]', 'record that the cluster has paid this amount')
     .option('--reference <text>', REFERENCE_HELP)
     .option('--on <date>', DATE_HELP)
-    .option('--reverse', 'reverse this amount, which was recorded by mistake')
+    .option('--reverse', 'undo a payment of this amount that was recorded by mistake')
     .examples('ledger settle', 'ledger settle germany 12.50EUR --reference "Transfer 4"')
     .action(operatorAction('debts'));
   add(

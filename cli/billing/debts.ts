@@ -178,11 +178,11 @@ function describeSettlement(told: SettlementReport, nowUs: number): void {
   }
   const { givenMicros, takenMicros } = disputed;
   if (givenMicros > 0)
-    printLine(`  disputed: it has no record of ${amountOf(givenMicros)} of usage that we served`);
+    printLine(`  disputed: that cluster has no record of ${amountOf(givenMicros)} of usage that we served`);
   if (takenMicros > 0)
-    printLine(`  disputed: it has not billed ${amountOf(takenMicros)} of usage that it served`);
+    printLine(`  disputed: that cluster has not billed ${amountOf(takenMicros)} of usage that it served`);
   const both = `${amountOf(running.givenMicros)} and served ${amountOf(running.takenMicros)}`;
-  printLine(`  since the last statement, it used ${both}`);
+  printLine(`  since the last statement, that cluster used ${both}`);
   const limit = ({ limitedWallUs }: { limitedWallUs: number }): string =>
     limitedWallUs <= nowUs ? 'until the debt is paid' : `from ${formatTime(limitedWallUs, nowUs)}`;
   if (arrears !== null)

@@ -127,7 +127,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     // If two subscriptions start at the same time, their hashes decide which applies, so the new one might lose.
     if (known.some(isRival))
       throw new UsageError(
-        `different terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
+        `different subscription terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
       );
     await enter(
       session,
@@ -229,7 +229,7 @@ function checkIsNew<T extends BankLine>(
   );
   if (known !== undefined)
     throw new UsageError(
-      `already entered as ${entryId(nameEntry(known))}, for ${formatTime(known.wallUs)}, so nothing has changed. If it was paid again, give another --reference, or another day with --on`,
+      `already entered as ${entryId(nameEntry(known))}, for ${formatTime(known.wallUs)}, so nothing has changed. To record a second payment, give a different --reference, or a different date with --on`,
     );
 }
 

@@ -51,8 +51,8 @@ async function callGateway(url: string, key: Identity, path: string, body?: obje
   const fields = fieldsOf(await response.json().catch(() => ({})), url);
   if (response.ok) return fields;
   if (fields['code'] === 'NOT_ADMITTED' && response.status === 403)
-    throw new CallFailed(`${url} refuses: this key is not that of an operator in office; check --key`);
-  throw new CallFailed(`${url} refuses: ${detailOf(fields)}`);
+    throw new CallFailed(`${url} refused: this key does not belong to a current operator; check --key`);
+  throw new CallFailed(`${url} refused the request: ${detailOf(fields)}`);
 }
 
 async function callFolder(folder: string, route: string, body?: object): Promise<Fields> {

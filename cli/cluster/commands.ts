@@ -52,11 +52,11 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       .add(
         'found',
         'Found a cluster on its first node',
-        'With --key, it also signs the admission of that node.',
+        "With --key, the command also signs that node's admission.",
       )
       .argument('<dir>', "the node's folder")
       .requiredOption('--name <name>', "the cluster's name, which is permanent")
-      .option('--operators <key...>', "every operator's public key or key folder (default: --key alone)")
+      .option('--operators <key...>', "each operator's public key or key folder (default: only your --key)")
       .option('--threshold <n>', 'number of operators who must sign (default: a majority)', positiveNumber)
       .option('--region <region>', "the cluster's region (default: the node's)")
       .option('--set <parameter=value>', 'protocol parameter for all nodes (repeatable)', repeatable)
@@ -72,8 +72,8 @@ export function addClusterCommands(program: CliCommand): CliCommand {
   cluster
     .add(
       'invite',
-      'Print a line with which one node can apply',
-      "It is valid for an hour. Only the operators' signatures admit the node.",
+      'Print an invitation for one node to apply',
+      'The invitation is valid for an hour. The node joins only after the operators have signed its admission.',
     )
     .argument('[dir]', "a running member's folder on this machine, instead of --gateway")
     .gatewayOptions()
@@ -86,12 +86,12 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       cluster.add(
         'sign',
         'Show and sign admissions, renewals and peerings',
-        'On a terminal it asks about each item. Signatures are collected for up to 30 days.',
+        'On a terminal, the command asks you to confirm each item. Signatures are collected for up to 30 days.',
       ),
     )
       .argument('[file]', 'exported file to sign offline, or to deliver with --gateway or --folder')
-      .option('--approve <fingerprint>', 'sign this item, or "renewal" or "record" (repeatable)', repeatable)
-      .option('--export <file>', 'write what waits to a file, for signing offline')
+      .option('--approve <fingerprint>', 'sign a fingerprint, "renewal" or "record" (repeatable)', repeatable)
+      .option('--export <file>', 'write the pending items to a file, for signing offline')
       .option('--force', FORCE_HELP),
     'peer',
   )
@@ -114,7 +114,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       '[line]',
       'the other cluster\'s invitation ("-" reads it from stdin), or its name once it is known',
     )
-    .option('--invite', 'print a line with which another cluster can make an offer')
+    .option('--invite', 'print an invitation that lets another cluster offer a peering')
     .option(
       '--export <model>',
       'model that your cluster serves to the other, or "all" (repeatable)',
@@ -127,7 +127,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     )
     .option('--price <amount>', 'price per 1,000 tokens, e.g. 0.002EUR (default: free)')
     .option('--import-price <amount>', "the other cluster's price, if it differs")
-    .option('--max-in-flight <n>', 'limit on open requests each way (default: none)', positiveNumber)
+    .option('--max-in-flight <n>', 'concurrent requests per direction (default: no limit)', positiveNumber)
     .option('--valid-for <time>', 'lifetime of the peering (default: 365d)', lifetime)
     .option('--end', 'end the peering, or decline an offer')
     .examples(
@@ -148,7 +148,7 @@ export function addMembershipCommands(node: CliCommand): void {
       'The node need not be running. It joins once the operators have signed.',
     )
     .argument('<dir>', "the node's folder")
-    .argument('<line>', 'the line from `cluster invite`; "-" reads it from stdin')
+    .argument('<line>', 'the invitation that `cluster invite` printed; "-" reads it from stdin')
     .option('--wait', 'wait until the node is a member')
     .examples('node join ./lyon "$LINE"')
     .action(action('join'));
@@ -156,7 +156,7 @@ export function addMembershipCommands(node: CliCommand): void {
     .add(
       'leave',
       'Take a running node out of its cluster',
-      'It first finishes its open requests and hands over its pods.',
+      'The node first finishes its open requests and hands over its pods.',
     )
     .argument('<dir>', "the node's folder")
     .examples('node leave ./lyon')

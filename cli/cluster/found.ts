@@ -66,7 +66,7 @@ export async function found(folder: string, options: FoundOptions): Promise<numb
     `${counted(threshold - board.pending.length, 'operator')} must still sign its admission, through the running node:`,
   );
   printLine('  watershed cluster sign --gateway URL --key FOLDER');
-  printLine('or in a file that you send around:');
+  printLine('or offline, in a file that you pass to each operator:');
   printLine(`  watershed cluster sign --folder ${folder} --export founding.json`);
   return 0;
 }
@@ -90,7 +90,7 @@ export async function invite(folder: string | undefined, options: AccessOptions)
   const call = accessOf({ ...options, ...(folder !== undefined && { folder }) });
   const { line } = await call('/invitations', { purpose: 'join' });
   console.log(String(line));
-  printError('This line lets one node apply within an hour. On its machine, run:');
+  printError('This invitation lets one node apply within an hour. On that node, run:');
   printError('  watershed node join DIR LINE');
   return 0;
 }

@@ -37,8 +37,8 @@ export async function join(
   printLine(`This node's fingerprint is ${fingerprintOf(id)}.`);
   printLine(
     isAdmitted
-      ? 'The operators have admitted this node before. It joins now, or once they have renewed an expired admission.'
-      : 'Give the fingerprint to the operators, who compare it when they run `watershed cluster sign`. The node joins by itself once they have signed, within 30 days.',
+      ? 'The operators have admitted this node before. It joins now, unless its admission has expired and they must renew it first.'
+      : 'Give the fingerprint to the operators, who compare it when they run `watershed cluster sign`. They have 30 days to sign, and the node then joins automatically.',
   );
   if (!isRunning) printLine(`Start the node with: watershed node start ${folder}`);
   if (options.wait !== true) return 0;
@@ -69,7 +69,7 @@ export async function leave(folder: string): Promise<number> {
   await membershipOf(folder);
   printError('Finishing open requests and handing over pods...');
   const { stayingCount } = await callAdmin<Left>(folder, 'POST', '/v1/cluster/leave', {}, LEAVE_MS);
-  printLine('The node has left its cluster, and stays outside after a restart. You can stop it.');
+  printLine('The node has left its cluster, and will not rejoin after a restart. You can stop it.');
   if (stayingCount === 0) return 0;
   printError(
     `warning: no other host took ${counted(stayingCount, 'pod')}; keep ${folder}, which still holds the data`,

@@ -8,7 +8,7 @@ export function addObserveCommands(cluster: CliCommand): void {
     cluster.add(
       'dashboard',
       "Print a login link for a node's dashboard",
-      'The link works once, within 5 minutes. The session lasts 8 hours, or until you leave office.',
+      'The link works once, within 5 minutes. The session lasts 8 hours, or until you are no longer an operator.',
     ),
   )
     .option('--logout', 'end your sessions and unused links at this node')
@@ -21,8 +21,8 @@ export function addObserveCommands(cluster: CliCommand): void {
   withOperatorKey(
     cluster.add(
       'export',
-      'Write a scenario of the running cluster',
-      'It has the measured round trips, service times and demand, and identifies no user or pod.',
+      'Export the running cluster as a scenario',
+      'The scenario contains measured round-trip times, service times and demand. It identifies no user or pod.',
     ),
   )
     .argument('<file>', 'scenario file to write')

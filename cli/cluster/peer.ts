@@ -36,7 +36,7 @@ export async function peer(other: string | undefined, options: PeerOptions): Pro
   if (other === undefined && (hasTerms || options.end === true))
     throw new UsageError("give the other cluster's invitation or name first, before the options");
   if ((options.invite === true && other !== undefined) || (options.end === true && hasTerms))
-    throw new UsageError('--invite takes no cluster, and --end takes no terms');
+    throw new UsageError('do not give a cluster with --invite, or terms such as --price with --end');
   const ids = new LiveIds([]);
   const call = accessOf(options);
   let view = new BoardView(await call(''), ids, 'the node');
@@ -74,7 +74,7 @@ export async function peer(other: string | undefined, options: PeerOptions): Pro
   await signItems(view, [item], key, call);
   if (terms !== null)
     printLine(
-      `The operators of ${escapeControls(relation.name)} then find the offer with \`watershed cluster sign\`. It is in force once they have signed too.`,
+      `The operators of ${escapeControls(relation.name)} can then see the offer with \`watershed cluster sign\`. The peering takes effect once they have signed too.`,
     );
   return 0;
 }

@@ -58,7 +58,7 @@ export function operatorKey({ board }: Pick<BoardView, 'board'>, options: Access
   const key = readKey(options.key);
   const { operators, cluster } = board.authority;
   if (operators.includes(board.ids.peerOf(key.id))) return key;
-  throw new ClusterError(`the key in ${options.key} is not that of an operator in office in ${cluster}`);
+  throw new ClusterError(`the key in ${options.key} does not belong to a current operator of ${cluster}`);
 }
 
 /** Sends the signatures in a file to a node. */
@@ -137,7 +137,7 @@ async function ask(view: BoardView, items: readonly Item[], options: SignOptions
   if (items.length === 0) {
     const firstMs = Math.min(...expiriesOn(board).map(({ untilMs }) => untilMs));
     const next = firstMs === Infinity ? '' : `\nThe first document expires on ${dateOf(firstMs * 1_000)}.`;
-    printLine(`Nothing waits for signatures.${next}`);
+    printLine(`Nothing needs to be signed.${next}`);
     return [];
   }
   const isAsking =

@@ -37,7 +37,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     withCluster(program.add(name, summary, details));
   const reading = (name: string, summary: string, details?: string): CliCommand =>
     add(name, summary, details).addOption(
-      new Option('--key <dir>', 'folder of your key, which a gateway requires').env('WATERSHED_KEY'),
+      new Option('--key <dir>', 'folder of your key (required with a gateway)').env('WATERSHED_KEY'),
     );
   const signed = (name: string, summary: string, details?: string): CliCommand =>
     withOperatorKey(program.add(name, summary, details));
@@ -59,7 +59,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       '--teller',
       new Option(
         '--validator <node>',
-        'new draft: node that counts votes for an operator; repeat for each operator, in order',
+        'new draft: node that counts votes for an operator; repeat once per operator, in the order of the operators',
       ).argParser(repeatable),
     )
     .examples('charter charter.json --ballot 3d', 'charter charter.json --sign --key 1')
@@ -114,23 +114,23 @@ export function addGovernanceCommands(program: CliCommand): void {
     )
     .option(
       '--join <log=on>',
-      'follow (on) or leave (off) the decision log of a region or council, written SCOPE@CHARTER',
+      'start (on) or stop (off) following the decisions of a region or council, named as SCOPE@CHARTER',
       repeatable,
     )
     .option(
       '--attestor <key=on>',
-      'let the key with this id change trust levels (on), or stop it (off)',
+      'allow (on) or forbid (off) the key with this id to change trust levels',
       repeatable,
     )
     .option(
       '--publisher <key=on>',
-      'accept models that the key with this id publishes (on), or stop (off)',
+      'allow (on) or forbid (off) the key with this id to publish models',
       repeatable,
     )
-    .option('--confirm <decision>', 'make a temporary decision permanent, by number', repeatable)
+    .option('--confirm <decision>', 'make the temporary decision with this number permanent', repeatable)
     .option(
       '--track <track>',
-      'voting track, e.g. emergency (default: the first track that covers the changes)',
+      'voting track (set of voting rules), e.g. emergency (default: the first track that covers the changes)',
     )
     .examples('propose "More retries" --set retries=5', 'propose "Admit Ann" --admit ann.json')
     .action(operatorAction('propose'));
@@ -171,7 +171,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .option('--verify <file>', 'verify an exported decision log offline')
     .option(
       '--genesis <file>',
-      "with --verify: require the same cluster as in this trusted export or node's config.json",
+      "with --verify: check that the log belongs to the same cluster as this trusted file (an export, or a node's config.json)",
     )
     .examples('decisions', 'decisions --export decisions.json', 'decisions --verify decisions.json')
     .action(operatorAction('decisions'));

@@ -116,9 +116,9 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
   const head = `${log.shortNameOf(name)}  ${escapeControls(proposal.title)}`;
   const by = `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}`;
   const changes = describeChanges(log, proposal);
-  if (track === undefined) return [head, by, ...changes, 'its track was removed, so it cannot be decided'];
+  if (track === undefined) return [head, by, ...changes, 'cannot be decided: its track was removed'];
   const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
-  const extended = chain.outcomes.get(name) === EXTENDED ? ', extended because the lead changed' : '';
+  const extended = chain.outcomes.get(name) === EXTENDED ? ', extended because the leading side changed' : '';
   const window =
     nowUs < opensWallUs
       ? `discussion until ${formatDeadline(opensWallUs, nowUs)}, then voting until ${formatTime(closesWallUs, nowUs)}`
@@ -165,7 +165,7 @@ function describeCount(log: DecisionLog, name: string): string {
   const silent = chain.electorate.filter(({ operator }) => !told.has(operator));
   if (told.size >= quorum) return 'the votes are being counted';
   const names = silent.map(({ teller }) => escapeControls(log.callNode(teller))).join(', ');
-  return `${told.size} of the ${quorum} required validators have counted; waiting for ${names}`;
+  return `${told.size} of the ${quorum} required validators have counted the votes; waiting for ${names}`;
 }
 
 export function describeDecision(log: DecisionLog, { height, decision }: DecidedStep): string {

@@ -212,7 +212,7 @@ function vote(word: string, choice: string, where: ClusterOptions): Promise<numb
     const [name, proposal] = findProposal(log, word);
     const track = trackOf(chain, proposal);
     if (track === undefined)
-      throw new CallFailed("this proposal's track was removed, so it cannot be decided");
+      throw new CallFailed("this proposal's voting track was removed, so it cannot be decided");
     const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
     if (log.wallUs < opensWallUs)
       throw new CallFailed(
@@ -225,7 +225,7 @@ function vote(word: string, choice: string, where: ClusterOptions): Promise<numb
       );
     if (!chain.electorate.includes(seat))
       throw new CallFailed(
-        `as a new operator, you can vote only after a decision has been made later than ${formatTime(seat.votesFromWallUs, log.wallUs)}`,
+        `as a new operator, you cannot vote until the cluster has made a decision after ${formatTime(seat.votesFromWallUs, log.wallUs)}`,
       );
     const cast = [...log.archive!.open.values()].find(
       ({ ballot }) => ballot?.proposal === name && ballot.operator === operator.peer,
@@ -296,7 +296,7 @@ function settle(word: string, where: ClusterOptions): Promise<number> {
       );
     if (!(await operator.settle(found[0]![0]))) printLine('You had already chosen this decision.');
     printLine(
-      'The choice takes effect once all operators have made it, except those proven to have signed both decisions.',
+      'The choice takes effect once all operators have made the same choice. Operators proven to have signed both decisions are not counted.',
     );
   });
 }

@@ -42,7 +42,7 @@ export async function showSettings(
   }
   for (const { council, own } of (told['divergences'] ?? []) as Divergence[])
     printLine(
-      `  the council decided: ${sayThat(council)}; this cluster has not accepted that, and uses: ${sayThat(own)}`,
+      `  the council decided: ${sayThat(council)}; this cluster has not accepted that decision, and uses its own: ${sayThat(own)}`,
     );
   if (log.archive === null && others.length === 0)
     printLine('  all settings are as configured; --all lists them');

@@ -46,7 +46,7 @@ function votersOf({ electorate }: Chain): Peer[] {
 }
 
 function describeLimit({ electorate }: Chain): string {
-  return `a delegate carries at most ${counted(delegateLimit(electorate.length), 'other vote')}`;
+  return `a delegate may cast at most ${counted(delegateLimit(electorate.length), 'other vote')}`;
 }
 
 export function currentDelegates({ archive }: DecisionLog, { rules }: Chain): Map<Peer, Peer> {
@@ -71,9 +71,9 @@ export function checkDelegation(log: DecisionLog, chain: Chain, from: Peer, to: 
   if (!voters.includes(from))
     notes.push('You cannot vote yet, so the delegation does not count until you can.');
   if (!voters.includes(to))
-    notes.push(`${name(to)} has no vote yet, so the delegation does not count until then.`);
+    notes.push(`${name(to)} cannot vote yet, so the delegation does not count until they can.`);
   const next = delegates.get(to);
-  if (next === from) notes.push(`${name(to)} delegates to you: if neither of you votes, neither counts.`);
+  if (next === from) notes.push(`${name(to)} delegates to you: if neither votes, both votes are lost.`);
   else if (next !== undefined)
     notes.push(
       `If ${name(to)} does not vote, both votes pass to ${name(next)}. Yours may then be lost: ${describeLimit(chain)}.`,

@@ -59,7 +59,7 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
       `Backed up ${counted(progress.files, 'file')} (${formatBytes(progress.bytes)}), including the node's key.`,
     );
     say(
-      'The keys of encrypted pods are left out, so that a deletion also covers this backup. A restored node gets them from the other hosts.',
+      'The keys of encrypted pods are left out, so that a deleted pod cannot be read from this backup. A restored node gets the keys from the other hosts.',
     );
     if (progress.missing > 0)
       printError(`warning: the node's records refer to ${counted(progress.missing, 'missing data file')}`);

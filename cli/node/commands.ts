@@ -16,12 +16,12 @@ export function addNodeCommands(program: CliCommand): void {
     .requiredOption('--region <region>', 'where this machine is, e.g. eu/fr')
     .requiredOption(
       '--address <host[:port]>',
-      'where other nodes reach this one (port 7400), or "none" behind NAT',
+      'address at which other nodes reach this node (default port: 7400), or "none" if it is behind NAT',
     )
     .option('--name <name>', "the node's name (default: this machine's host name)")
     .option(
       '--roles <roles...>',
-      'any of gateway, index, bridge, compute and pod-host (default: all; compute if the address is "none")',
+      'any of gateway, index, bridge, compute and pod-host (default: all, or only compute if the address is "none")',
     )
     .option('--listen <host:port>', 'local interface and port for peers, if they differ from the address')
     .option('--users <host:port>', 'HTTPS port for users, or "none" (default: 7443 on a gateway)')

@@ -79,7 +79,7 @@ function findObstacle({ suites, driver }: ConformanceReport, host: string): stri
   if (failures.every(({ detail }) => detail.includes('NOT_ADMITTED: not reached at the address')))
     return `the node cannot connect back to ${host}; use --host to give an address of this machine that it can reach`;
   if (failures.every(({ suite, detail }) => suite === MODELS.name && detail.includes('NOT_ADMITTED')))
-    return "the node does not accept orders from the first --operator; list the key of the node's own operator first";
+    return "the node does not accept admin commands from the first --operator; list the key of the node's own operator first";
   return null;
 }
 

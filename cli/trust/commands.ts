@@ -19,7 +19,7 @@ export function addTrustCommands(program: CliCommand): void {
     trust.add(
       'attest',
       'Promote or demote a node',
-      'The level also becomes the ceiling for all attestations and vouches of the node. Any operator in office, and any attestor named by a decision, can do this.',
+      'No other attestation or vouch can raise the node above this level. Any current operator can run this command, as can any attestor that a decision has appointed.',
     ),
   )
     .argument('<node>', NODE_HELP)
@@ -36,7 +36,7 @@ export function addTrustCommands(program: CliCommand): void {
     trust.add(
       'revoke',
       'Lower a node to experimental',
-      'The node stays a member, but gets only test requests until `trust attest` promotes it again. It need not cooperate.',
+      "The node stays a member, but gets only test requests until `trust attest` promotes it again. This works without the node's cooperation.",
     ),
   )
     .argument('<node>', `${NODE_HELP}; or the full id of a peered cluster's bridge`)
@@ -46,7 +46,7 @@ export function addTrustCommands(program: CliCommand): void {
     trust.add(
       'renew',
       'Sign the current level of every node with your key',
-      'Run it before levels expire, and before an operator who has attested nodes is removed.',
+      'Run this command before trust levels expire, and before you remove an operator who has attested nodes.',
     ),
   )
     .addOption(lifetimeOption())
@@ -60,7 +60,7 @@ export function addTrustCommands(program: CliCommand): void {
     .add(
       'vouch',
       'Make your node vouch for another node',
-      'Run it on the machine of your node, which must be running and be attested as community or verified.',
+      "Run this command on your node's machine. Your node must be running, and must have the attested level community or verified.",
     )
     .argument('<dir>', 'folder of your node')
     .argument('<node>', NODE_HELP)

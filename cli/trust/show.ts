@@ -70,7 +70,7 @@ function describeNode(log: DecisionLog, view: TrustView, node: NodeTrust) {
         `${nameOfKey(log, key)} is no longer an attestor, so the trust level that it attested has lapsed; see --from in watershed trust renew --help`,
     ),
     view.hasOrphanedCeiling(node) &&
-      'a former attestor demoted this node, and new nodes will not see that ruling; run watershed trust renew',
+      'a former attestor demoted this node, and new nodes will not see the demotion; run watershed trust renew',
   ].filter((note) => note !== false);
   const known = ceiling === EXPERIMENTAL ? ceiling : listed === null ? null : Math.min(listed.level, ceiling);
   return {

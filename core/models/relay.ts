@@ -20,10 +20,10 @@ import { send } from '../base/send.ts';
 /**
  * Relays model versions between clusters, and enforces export rules (R5.2-4, R7.2-1, R8.1-2).
  *
- * Only bridges communicate across clusters. A bridge that is asked for a missing version fetches it from its own
- * cluster or, for local nodes, from a peered cluster's bridge. It then serves the copy until it has been idle for a
- * while. A version therefore crosses a border once, however many nodes want it. Every receiver verifies each chunk
- * against the publisher's signed hashes.
+ * Only bridges communicate across clusters. If a bridge lacks a requested version, it fetches the version from its own
+ * cluster. If the requester is in that cluster, the bridge may also fetch from a peered cluster's bridge. The bridge
+ * caches the version until requests for it stop, so a version is sent between two clusters only once, however many
+ * nodes want it. Every receiver verifies each chunk against the publisher's signed hashes.
  */
 
 const MAX_RELAYED_VERSIONS = 64;

@@ -47,14 +47,14 @@ export function readReportedAccount(json: unknown, ids: LiveIds, place: string):
   const listOf = (name: string): unknown[] => {
     const list = fields[name];
     if (!Array.isArray(list))
-      throw new JsonError(`${place}: ${name} are missing: expected a file from watershed receipts --export`);
+      throw new JsonError(`${place}: no "${name}" list; expected a file from watershed receipts --export`);
     return list;
   };
   const read = <T>(name: string, shape: Shape): T[] =>
     listOf(name).map((one, i) => fromJson(shape, one, ids, `${place}: ${name}[${i}]`) as T);
   const { subscriber } = fields;
   if (typeof subscriber !== 'string' || !/^[0-9a-f]{64}$/.test(subscriber))
-    throw new JsonError(`${place}: subscriber: an id of 64 hexadecimal digits is expected`);
+    throw new JsonError(`${place}: subscriber: expected an id of 64 hexadecimal digits`);
   return {
     ...readBillingInfo(json, ids, place),
     subscriber: ids.peerOf(subscriber),
@@ -71,11 +71,11 @@ function readBill(json: unknown, place: string): ReportedBill {
   const numbersOf = (one: unknown, ...names: string[]): Record<string, unknown> => {
     const fields = fieldsOf(one, place);
     const wrong = names.find((name) => !Number.isSafeInteger(fields[name]));
-    if (wrong !== undefined) throw new JsonError(`${place}: ${wrong}: a whole number is expected`);
+    if (wrong !== undefined) throw new JsonError(`${place}: ${wrong}: expected a whole number`);
     return fields;
   };
   numbersOf(json, 'month', 'fixedMicros', 'micros');
-  if (!Array.isArray(lines)) throw new JsonError(`${place}: lines are missing`);
+  if (!Array.isArray(lines)) throw new JsonError(`${place}: the list "lines" is missing`);
   const read = lines.map((line) => numbersOf(line, 'wallUs', 'tokens', 'micros') as unknown as ReportedLine);
   return { month, fixedMicros, micros, lines: read } as ReportedBill;
 }

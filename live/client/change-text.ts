@@ -63,7 +63,7 @@ export function readTrackRule(text: string): { track: string; word: string; fiel
     throw new RangeError(`${text}: expected TRACK.SETTING=VALUE, e.g. policy.ballot=3d`);
   const words = Object.keys(TRACK_FIELDS);
   const field = (TRACK_FIELDS as Record<string, string>)[word];
-  if (field === undefined) throw new RangeError(`a track has no ${word}${spellingHint(word, words)}`);
+  if (field === undefined) throw new RangeError(`unknown track rule ${word}${spellingHint(word, words)}`);
   const unit = unitOf(field);
   return {
     track,
@@ -173,7 +173,7 @@ export function readParameter(text: string): Change {
 function readSwitch(what: ChangeName, text: string): Change {
   const [name, value] = splitAt(text, `e.g. --${what} NAME=off`);
   const place = ['off', 'on'].indexOf(value);
-  if (place < 0) throw new RangeError(`${text}: on or off is expected`);
+  if (place < 0) throw new RangeError(`${text}: expected on or off`);
   return changeOf(what, { name, value: place });
 }
 
@@ -222,22 +222,22 @@ export function describeChange(change: Change, log: DecisionLog): string {
     limit: () => {
       const [parameter = '', end = ''] = name.split('.');
       const bound = value === null ? 'any' : `at ${end} ${formatParameter(parameter, value)}`;
-      return `${keyOfParameter(parameter)} is ${bound}, where a cluster has not decided otherwise`;
+      return `${keyOfParameter(parameter)} is ${bound}, unless a cluster has decided otherwise`;
     },
-    stand: () => `${log.callOperator(subject!)} stands for a seat in the council`,
-    seat: () => `${log.callOperator(subject!)} has the seat ${placeOfSeat(name)} of the council`,
+    stand: () => `${log.callOperator(subject!)} is a candidate for a council seat`,
+    seat: () => `${log.callOperator(subject!)} holds council seat ${placeOfSeat(name)}`,
     recall: () => `the holder of council seat ${placeOfSeat(name)} is recalled`,
-    release: () => `${shortVersion(name.split(' ')[1]!)} may run, first in ${name.split(' ')[0]}`,
+    release: () => `${shortVersion(name.split(' ')[1]!)} may run, starting in ${name.split(' ')[0]}`,
     election: () =>
-      `${name} of elections to the council is ${name === 'method' ? METHODS[value ?? 0] : value}`,
+      `the council election setting "${name}" is ${name === 'method' ? METHODS[value ?? 0] : value}`,
     protocol: () =>
       value === 1
-        ? `the protocol gains ${name}, once it has been implemented twice and most clusters are ready`
-        : `the protocol drops ${name}`,
+        ? `protocol feature ${name} is enabled once it has two implementations and most clusters are ready`
+        : `protocol feature ${name} is disabled`,
     cluster: () =>
       value === 1
-        ? `${name} is asked whether it is ready for changes of the protocol; ${log.callNode(teller!)} speaks for it`
-        : `${name} is no longer asked whether it is ready for changes of the protocol`,
+        ? `cluster ${name} counts in readiness checks for protocol changes, and is represented by ${log.callNode(teller!)}`
+        : `cluster ${name} no longer counts in readiness checks for protocol changes`,
     ready: () => {
       const [protocol, cluster = 'the cluster'] = name.split(' ');
       return `${cluster} is ${value === 1 ? '' : 'not '}ready for ${protocol}`;
@@ -246,7 +246,7 @@ export function describeChange(change: Change, log: DecisionLog): string {
       const [protocol, program] = name.split(' ');
       return `${program} implements ${protocol}, according to its author ${log.callOperator(subject!)}`;
     },
-    objection: () => `its author ${value === 1 ? 'objects' : 'no longer objects'} to ${name}`,
+    objection: () => `the proposer ${value === 1 ? 'objects' : 'no longer objects'} to ${name}`,
     tariff: () => `tariff ${name.slice(0, 12)} applies from its start date`,
     confirm: () => `decision ${log.archive?.chain.names.indexOf(name)} becomes permanent`,
   };

@@ -152,7 +152,7 @@ export class PodOwner {
       findFault: ({ name, region }: Gateway) =>
         allowsStorage(rule, region)
           ? null
-          : `${name} is in ${region}, where the policy of the pod allows nothing: nothing was sent there`,
+          : `${name} is in ${region}, which the pod's policy does not allow, so nothing was sent there`,
     });
     const primary = this.ids.idOf(said.primary);
     return { vector: said.vector, isFragile: said.isFragile, primary: names[primary] ?? primary };

@@ -65,7 +65,7 @@ export class PodRecords {
       known.length === 0
         ? 'you have no pods yet; create one with watershed pod create NAME --home REGION'
         : `there are ${known.join(', ')}`;
-    throw GatewayRefused.definitely('UNKNOWN_POD', `no pod is called ${name}; ${hint}`);
+    throw GatewayRefused.definitely('UNKNOWN_POD', `there is no pod named ${name}; ${hint}`);
   }
 
   /** Records a new pod before contacting any host, so that a retry creates the same pod. Throws if the name is taken. */

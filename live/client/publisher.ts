@@ -151,7 +151,7 @@ export class Publisher {
       if (from !== null && Date.parse(from) <= untilMs) return from;
       if (performance.now() > endMs)
         throw new CallFailed(
-          `${this.caller.card.name} does not withdraw ${name}@sha256:${id}: is this its publisher?`,
+          `${this.caller.card.name} has not revoked ${name}@sha256:${id}; check that you are using its publisher's key`,
         );
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
     }

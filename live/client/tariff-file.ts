@@ -46,7 +46,7 @@ export function readTariffFile(written: string, file: string): TariffInput {
   const places: Record<string, string[]> = {};
   for (const { key, value } of contents.items) {
     const name = String(key);
-    if (!KEYS.includes(name)) refuse(key, `a tariff has no ${name}${spellingHint(name, KEYS)}`);
+    if (!KEYS.includes(name)) refuse(key, `a tariff has no field ${name}${spellingHint(name, KEYS)}`);
     if (name !== 'blocks') [values[name], places[name]] = [typed(value, name), [placeOf(key)]];
     else if (!isSeq(value)) refuse(key, BLOCKS);
     else [values['block'], places['block']] = [value.items.map(readBlock), value.items.map(placeOf)];

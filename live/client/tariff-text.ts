@@ -154,11 +154,11 @@ export function describeTariff(tariff: Prices): string[] {
   const used = shares.filter(([ppm]) => ppm > 0).map(([ppm, what]) => `${ppm / 10_000}% for ${what}`);
   return [
     `${formatAmount(fixedMicros, currency)} a month`,
-    `${groupDigits(String(lifelineRequests))} answers a day cost nothing`,
+    `${groupDigits(String(lifelineRequests))} answers a day are free`,
     ...(priced.length === 0 ? ['further answers cost nothing extra'] : priced),
     ...(storageMicros === null
       ? []
-      : [`${formatAmount(storageMicros, currency)} for a thousand MiB-hours of pods`]),
+      : [`${formatAmount(storageMicros, currency)} for a thousand MiB-hours of pod storage`]),
     ...(used.length === 0 ? [] : [`share of income: ${used.join(', ')}`]),
   ];
 }

@@ -27,8 +27,8 @@ import { BOOT_FILE, checkStoredFormat, RECORDS_FILE, STORED_FORMAT } from './sto
 
 const CONTENTS_FOLDER = 'contents';
 /**
- * Version 0.1.0 ignores format numbers, and would overwrite records that it cannot decode. It does stop, before it opens the log, if
- * `bootCount` is not a number, and it prints the value. So that field holds this message, and the count is stored as `boots`.
+ * Stored in `bootCount` to stop release 0.1.0, which ignores format numbers and would overwrite newer records. If `bootCount`
+ * is not a number, 0.1.0 prints the value and exits before it opens the log. The real boot count is stored in `boots`.
  */
 const STOP_OLD_RELEASES =
   'This folder needs Watershed 0.2.0 or later. Do not edit or delete this file: 0.1.0 would erase the records.';
@@ -141,7 +141,7 @@ export class Disk implements Device {
     }
   }
 
-  /** On a full disk, the node's own records may use the whole reserve, updates and deletions half, and others none. */
+  /** On a full disk, the node's own records may use all the reserved space. Updates and deletions may use half of it. */
   private append(log: RecordLog, writes: readonly DiskWrite[]): void {
     const isOfNode = writes.every(({ key }) => NODE_RECORD_KEYS.includes(key));
     if (isOfNode || writes.every(({ key, record }) => record === null || log.records.has(key)))

@@ -45,7 +45,7 @@ const SIGNED_DOMAIN = `${FORMAT}\0`;
 const OWN_BYTES = 'content';
 const OWN_TYPE = 'application/octet-stream';
 
-const hash = z.string().regex(/^[0-9a-f]{64}$/, 'a hash of 64 hexadecimal digits is expected');
+const hash = z.string().regex(/^[0-9a-f]{64}$/, 'expected a hash of 64 hexadecimal digits');
 const manifestSchema = z.strictObject({
   format: z.literal(FORMAT),
   /** Version 1 has percent-encoded file names. It is still written if no name needs encoding. */
@@ -112,7 +112,7 @@ export async function filesForManifest(manifest: Uint8Array, tree: ResourceTree)
 export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];
-  if (isTree(bytes)) throw new ArchiveError(WHOLE, 'is an unsigned tree, not an archive: use pod write');
+  if (isTree(bytes)) throw new ArchiveError(WHOLE, 'is a packed folder, not an archive: use pod write');
   if (names[0] !== MANIFEST || names[1] !== SIGNATURE)
     throw new ArchiveError(WHOLE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
   const signed = files.get(MANIFEST)!;
@@ -120,7 +120,7 @@ export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodA
   const owner = ids.peerOf(manifest.owner);
   checkSignature(signed, files.get(SIGNATURE)!, owner, ids);
   if (manifest.pod !== podIdOf(ids, owner, manifest.number))
-    throw new ArchiveError(`${MANIFEST}.pod`, 'does not match the owner and number');
+    throw new ArchiveError(`${MANIFEST}.pod`, "does not match the manifest's owner and pod number");
   const where = `${MANIFEST}.documents`;
   const documents = documentsFromJson(manifest.documents, ids, owner, manifest.number, where);
   const tree = await readTree(files, manifest, names);

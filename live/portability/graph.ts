@@ -95,8 +95,8 @@ export class GraphReader {
   }
 
   private literalOf({ value, language, direction, datatype }: Literal): PlainTerm {
-    if (LONE_SURROGATE.test(value)) throw this.fault('a literal has half a character (a lone surrogate)');
-    if (direction) throw this.fault('the direction of a text (RDF 1.2) is not supported');
+    if (LONE_SURROGATE.test(value)) throw this.fault('a literal contains invalid Unicode (a lone surrogate)');
+    if (direction) throw this.fault('text direction in literals (RDF 1.2) is not supported');
     // Language tags are case-insensitive (RDF 1.1 Concepts, 3.3).
     const lower = language.toLowerCase();
     if (language !== '' && !LANGUAGE.test(lower)) throw this.fault(`“${language}” is not a language tag`);

@@ -12,7 +12,7 @@ const XSD_STRING = 'http://www.w3.org/2001/XMLSchema#string';
 /** Remote contexts are never loaded: they can change, and fetching one reveals the reader to its host. */
 const NOTHING_IS_LOADED = {
   load(url: string): never {
-    throw new Error(`the context ${url} would have to be loaded: write it out in the file`);
+    throw new Error(`the context ${url} is remote and is not loaded; copy it into the file`);
   },
 };
 
@@ -102,7 +102,7 @@ function checkJson(text: string, where: string): void {
   try {
     JSON.parse(text, (key: string, value: unknown) => {
       if (isHalf(key) || isHalf(value))
-        throw new SyntaxError('a text has half a character (a lone surrogate)');
+        throw new SyntaxError('a string contains invalid Unicode (a lone surrogate)');
       return value;
     });
   } catch (error) {

@@ -84,7 +84,7 @@ function findDocumentFault(
       return { field: 'deletion', message: 'the owner has not signed it' };
   }
   if ((policy === null) === (deletion === null))
-    return { field: 'policy', message: 'a pod has either a policy or a deletion' };
+    return { field: 'policy', message: 'expected either a policy or a deletion record' };
   const pod = podIdOf(ids, owner, number);
   if (!isLogSigned(ids, owner, pod, consent))
     return { field: 'consent', message: 'an entry is not validly signed for this pod' };

@@ -37,7 +37,7 @@ export function unpackFiles(packed: Uint8Array): Files {
     if (names.push(name) > MAX_FILES) throw new ArchiveError(WHOLE, `has more than ${MAX_FILES} files`);
     if (compression !== 0) throw new ArchiveError(name, 'is compressed, which a pod archive does not allow');
     bytes += Math.max(size, originalSize);
-    if (bytes > packed.length) throw new ArchiveError(name, 'claims more bytes than the archive has');
+    if (bytes > packed.length) throw new ArchiveError(name, 'declares a size larger than the archive');
     return true;
   };
   let found: Record<string, Uint8Array>;

@@ -121,7 +121,7 @@ export async function importPod(
   // Compare the bytes, because hashes differ if the hosts store the pod encrypted.
   const others = there?.versions.filter(({ bytes: held }) => !Buffer.from(held).equals(bytes)) ?? [];
   if (others.length > 0) {
-    const detail = `the pod already has different contents there: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
+    const detail = `the pod already has different contents in the target federation: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
     throw GatewayRefused.definitely('NOT_EMPTY', detail);
   }
   const carried = documents.policy!;
@@ -158,7 +158,7 @@ async function importConsent(owner: PodOwner, number: number, log: ConsentLog): 
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     const { code, retryable, retryAfterMs, message } = error;
-    const detail = `the pod is written, but your withdrawals of consent may not be in force there: ${message}`;
+    const detail = `the pod is written, but your withdrawals of consent may not be in force in the target federation: ${message}`;
     throw new GatewayRefused({ code, definite: false, retryable, retryAfterMs, detail });
   }
   return log.matters.length - matters.length;

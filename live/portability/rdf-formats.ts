@@ -62,7 +62,7 @@ export function checkMediaType(mediaType: string, where: string): void {
     );
   const form = RDF_FORMAT_NAMES.find((name) => RDF_FORMATS[name].mediaType === mediaType);
   if (form !== undefined)
-    throw new ArchiveError(where, `${mediaType} is read as triples, not carried as bytes`);
+    throw new ArchiveError(where, `${mediaType} must be stored as RDF triples, not as raw bytes`);
   if (UNSUPPORTED_RDF_TYPES.includes(mediaType))
     throw new ArchiveError(
       where,

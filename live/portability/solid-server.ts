@@ -100,7 +100,7 @@ async function listContainer(place: SolidLocation, container: string): Promise<s
   const own = listed.filter(({ subject }) => normalizeIri(subject.value) === normalizeIri(iri));
   if (own.length === 0 && listed.length > 0)
     throw new SolidError(
-      `${iri}: the server lists ${listed[0]!.subject.value} instead: is that its address?`,
+      `${iri}: the server lists ${listed[0]!.subject.value} instead; check whether that is the correct URL`,
     );
   return own.map(({ object }) => pathBelow(place, object.value)).sort();
 }

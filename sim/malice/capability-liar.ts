@@ -12,7 +12,7 @@ export class CapabilityLiar implements MaliciousBehaviour {
   readonly tickUs = 0;
 
   onOutgoing(envelope: Envelope, scene: AdversaryContext): boolean {
-    // With a low share, the manifest contradicts itself: it lists every model but has memory for none.
+    // If the adversary's `share` is below 50%, its lie is detectable: it lists every model but only 1 byte of memory.
     const isCareless = scene.sharePpm < HALF_PPM;
     announceAs(envelope, scene, (manifest): Manifest => ({
       ...manifest,

@@ -31,7 +31,7 @@ export interface RunBatch {
 /** Interval for checking on workers and lost runs. */
 const POLL_MS = 2_000;
 
-/** Floor for the limit on runs in flight. The limit is twice the workers' slots, to keep them busy but leave room for others. */
+/** Minimum limit on runs in flight. The usual limit, two runs per worker slot, leaves room for other clients' jobs. */
 const MIN_IN_FLIGHT = 8;
 /** Limit on runs in flight if the server does not list its clients. */
 const DEFAULT_IN_FLIGHT = 64;

@@ -75,7 +75,7 @@ describe('watershed pod, where pods come and go', function () {
     run('write', 'diary', 'mine/profile/a note.txt', ...at);
     expect(run('import', 'diary', 'diary.pod.zip', ...at)).to.deep.include({ status: 1, out: '' });
     expect(run('import', 'other', 'diary.pod.zip', ...at).err).to.equal(
-      'NAME_TAKEN: this pod is already in your list as diary\n',
+      'NAME_TAKEN: this pod is already in your pod list as diary\n',
     );
   });
 
@@ -95,7 +95,7 @@ describe('watershed pod, where pods come and go', function () {
     ]);
     const none = run('show', 'nothing.pod.zip');
     expect([none.status, none.err]).to.deep.equal([64, 'nothing.pod.zip: no such file or folder\n']);
-    expect(run('show', 'tree').err).to.equal('archive: is an unsigned tree, not an archive: use pod write\n');
+    expect(run('show', 'tree').err).to.equal('archive: is a packed folder, not an archive: use pod write\n');
     run('key');
     expect(run('pack', 'owner', 'keys.tree')).to.deep.include({
       status: 0,

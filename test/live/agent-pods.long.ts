@@ -301,7 +301,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     expect(await type('stop', agent, true)).to.deep.equal([0, [shown[0]]]);
     const wrong = { ...named, steps: [{ ...named.steps[0], pods: ['letters'] }] };
     const [code, [why]] = await type('agent', file('wrong.json', wrong), undefined);
-    expect([code, why]).to.deep.equal([1, 'UNKNOWN_POD: no pod is called letters; there are notes']);
+    expect([code, why]).to.deep.equal([1, 'UNKNOWN_POD: there is no pod named letters; there are notes']);
     expect((await type('agent', file('text.json', 'Read it.'), undefined))[0]).to.equal(64);
     await expectNothingLeft(1);
   });

@@ -19,7 +19,7 @@ describe('rules of a track, as operators type them', () => {
       ['policy.endsEarly=maybe', /^policy\.endsEarly=maybe: yes or no is expected$/],
       ['policy.quorum=many', /^policy\.quorum=many: .*% .*is expected/],
       ['policy.ballot=3', /^policy\.ballot=3: .* is expected/],
-      ['policy.balot=3d', /^a track has no balot: do you mean ballot\?$/],
+      ['policy.balot=3d', /^unknown track rule balot: do you mean ballot\?$/],
       ['ballot=3d', /e\.g\. policy\.ballot=3d$/],
     ] as const)
       expect(() => readTrackRule(text), text).to.throw(RangeError, why);

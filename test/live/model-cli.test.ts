@@ -91,7 +91,7 @@ describe('watershed model', function () {
     expect(said.join('\n')).to.match(/revoked from/);
     openIdentity(town.path('stranger'));
     expect(await type('revoke', 'one', 'stranger', MODEL, 2, 60)).to.equal(1);
-    expect(said.join(' ')).to.match(/is this its publisher\?/);
+    expect(said.join(' ')).to.match(/using its publisher's key/);
     expect(await type('pull', 'one', 'stranger', MODEL)).to.equal(1);
     expect(said[0]).to.match(/^NOT_ADMITTED/);
     expect(await type('point', 'one', PUBLISHER_FOLDER, MODEL, 9)).to.equal(64);

@@ -272,7 +272,7 @@ describe('live pods whose hosts are lost', function () {
     const begun = await refusalOf(ann.setPolicy(policy));
     expect(begun.message).to.match(/no pod host of this cluster lies where the policy allows it/);
     const written = await refusalOf(ann.write(policy, Buffer.from('kept at home')));
-    expect(written.message).to.match(/is in eu\/(fr|de), where the policy of the pod allows nothing/);
+    expect(written.message).to.match(/is in eu\/(fr|de), which the pod's policy does not allow/);
     expect(written.definite).to.equal(true);
     expect(nodesWith('kept at home')).to.deep.equal([]);
   });

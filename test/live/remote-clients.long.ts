@@ -117,7 +117,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
       '--key',
       operator,
     );
-    expect(refused.said).to.match(/only the owner of \S*spare may give it orders/);
+    expect(refused.said).to.match(/only the owner of \S*spare may manage that node/);
   });
 
   it('lets the outbound-only node download large chunks', async () => {

@@ -52,7 +52,7 @@ describe('answers to operators', function () {
     expect(await type('delegate 1 --key 2')).to.contain('operator 1 votes for you');
     expect(await type('delegate 1 --key 2')).to.contain('operator 1 already votes for you');
     expect(await type('delegate 1 --key 3', 1)).to.contain(
-      'already votes for operator 2, and a delegate carries at most 1 other vote',
+      'already votes for operator 2, and a delegate may cast at most 1 other vote',
     );
   });
 

@@ -33,10 +33,10 @@ describe('tariffs, as operators write them', () => {
     for (const wanted of [typed, file]) expect(readPrices(wanted, LAST)).to.deep.equal(expected);
     expect(describeTariff(expected).slice(0, 5)).to.deep.equal([
       '3.50 EUR a month',
-      '20 answers a day cost nothing',
+      '20 answers a day are free',
       '0.002 EUR for a thousand tokens up to 100,000 a month',
       '0.005 EUR for a thousand tokens after 100,000 a month',
-      '0.0001 EUR for a thousand MiB-hours of pods',
+      '0.0001 EUR for a thousand MiB-hours of pod storage',
     ]);
   });
 

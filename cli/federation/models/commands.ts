@@ -66,7 +66,7 @@ export function addModelCommands(program: CliCommand): void {
   add('versions <name>', "List a model's versions")
     .examples('model versions my/model-v1')
     .action((name: string, where: ModelTarget) => run('versions', where, name));
-  add('promote', 'Make a version the stable one', 'One node in each cluster tries it first, as a canary.')
+  add('promote', 'Make a version the stable one', 'One canary node per cluster tries the version first.')
     .alias('point')
     .argument('<name>', 'model name')
     .argument('<version>', 'version number', parseNumber)
@@ -95,7 +95,7 @@ export function addModelCommands(program: CliCommand): void {
     [
       'remove',
       'Remove a model from a node',
-      'The node refuses if it has the last replica that a region must keep.',
+      'The node refuses if it has the last replica in a region that must keep one.',
     ],
     ['check', "Compare a node's version with the stable version"],
   ] as const)

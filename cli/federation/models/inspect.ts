@@ -88,7 +88,7 @@ export function findWarnings(
       `without --regions, ${where}, whereas version ${newest.version} is allowed in ${newest.regions.join(', ')}`,
     );
   if (earlier.some((one) => one.version === version))
-    warnings.push(`version ${version} already exists; revoking that number revokes both`);
+    warnings.push(`version ${version} already exists; revoking this number will revoke both uploads`);
   return warnings;
 }
 

@@ -211,7 +211,7 @@ class ModelCommands {
   /** Waits until gossip has told the target node of the newest stable version that any node knows. */
   private async awaitRelease(name: string): Promise<void> {
     const target = this.nodes.target();
-    const tell = (): void => printError(`${target.name}: waiting for news of the release`);
+    const tell = (): void => printError(`${target.name}: waiting for the release announcement`);
     if (this.nodes.all.length === 1) return target.own?.awaitRelease(name, tell);
     const sequenceIn = (models: readonly ListedModel[]): number =>
       models.find((model) => model.name === name)?.stable?.sequence ?? 0;

@@ -126,7 +126,7 @@ export class ModelNodes {
       act(caller, caller.card.name, caller.card.region).catch((error: unknown) => {
         if (!caller.card.isGuarded || !(error as Error).message.startsWith('NOT_ADMITTED')) throw error;
         throw new CallFailed(
-          `only the owner of ${name} may give it orders; run this command on its machine, with --node and the node's folder`,
+          `only the owner of ${name} may manage that node; run this command on its machine, with --node and the node's folder`,
         );
       }),
     );

@@ -111,7 +111,7 @@ async function signAndUpload(
       return sayCommand(['watershed model promote', `${name} ${version}`], { ...placeFlag(dir), node, key });
     }
     if (earlier.length > 0)
-      printLine('Nodes that run the model now try this version, one per cluster first.');
+      printLine('Nodes that run the model now try this version, starting with one node in each cluster.');
     const who = target.card.isGuarded ? ', its owner runs on that machine' : '';
     printLine(`To run it on a compute node in ${regions.join(', ')}${who}:`);
     const flags = target.card.isGuarded ? { node: 'NODE_FOLDER' } : { node: target.name, ...placeFlag(dir) };

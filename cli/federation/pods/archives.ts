@@ -102,7 +102,7 @@ export async function importArchive(
   const archive = await readArchive(readInput(file), owner.ids);
   const known = records.pods.find(({ number }) => number === archive.number);
   if (known?.goneWallUs === 0 && records.living(name) !== known)
-    throw GatewayRefused.definitely('NAME_TAKEN', `this pod is already in your list as ${known.name}`);
+    throw GatewayRefused.definitely('NAME_TAKEN', `this pod is already in your pod list as ${known.name}`);
   const namesake = records.living(name);
   const isTaken = namesake !== undefined && namesake !== known;
   // Importing the archive of a deleted pod uses no pod name, so there can be no name conflict.

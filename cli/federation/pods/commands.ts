@@ -74,7 +74,7 @@ function addDataCommands(pod: CliCommand): void {
   add(pod, 'write <name> [file]', 'Store a file or standard input as a new version')
     .renamedOption(
       '--key',
-      new Option('--idempotency-key <text>', 'repeated writes with the same value are applied once'),
+      new Option('--idempotency-key <text>', 'writes that repeat this key are applied only once'),
     )
     .examples('pod write diary notes.txt')
     .action((name: string, file: string | undefined, options: Where & { key?: string }) =>
@@ -84,7 +84,7 @@ function addDataCommands(pod: CliCommand): void {
     pod,
     'read <name>',
     "Print a pod's contents",
-    "To read another owner's pod, pass the grant instead of a name.",
+    "To read another owner's pod, pass the grant that they sent you instead of a name.",
   )
     .option('--out <file>', 'write the contents to this file')
     .option('--force', FORCE_HELP)
@@ -131,7 +131,7 @@ function addSharingCommands(pod: CliCommand): void {
     pod,
     'grant <name> <reader>',
     'Give another user read access',
-    '<reader> is the id that their `pod key` prints. Send them the grant that this command prints.',
+    "<reader> is the other user's id, which they get by running `pod key`. This command prints a grant; send it to that user.",
   )
     .option('--days <n>', 'days until the grant expires (default: 30)', days)
     .option('--purpose <words>', 'purpose to record in the access log', 'to read it')
@@ -159,7 +159,7 @@ function addAgentCommands(pod: CliCommand): void {
       '--key',
       new Option(
         '--idempotency-key <text>',
-        'repeated requests with the same value to the same gateway start one agent',
+        'repeating this key at the same gateway does not start a second agent',
       ),
     )
     .examples('pod agent agent.json')
@@ -173,7 +173,7 @@ function addAgentCommands(pod: CliCommand): void {
     'Stop an agent',
     'No further step starts, and the result of a running step is discarded.',
   )
-    .option('--revoke', 'record that you have revoked your consent')
+    .option('--revoke', 'record the reason for stopping as revoked consent')
     .examples('pod stop "$AGENT_ID" --revoke')
     .action((agent: string, options: Where & { revoke?: boolean }) =>
       run('stop', options, agent, options.revoke === true),
@@ -243,7 +243,7 @@ function addHostCommands(pod: CliCommand): void {
       .renamedOption('--at', federationOption('place', 'folder of a live federation, or the URL of a node'))
       .gatewayOptions();
   addHost('hosts', 'Show which hosts are in quarantine or have an unconfirmed clock')
-    .addOption(new Option('--key <dir>', 'folder of your key, which a gateway requires').env('WATERSHED_KEY'))
+    .addOption(new Option('--key <dir>', 'folder of your key (required with a gateway)').env('WATERSHED_KEY'))
     .examples('pod hosts')
     .action(async (options: HostOptions) => {
       process.exitCode = await (await import('./hosts.ts')).showHosts(options);
@@ -252,7 +252,7 @@ function addHostCommands(pod: CliCommand): void {
     [
       'release',
       "End a host's quarantine (operators only)",
-      'Pods whose deletion was not certified may reappear.',
+      'A deleted pod may reappear if not all hosts had confirmed its deletion.',
     ],
     [
       'confirm-clock',

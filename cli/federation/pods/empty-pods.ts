@@ -48,6 +48,6 @@ export async function warnOfGrant(
     console.error(
       isUnwritten(places)
         ? `${name} has no contents yet; this grant cannot be revoked until you write to the pod`
-        : `no pod host answered; this grant is invalid if you have ever unshared ${name}`,
+        : `no pod host answered; this grant will not work if you have ever run pod unshare on ${name}`,
     );
 }

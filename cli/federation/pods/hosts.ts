@@ -53,7 +53,7 @@ export function showHosts({ at, key }: HostOptions): Promise<number> {
       );
     if (jumped.length > 0)
       advise(
-        "Retention ignores a clock jump or downtime until another machine's clock confirms the time, so expired pods are " +
+        "After a clock jump or downtime, a host waits for another machine's clock to confirm the time, so expired pods are " +
           'erased late. If the times above are correct, an operator can confirm them:',
         'confirm-clock',
         jumped,
@@ -142,7 +142,7 @@ async function orderAsOperator(url: string, key: Identity, order: PodOverride): 
   } catch (error) {
     if (!caller.card.isGuarded || !(error as Error).message.startsWith('NOT_ADMITTED')) throw error;
     throw new CallFailed(
-      `only the owner of ${caller.card.name} may give it orders; run this command on its machine, with the node's folder`,
+      `only the owner of ${caller.card.name} may manage that node; run this command on its machine, with the node's folder`,
     );
   } finally {
     caller.close();

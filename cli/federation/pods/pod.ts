@@ -257,7 +257,7 @@ class PodCommands {
   async grant(name: string, reader: string, days: number, purpose: string): Promise<number> {
     if (!/^[0-9a-f]{64}$/.test(reader)) {
       console.error(
-        'reader: expected an id of 64 hexadecimal digits, as printed by their `watershed pod key`',
+        'reader: expected an id of 64 hexadecimal digits, which the reader gets from `watershed pod key`',
       );
       return USAGE;
     }

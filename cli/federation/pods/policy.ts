@@ -68,7 +68,7 @@ export async function showOrSetPolicy(
       `${name} will be stored ${where}: ${missing.join(', ')} has not confirmed`,
       otherTermsOf(places),
     );
-    console.log('Any replica that remains there will not be served.');
+    console.log('A replica that remains where the policy forbids it will not be served.');
   }
   return missing.length === 0 ? 0 : TRY_AGAIN;
 }

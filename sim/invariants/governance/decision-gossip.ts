@@ -26,7 +26,7 @@ class Said {
   abroadUs = Infinity;
 }
 
-/** A new ballot or proposal from an operator that the node has not forwarded yet. */
+/** A ballot or proposal that the node has received from an operator and must still forward to other nodes. */
 interface News {
   readonly signature: string;
   readonly atUs: number;

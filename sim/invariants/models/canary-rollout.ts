@@ -65,7 +65,7 @@ class Trying {
   readonly polls = new Map<string, Poll>();
   /** Until when other nodes rely on this node's copy, by version. */
   readonly promised = new Map<string, number>();
-  /** Models that an operator told the node to update. The node tries their new versions without polling. */
+  /** Models that an operator told the node to update. The node may start their trials without asking other nodes first. */
   readonly ordered = new Set<string>();
   /** Versions for which the node has searched for holders. */
   readonly sought = new Set<string>();

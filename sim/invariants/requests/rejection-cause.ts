@@ -221,7 +221,7 @@ export class RejectionCauseCheck extends InternalCheck {
     ).length;
   }
 
-  /** Returns true if the peer has not timed out or been declared dead since the lookup, and is not known to be gone. */
+  /** Returns false if the peer is known to be gone, or if it timed out or was declared dead after the index lookup. */
   private mayAsk(world: World, machine: Machine, { foundUs, silent }: RoutingState, peer: number): boolean {
     const deathUs = this.deathsUs.get(peer * world.machines.length + machine.peer) ?? -1;
     return deathUs < foundUs && !silent.has(peer) && !isGone(world, machine, peer);

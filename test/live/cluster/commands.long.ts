@@ -76,7 +76,7 @@ describe('a cluster of separately configured nodes', function () {
       '--approve',
       paris.fingerprint,
     );
-    expect(stranger.said).to.contain('not that of an operator');
+    expect(stranger.said).to.contain('not belong to a current operator');
     await must('cluster', 'sign', file, '--key', bo, '--approve', paris.fingerprint);
     await paris.start().until(false);
     expect((await cli('cluster', 'invite', paris.folder)).said).to.contain('not a member');
@@ -132,7 +132,7 @@ describe('a cluster of separately configured nodes', function () {
     await must('cluster', 'sign', ...as(bo, lyon), '--approve', 'renewal');
     nice.start();
     await eventually('renewed', () => france.hosts.flatMap(untilOf).every((until, i) => until > before[i]!));
-    await waits(ann, paris, 'Nothing waits');
+    await waits(ann, paris, 'Nothing needs');
   });
 
   it('peers with another cluster once both have signed, for the exported models only', async () => {
@@ -150,7 +150,7 @@ describe('a cluster of separately configured nodes', function () {
     const terms = ['--import', FOREIGN, '--export', LOCAL, '--max-in-flight', '8'];
     const offered = await must('cluster', 'peer', line, ...as(ann, lyon), ...terms, '--price', '0.002EUR');
     const code = /Signed (\S+)\./.exec(offered.said)![1]!;
-    await waits(brazil.keys[0]!, rio, 'Nothing waits');
+    await waits(brazil.keys[0]!, rio, 'Nothing needs');
     await eventually('signing', () => must('cluster', 'sign', ...as(bo), '--approve', code));
     expect(await waits(brazil.keys[0]!, rio, code)).to.contain(`brazil exports ${FOREIGN}, at 0.002 EUR`);
     expect((await ask(FOREIGN)).said).to.contain('UNKNOWN_MODEL');
@@ -179,7 +179,7 @@ describe('a cluster of separately configured nodes', function () {
       '--approve',
       'renewal',
     );
-    expect(local.said).to.contain('not that of an operator in office');
+    expect(local.said).to.contain('not belong to a current operator');
     await waits(bo, paris, 'because the operators have changed');
     france.keys = [bo, cy];
     await approve(france, 'renewal');

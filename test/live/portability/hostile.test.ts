@@ -88,7 +88,9 @@ describe('archives that are not as they should be', function () {
     expect((await refusal(forge(() => {}, eve))).message).to.equal(message);
     expect((await refusal(forge((manifest) => (manifest['owner'] = eve.id)))).message).to.equal(message);
     const asEve = forge((manifest) => (manifest['owner'] = eve.id), eve);
-    expect((await refusal(asEve)).message).to.equal(`${MANIFEST}.pod: does not match the owner and number`);
+    expect((await refusal(asEve)).message).to.equal(
+      `${MANIFEST}.pod: does not match the manifest's owner and pod number`,
+    );
     const tree = createTree([]);
     const byEve = await faultOf(writeArchive(owners.archive(ann, tree), eve, owners.ids));
     expect(byEve.message).to.equal(`${SIGNATURE}: only the owner of a pod can sign its archive`);
@@ -300,7 +302,7 @@ describe('archives that are not as they should be', function () {
     packed.writeUInt32LE(0x7fff_ffff, directory + 20);
     packed.writeUInt32LE(0x7fff_ffff, directory + 24);
     expect((await faultOf(() => unpackFiles(packed))).message).to.equal(
-      'tree/a: claims more bytes than the archive has',
+      'tree/a: declares a size larger than the archive',
     );
     const tooLarge = await faultOf(() => unpackFiles(new Uint8Array(MAX_ARCHIVE_BYTES + 1)));
     expect(tooLarge.message).to.match(/the limit is 67108864$/);
@@ -335,14 +337,14 @@ describe('graphs that are not as they should be', function () {
     ['turtle', '<a> <b> <<( <a> <b> <c> )>> .', /a object cannot be a Quad/],
     ['turtle', `<a> <b> <x:${'y'.repeat(MAX_IRI)}> .`, /an IRI has at most/],
     ['json-ld', '{', /is not valid JSON/],
-    ['json-ld', '{"@context": "https://example.org/c", "a": 1}', /would have to be loaded/],
+    ['json-ld', '{"@context": "https://example.org/c", "a": 1}', /is remote and is not loaded/],
     ['json-ld', '{"a": 1}', /“a” is not in its @context/],
     ['json-ld', '{\n"x:a": 9007199254740993}', /line 2 has 9007199254740993, which JSON rounds/],
     ['json-ld', '{"x:a": [1, -9007199254740993]}', /line 1 has -9007199254740993/],
     ['json-ld', '{"http://a/b": {"@id": "c d"}}', /Invalid resource IRI/],
     ['json-ld', `${'['.repeat(65)}${']'.repeat(65)}`, /nests deeper than 64/],
     ['json-ld', '{"@id": "x:a", "@graph": [{"@id": "x:b", "x:c": 1}]}', /only its own graph, not x:a/],
-    ['json-ld', '{"@id": "x:a", "x:b": "half \\ud800"}', /half a character/],
+    ['json-ld', '{"@id": "x:a", "x:b": "half \\ud800"}', /lone surrogate/],
     ['n-quads', '<a> <b> <c> .', /Invalid IRI/],
     ['n-quads', '<x:a> <x:b> <x:c> <x:d> .', /only its own graph, not x:d/],
     ['n-quads', '<x:a> <x:b> <x:c> _:d .', /only its own graph, not _:/],
@@ -421,7 +423,7 @@ describe('graphs that are not as they should be', function () {
       );
     for (const mediaType of ['text/turtle', 'application/ld+json', 'application/n-quads'])
       expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
-        /is read as triples/,
+        /stored as RDF triples/,
       );
     for (const mediaType of ['application/rdf+xml', 'text/n3', 'application/trig'])
       expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
