@@ -1,6 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Agreement } from '../../core/peering/agreements.ts';
-import { POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../core/schema/kinds.ts';
+import { DRAIN, POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../core/schema/kinds.ts';
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import { SET } from '../../core/settings/settings.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
@@ -14,6 +14,7 @@ import { KeyOwners } from './key-owners.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 import { demote } from './demotion.ts';
+import { supplyDocuments } from './supplied-documents.ts';
 
 /** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
@@ -62,6 +63,13 @@ export class Orders implements Actor {
         for (const machine of this.among(order.nodes, cluster))
           if (order.kind === 'join') operators.join(machine);
           else operators.leave(machine);
+        return;
+      case 'drain':
+        for (const machine of this.among(order.nodes, cluster)) operators.order(machine, DRAIN, {}, null);
+        return;
+      case 'supplyDocuments':
+        for (const machine of this.among(order.nodes, cluster))
+          supplyDocuments(world, machine, registrarOf(world));
         return;
       case 'set': {
         const wanted = Object.entries(order.parameters).map(([name, value]) => ({ name, value }));
@@ -182,6 +190,8 @@ export class Orders implements Actor {
         isHeld(held, last, documents.revocation !== null),
       );
       if (isStale || !isKnown) world.operators.order(machine, PEERING, documents, null);
+      if (!isKnown && machine.node.config.hasSuppliedDocuments === true)
+        supplyDocuments(world, machine, registrarOf(world));
     }
   }
 }

@@ -36,6 +36,7 @@ export const STREAM_KEYS = {
   peeringChanges: 813,
   accomplices: 814,
   demotions: 851,
+  maintenance: 852,
   countings: 901,
   fullTellers: 902,
   moves: 903,

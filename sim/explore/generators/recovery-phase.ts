@@ -23,6 +23,13 @@ const LEAST_WITHIN_US = 44_000_000;
 /** Probe requests per cluster. A single probe is not enough, because it may hit a full queue. */
 const PROBES = 3;
 
+const EARLIEST_PERCENT = 45;
+
+/** Returns the earliest time at which the recovery phase can start, whatever the seed. */
+export function earliestRecoveryUs({ calm, durationUs }: ResolvedScenario): number {
+  return calm?.fromUs ?? Math.floor((durationUs * EARLIEST_PERCENT) / 100);
+}
+
 /**
  * Fixes the time of the recovery phase (`calm`) and its core, the set of nodes that must recover. At that time, faults
  * on the core end and active faults elsewhere become permanent. Each core cluster gets users that send probe requests.
@@ -37,7 +44,7 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
   if (calm === undefined || calm.settled !== null) return scenario;
   const { durationUs } = scenario;
   const root = createRoots(scenario.seed).nemesis;
-  const drawn = 45 + (drawKeyed(root, WHEN, 0) % 15);
+  const drawn = EARLIEST_PERCENT + (drawKeyed(root, WHEN, 0) % 15);
   const fromUs = calm.fromUs ?? Math.floor((durationUs * drawn) / 100);
   const leftUs = Math.max(durationUs - fromUs, mayBeWhole ? LEAST_WITHIN_US : 0);
   const withinUs = calm.fromUs === null ? Math.min(calm.withinUs, leftUs) : calm.withinUs;

@@ -50,6 +50,7 @@ import { withVariant, type Variant } from './membership/variants.ts';
 import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
+import { drawMaintenance } from './membership/maintenance.ts';
 import { drawDemotions } from './membership/demotions.ts';
 
 export type { FaultKind, MaliciousRole };
@@ -205,6 +206,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     fork === null ? proposed : { ...proposed, deciding: { ...proposed.deciding, ...fork.deciding } };
   const counting = drawConsensusFaults(deciders, decided.deciding ?? {}, swarmOf(begun));
   const absence = drawAbsence(begun, swarmOf(begun), seed);
+  const maintenance = drawMaintenance(begun, swarmOf(begun), seed);
   // A scenario file cannot express faults that start after the end of the run.
   const planned = own.faults.filter(({ atUs }) => atUs < beginning.durationUs);
   const others = [
@@ -221,6 +223,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...settling,
     ...(traded.faults ?? []),
     ...absence.faults,
+    ...maintenance.faults,
     ...(plots.faults ?? []),
     ...drawLongPartition(begun, swarmOf(begun), seed),
     ...drawFullDisks(begun, seed),
@@ -233,6 +236,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...away.orders,
     ...(traded.orders ?? []),
     ...absence.orders,
+    ...maintenance.orders,
     ...drawDemotions(begun, swarmOf(begun), seed),
   ];
   const malice = withAccomplices(

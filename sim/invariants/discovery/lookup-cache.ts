@@ -6,7 +6,7 @@ import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { DEAD, isAlive, LEFT } from '../support/node-conditions.ts';
+import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
 import { InternalCheck } from '../invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 
@@ -141,8 +141,7 @@ export class LookupCacheCheck extends InternalCheck {
     const key = request.index * world.machines.length + index;
     const round = this.rounds.get(key);
     this.rounds.delete(key);
-    if ((envelope.body as kinds.Noted).code !== NOT_READY || (node.affiliation?.leaving ?? null) !== null)
-      return;
+    if ((envelope.body as kinds.Noted).code !== NOT_READY || isDraining(node)) return;
     this.checked++;
     const { recallUs, maxRecalled } = node.config.parameters;
     const { searcher } = node.gateway!;

@@ -179,6 +179,8 @@ export class PeeringUpdatesCheck extends InternalCheck {
     const isFull = agreements.held.size >= machine.node.config.parameters.maxPeerings;
     // Adversaries may exhaust the bridge's budget for signature verification.
     if (!isKnown || isFull || world.adversaries.length > 0) return;
+    // A bridge whose owner supplies its documents takes peerings from no other source.
+    if (machine.node.config.hasSuppliedDocuments === true) return;
     const held = heldWith(machine, other);
     const isTaken =
       held !== undefined &&

@@ -85,7 +85,9 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const isFull = (affiliation?.candidacies.length ?? 0) >= config.parameters.maxTickets;
     const isSound =
       applicant.cluster === machine.cluster &&
-      (certificate === null || isAdmissionValidAt(world, machine, certificate));
+      (certificate === null
+        ? config.hasSuppliedDocuments !== true
+        : isAdmissionValidAt(world, machine, certificate));
     if ((affiliation?.leaving ?? null) !== null)
       this.owed.add(world, machine, kinds.REFUSED, from, 'is leaving but does not reject the application of');
     else if (own !== null && isAdmissionValidAt(world, machine, own) && isSound && !isFull)

@@ -5,7 +5,7 @@ import type { Node } from '../../../core/node/node-state.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
+import { isDraining, LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../invariant.ts';
 
 /** The first stage of leaving, as numbered in the core: the node finishes its work before it tells other members. */
@@ -35,7 +35,7 @@ export class GracefulLeaveCheck extends InternalCheck {
   override onHandled(world: World, { kind, to, origin, originBoot, n }: Envelope): void {
     const { index, lives: life, node, wire } = world.machines[to];
     if (kind !== LEAVE) {
-      if ((node.affiliation?.leaving ?? null) === null || wire !== null) return;
+      if (!isDraining(node) || wire !== null) return;
       if (!searchersOf(node).some(({ searches }) => searches.holds(origin, originBoot, n)))
         this.newEvent = world.events;
       return;

@@ -1,5 +1,6 @@
 import type { Directory } from '../../../core/directory/directory.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Node } from '../../../core/node/node-state.ts';
 import type { FindMembers, GossipUpdates, Members } from '../../../core/membership/member-messages.ts';
 import type { Member } from '../../../core/membership/member.ts';
 import { FIND_MEMBERS, MEMBERS } from '../../../core/schema/kinds.ts';
@@ -140,6 +141,11 @@ export function isAlive(world: World, machine: Machine, peer: Peer): boolean {
   const table = machine.node.membership?.table;
   const row = table?.find(ownPeerOf(world, machine, peer)) ?? -1;
   return row >= 0 && table!.stateAt(row) === ALIVE;
+}
+
+/** Returns true if the node refuses new requests, because it is leaving its cluster or about to shut down. */
+export function isDraining({ affiliation }: Node): boolean {
+  return affiliation !== null && (affiliation.leaving !== null || affiliation.isStopping === true);
 }
 
 /** Returns true if the node is up, ready and not Byzantine, so that its state can be checked. */

@@ -23,6 +23,8 @@ const version = countField('The version number.', 1, 16);
 const orderFields = {
   join: nodesField('Orders the nodes to join their cluster. Members ignore it.').optional(),
   leave: nodesField('Orders the nodes to leave their cluster.').optional(),
+  drain: nodesField('The nodes refuse new requests until they restart, as before a shutdown.').optional(),
+  supplyDocuments: nodesField('Owners give the nodes their current signed documents.').optional(),
   set: mapField('Overrides protocol parameters on the nodes.', {
     nodes: nodesField('The target nodes.'),
     parameters: parametersSchema,

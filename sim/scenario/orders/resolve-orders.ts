@@ -73,7 +73,7 @@ const toNodes = (
   words: readonly string[],
   place: SourcePath,
   stage: OrderContext,
-  kind: 'join' | 'leave' | 'releasePods',
+  kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'releasePods',
 ): Effect[] => [{ kind, nodes: resolveNodeWords(words, place, stage) }];
 
 const onModel = (
@@ -105,6 +105,8 @@ const ofPods = (
 const RESOLVE: Resolve = {
   join: toNodes,
   leave: toNodes,
+  drain: toNodes,
+  supplyDocuments: toNodes,
   set: ({ nodes, parameters }, place, stage) => [
     {
       kind: 'set',

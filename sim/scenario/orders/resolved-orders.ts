@@ -4,7 +4,10 @@ import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts
 
 /** A timed command from an operator, publisher or pod owner. Pods are named by number, starting at `p1`. */
 export type ResolvedOrder =
-  | ({ readonly kind: 'join' | 'leave'; readonly nodes: readonly string[] } & Timed)
+  | ({
+      readonly kind: 'join' | 'leave' | 'drain' | 'supplyDocuments';
+      readonly nodes: readonly string[];
+    } & Timed)
   /** Operators release pod hosts from quarantine and confirm their clocks. */
   | ({ readonly kind: 'releasePods'; readonly nodes: readonly string[] } & Timed)
   /** Operators override protocol parameters on these nodes. */

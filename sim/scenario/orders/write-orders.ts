@@ -27,7 +27,8 @@ export function writeOrder(order: ResolvedOrder, told: OrderTargets): Record<str
   return { at: writeDuration(order.atUs), [order.kind]: write(order, told) };
 }
 
-const toNodes: Write<'join' | 'leave' | 'releasePods'> = ({ nodes }, told) => writeNodes(nodes, told);
+const toNodes: Write<'join' | 'leave' | 'drain' | 'supplyDocuments' | 'releasePods'> = ({ nodes }, told) =>
+  writeNodes(nodes, told);
 const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, told) => ({
   nodes: writeNodes(nodes, told),
   model,
@@ -39,6 +40,8 @@ const ofPods = ({ pods }: { readonly pods: readonly string[] }, told: OrderTarge
 const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   join: toNodes,
   leave: toNodes,
+  drain: toNodes,
+  supplyDocuments: toNodes,
   set: ({ nodes, parameters }, told) => ({
     nodes: writeNodes(nodes, told),
     parameters: writeParameters(parameters),

@@ -269,6 +269,9 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   releasePods: () => null,
   // demotions.ts generates this order.
   demote: () => null,
+  // maintenance.ts generates these two orders.
+  drain: () => null,
+  supplyDocuments: () => null,
   takeReceipts: onPods('takeReceipts', 5),
   stopAgents: inClusters('stopAgents', hasAgents),
   revokeAgents: inClusters('revokeAgents', hasAgents),

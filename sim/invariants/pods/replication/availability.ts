@@ -3,7 +3,7 @@ import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../access/consent.ts';
-import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
+import { isDraining, parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { Guarantee, OK } from '../../invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../policy/data-residency.ts';
@@ -99,7 +99,7 @@ export class PodAvailabilityCheck extends Guarantee {
     const steady = this.steady.get(errand.gateway.cluster);
     if ((code === OK && tookUs < PROMPT_US) || steady === undefined) return;
     // The gateway may rejoin before the next tick sees that it is leaving.
-    if ((errand.gateway.node.affiliation?.leaving ?? null) !== null) return;
+    if (isDraining(errand.gateway.node)) return;
     if (isExcused(world, errand, steady, code) || !isDue(world, errand, steady)) return;
     const what =
       code === OK

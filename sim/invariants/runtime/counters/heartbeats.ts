@@ -2,6 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { BEAT, REFUSED, type Beat, type Refused } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
 import { DEADLINE_EXCEEDED } from '../../support/constants.ts';
+import { isDraining } from '../../support/node-conditions.ts';
 import type { Findings } from './findings.ts';
 import { countStarted } from './jobs.ts';
 
@@ -26,7 +27,7 @@ export class Heartbeats {
     if (kind !== BEAT) return;
     const { load } = body as Beat;
     const { node, spec, adversary } = world.machines[from];
-    const isLeaving = (node.affiliation?.leaving ?? null) !== null;
+    const isLeaving = isDraining(node);
     if (adversary === null && load.draining !== isLeaving)
       findings.violate(
         world,
