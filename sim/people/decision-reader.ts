@@ -1,6 +1,6 @@
 import { nameOfDocument } from '../../core/governance/documents/archive.ts';
 import { beginChain, extendChain, isCounted, type Chain } from '../../core/governance/log/chain.ts';
-import type { Proposal } from '../../core/governance/documents/documents.ts';
+import type { Entry, Proposal } from '../../core/governance/documents/documents.ts';
 import type { Page } from '../../core/governance/governance.ts';
 import type { Pure } from '../../core/kernel/peers.ts';
 
@@ -8,8 +8,8 @@ class PendingDocuments {
   /** Hashes of all the documents. */
   readonly names = new Set<string>();
   readonly proposals = new Map<string, Proposal>();
-  /** Hashes of two conflicting log entries, between which operators must choose. */
-  rivals: readonly string[] = [];
+  /** The hashes of two conflicting log entries, between which operators must choose. */
+  fork: { readonly height: number; readonly rivals: readonly string[] } | null = null;
 }
 
 /** An operator's copy of a decision log, read from nodes page by page. */
@@ -56,12 +56,19 @@ export class DecisionReader {
       } else {
         reading.names.add(name);
         if (proposal !== null) reading.proposals.set(name, proposal);
-        if (decision?.entry.height === this.chain?.height) reading.rivals = [this.chain!.head, name];
+        if (decision !== null) this.noteFork(name, decision.entry);
       }
     }
     if (next !== null) return next;
     this.open = reading;
     return null;
+  }
+
+  /** Open decisions arrive in hash order, so the reader may have followed one branch beyond the fork already. */
+  private noteFork(name: string, { height, before }: Entry): void {
+    const names = this.chain?.names ?? [];
+    if (height < names.length && names[height - 1] === before && names[height] !== name)
+      this.reading.fork = { height, rivals: [names[height], name] };
   }
 
   isDecided(proposal: string): boolean {

@@ -116,7 +116,7 @@ export class Voter {
     const { chain, open } = this.read;
     if (chain === null) return;
     this.maintainValidator();
-    if (open.rivals.length > 0) this.choose(open.rivals);
+    if (open.fork !== null) this.choose(open.fork.height, open.fork.rivals);
     this.takeSeats();
     if (seatOf(chain, this.operator) === undefined) return;
     this.delegate();
@@ -248,13 +248,12 @@ export class Voter {
   }
 
   /** Resolves a fork. All operators choose the entry with the smaller hash. */
-  private choose(rivals: readonly string[]): void {
+  private choose(height: number, rivals: readonly string[]): void {
     const { identities, nowUs } = this.voters.world;
     const [entry] = [...rivals].sort((left, right) => (left < right ? -1 : 1));
     if (entry === this.chosen) return;
     this.chosen = entry;
-    const { id, height } = this.read.chain!;
-    const terms = { chain: id, height, entry, operator: this.operator };
+    const terms = { chain: this.read.chain!.id, height, entry, operator: this.operator };
     this.messenger.bring(signResolution(identities, terms), nowUs, Infinity);
   }
 }
