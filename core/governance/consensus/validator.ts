@@ -7,6 +7,7 @@ import {
   advanceHeight,
   beginHeight,
   consensusShape,
+  OFFER,
   trustsDisk,
   type ConsensusState,
   type ConsensusInput,
@@ -191,7 +192,7 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
   const height = chain.height + 1;
   const offers = openOf(state.archive, 'offer');
   const next = findNext(step, state);
-  const before = atHeight(state.closing!, height);
+  const before = withoutDiscardedLock(state.archive, atHeight(state.closing!, height));
   const isIdle = next === null && offers.length === 0 && openOf(state.archive, 'vote').length === 0;
   if (isIdle && before.isWhole) return NEVER_US;
   const sight: ConsensusInput = {
@@ -229,6 +230,21 @@ function isWorthAsking({ entriesFrom }: ConsensusState, votes: readonly Vote[], 
 
 function atHeight(closing: ConsensusState, height: number): ConsensusState {
   return closing.height === height ? closing : beginHeight(height, closing.wholeFrom);
+}
+
+/**
+ * Releases a lock on an entry whose branch of a fork the operators have discarded. That entry can never be decided, so
+ * the lock would block this height permanently. The validator moves to a new round, so it contradicts no earlier vote.
+ */
+function withoutDiscardedLock(archive: Archive, closing: ConsensusState): ConsensusState {
+  const { locked, round } = closing;
+  if (locked === null) return closing;
+  const entry =
+    archive.open.get(locked.entry)?.decision?.entry ??
+    openOf(archive, 'offer').find((offer) => offer.entry === locked.entry)?.content;
+  if (entry === undefined || entry.before === archive.chain.head) return closing;
+  const timeless = { stepEndsUs: null, roundEndsUs: null };
+  return { ...closing, ...timeless, round: round + 1, step: OFFER, locked: null, offers: [], votes: [] };
 }
 
 /** Returns the operators in the order that all validators share. */

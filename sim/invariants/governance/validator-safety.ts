@@ -36,6 +36,8 @@ interface ValidatorState {
   isUnsure: boolean;
   readonly answers: Set<Peer>;
   height: number;
+  /** The entry that this height follows. Resolving a fork can change it without changing the height. */
+  head: string;
   sinceUs: number;
   /** The validator's votes at this height. `forgotten` holds the votes signed before a disk loss. */
   votes: Vote[];
@@ -86,7 +88,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
     { peer, bootCount, lives, diskLosses, diskLostUs, anchorUs }: Machine,
     held: Governance,
   ): ValidatorState {
-    const { id, electorate, height } = held.archive.chain;
+    const { id, electorate, height, head } = held.archive.chain;
     const key = `${peer} ${id}`;
     let teller = this.tellers.get(key);
     if (teller === undefined) {
@@ -106,13 +108,14 @@ export class ValidatorSafetyCheck extends InternalCheck {
         lostUs: -1,
         soundBoot: 0,
         height: 0,
+        head: '',
         sinceUs: 0,
         ...nothing,
       };
       this.tellers.set(key, teller);
     }
-    if (teller.height !== height + 1)
-      Object.assign(teller, { height: height + 1, sinceUs: nowUs, votes: [], forgotten: [] });
+    if (teller.height !== height + 1 || teller.head !== head)
+      Object.assign(teller, { height: height + 1, head, sinceUs: nowUs, votes: [], forgotten: [] });
     if (teller.boot !== bootCount) {
       const isUnsure = electorate.length > 3 || diskLosses > teller.losses || teller.isUnsure;
       Object.assign(teller, { boot: bootCount, losses: diskLosses, isUnsure });

@@ -301,6 +301,25 @@ describe('governance of a cluster', () => {
     expect(assembly.bring({ decision: rival })).to.equal('operators have chosen another');
   });
 
+  it('R8.2-5: validators decide again after operators discard the branch on which they were locked', () => {
+    const assembly = new Assembly(3).found();
+    const rival = makeRival(assembly, 3, 50);
+    const pass = (value: number): void => {
+      const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value })]);
+      for (const by of [1, 2]) assembly.vote(by, proposal, true);
+      assembly.advance(120);
+    };
+    for (const value of [4, 5]) pass(value);
+    assembly.bring({ decision: rival });
+    assembly.advance(20);
+    for (const by of [1, 2, 3])
+      choose(assembly, assembly.operator(by), nameOf(assembly.rig.cast, 'entry', rival.entry));
+    assembly.advance(20);
+    expect(assembly.heights()).to.deep.equal([1, 1, 1]);
+    pass(3);
+    expect(retries(assembly)).to.deep.equal([3, 3, 3]);
+  });
+
   it('R8.2-5: comments on what was decided outlast a contest, also at a node that starts again meanwhile', () => {
     const assembly = new Assembly(3).found();
     const rival = makeRival(assembly, 3, 50);
