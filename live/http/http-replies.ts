@@ -5,7 +5,9 @@ import {
   ERROR_CODES,
   isDefinite,
   isRetryable,
+  REJECTED_TRUST,
   REJECTION_REASONS,
+  TRUST_TOO_LOW,
   type ErrorCode,
   type ErrorName,
 } from '../../core/schema/outcomes.ts';
@@ -54,13 +56,20 @@ export function describeRefusal(
     definite: isDefinite(code),
     retryable: isRetryable(code),
     retryAfterMs,
-    detail: refused?.detail ?? '',
+    detail: detailOf(code, refused),
     struck: (refused?.struck ?? []).map(({ peer, cluster, reason }) => ({
       node: nameOf(live, peer),
       cluster,
       reason: REJECTION_REASONS[reason],
     })),
   };
+}
+
+/** The core's detail comes from the last node that it asked, which may be a bridge that found no offer at all. */
+function detailOf(code: ErrorCode, refused: Refused | null): string {
+  if (code === TRUST_TOO_LOW && refused?.struck.some(({ reason }) => reason === REJECTED_TRUST) === true)
+    return 'the nodes with this model are below the minimum trust level of the request; lower it, or ask an operator to promote one';
+  return refused?.detail ?? '';
 }
 
 /** Sends a definite, non-retryable error about the HTTP request itself. */
