@@ -11,6 +11,9 @@ export interface Contact {
   readonly address: string;
 }
 
+/** The other node's route policy has refused this node's key. */
+export class KeyRefused extends ClusterError {}
+
 /** Throws ClusterError if the node is unreachable, has the wrong key, or refuses the request. */
 export async function callPeer(
   identity: Identity,
@@ -19,6 +22,7 @@ export async function callPeer(
   body: object,
 ): Promise<Record<string, unknown>> {
   let fields: Record<string, unknown>;
+  let isForbidden: boolean;
   try {
     const response = await peerRequest(identity, id, new URL(`/v1/cluster/${route}`, address), {
       method: 'POST',
@@ -34,6 +38,7 @@ export async function callPeer(
     }
     fields = fieldsOf(parseJson(Buffer.concat(pieces), 'its answer'), 'its answer');
     if (response.statusCode === 200) return fields;
+    isForbidden = response.statusCode === 403;
   } catch (error) {
     if (error instanceof WrongPeer)
       throw new ClusterError(`the node at ${address} does not have the expected key; nothing was sent to it`);
@@ -42,7 +47,7 @@ export async function callPeer(
       `cannot reach ${address} (${message || code}); check that the node is running and that its port is open`,
     );
   }
-  throw new ClusterError(`${address} refuses: ${detailOf(fields)}`);
+  throw new (isForbidden ? KeyRefused : ClusterError)(`${address} refuses: ${detailOf(fields)}`);
 }
 
 export function detailOf({ error, detail }: Record<string, unknown>): string {

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
-import { callPeer, type Contact } from './peer-calls.ts';
+import { callPeer, KeyRefused, type Contact } from './peer-calls.ts';
 import { currentRecordOf } from './relations.ts';
 import type { BoardReplica } from './board-replica.ts';
 import { boardShape, ClusterError } from './shapes.ts';
@@ -16,6 +16,8 @@ const PERIOD_MS = 30_000;
 const OUTBOUND_PERIOD_MS = 10_000;
 const FIRST_RETRY_MS = 1_000;
 const MAX_POLL_MS = 15_000;
+/** A member that has just started refuses the nodes that it does not know yet, but not for this long. */
+const REFUSED_FOR_MS = 10_000;
 
 /** Runs a task periodically and whenever its inputs change, never twice at once. Failures are retried with a growing delay. */
 class Schedule {
@@ -42,6 +44,8 @@ class Schedule {
 export class Sync {
   /** The latest result of polling for the node's admission, as it was logged. */
   private admissionNote: string | null = null;
+  /** The start of the current series of refusals by members, or null. */
+  private refusedSinceMs: number | null = null;
   private readonly replica: BoardReplica;
   private readonly members = new Schedule();
   private readonly admission = new Schedule();
@@ -95,11 +99,22 @@ export class Sync {
 
   private async withMember(contact: Contact): Promise<void> {
     const { board, live } = this.replica;
-    const answer = await callPeer(live.identity, contact, 'sync', { digest: board.digest });
+    const answer = await callPeer(live.identity, contact, 'sync', { digest: board.digest }).catch((error) => {
+      this.noteRefusal(error instanceof KeyRefused);
+      throw error;
+    });
+    this.noteRefusal(false);
     if (answer['digest'] === board.digest || answer['board'] === undefined) return;
     board.merge(fromJson(boardShape, answer['board'], live.ids, 'board'));
     if (answer['digest'] !== board.digest)
       await callPeer(live.identity, contact, 'sync', { board: board.toJson() });
+  }
+
+  /** Members send a removed node no further decisions, so their refusals may be its only sign of the removal. */
+  private noteRefusal(isRefused: boolean): void {
+    const nowMs = performance.now();
+    this.refusedSinceMs = isRefused ? (this.refusedSinceMs ?? nowMs) : null;
+    this.replica.live.isRefused = nowMs - (this.refusedSinceMs ?? nowMs) >= REFUSED_FOR_MS;
   }
 
   private async withPartner(genesis: string): Promise<boolean> {

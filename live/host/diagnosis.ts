@@ -95,6 +95,12 @@ function* checkMembership({ report, folder, members }: Facts): Generator<Problem
       `The node is not admitted to ${cluster} yet.`,
       'Ask the operators to run `watershed cluster sign`.',
     );
+  else if (readiness?.phase === 'refused')
+    yield error(
+      'membership',
+      'The other members refuse this node. The operators have probably removed it.',
+      'Ask them to check `watershed decisions`. A removed node must apply again with a new key.',
+    );
   else if (readiness?.phase === 'isolated')
     yield error(
       'membership',

@@ -100,6 +100,8 @@ export class LiveNode {
   callers: SignedClients | null = null;
   /** True once the node refuses new work because it is about to stop. */
   isDraining = false;
+  /** True while the other members keep refusing this node's key, as they do after its removal. */
+  isRefused = false;
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;

@@ -12,8 +12,8 @@ const MAX_LISTED = 4;
 
 export interface Readiness {
   readonly isReady: boolean;
-  /** `outside`: not admitted, expired or left. `isolated`: reaches no other known member. `draining`: about to stop. */
-  readonly phase: (typeof BOOT_PHASES)[number] | 'outside' | 'isolated' | 'draining';
+  /** `outside`: not admitted, expired or left. `refused`: probably removed. `isolated`: reaches no other known member. `draining`: about to stop. */
+  readonly phase: (typeof BOOT_PHASES)[number] | 'outside' | 'refused' | 'isolated' | 'draining';
   /** Why the node is not ready, or null. */
   readonly reason: string | null;
   /** Both counts include this node. */
@@ -34,6 +34,7 @@ export function readinessOf(live: LiveNode): Readiness {
   if (node.phase !== READY) return notReady(BOOT_PHASES[node.phase]!, 'the node is starting');
   if (!isStarted(node))
     return notReady('outside', 'the node is not a member: it is not admitted, has expired or has left');
+  if (live.isRefused) return notReady('refused', "the other members refuse this node's key");
   if (alive === 1 && unreached.length > 0) return notReady('isolated', describeReach({ members, unreached }));
   return { isReady: true, phase: 'ready', reason: null, members, unreached };
 }
