@@ -198,7 +198,7 @@ describe("the operator's guide", function () {
     ask = take('ask');
     secrets['question'] = ask.quoted;
     await eventually('a public request', () => askAtLevel('peer'));
-    expect((await ask(1)).said).to.match(/trust/i);
+    expect((await ask(1)).said).to.contain('TRUST_TOO_LOW: the nodes with this model are below');
     await promote();
     await until(ask, /\[-?\d/);
     await logged('paris', '"server":"europe/berlin"');
@@ -268,6 +268,8 @@ describe("the operator's guide", function () {
 
   it('revokes a model', async () => {
     await step('model revoke');
+    const isRefused = ({ message }: Error) => message.includes('NO_CAPABLE_NODE');
+    await eventually('the refusal', () => askAtLevel('experimental').then(() => false, isRefused));
     await until(take('model versions'), /revoked/);
   });
 
@@ -291,6 +293,11 @@ describe("the operator's guide", function () {
 
   it('refuses a stranger, the removed operator and the removed node on every route that is not public', async () => {
     await checkRoutes(true);
+  });
+
+  it('tells the owner of the removed node', async () => {
+    const status = () => machines.run('Host C', 'watershed node status ./berlin', {}, 2);
+    expect((await eventually('the status', status, 90_000)).said).to.contain('removed');
   });
 
   it('has sent no prompt, answer, API key or pod content in the clear', async function () {
