@@ -40,7 +40,7 @@ describe('the diagnosis of node status', () => {
 
   it('warns of a low disk before it is full', () => {
     const withFree = (freeBytes: number) => found({ disk: { ...HEALTHY.disk, freeBytes } }).join();
-    expect(withFree(5e8)).to.match(/^warning: Only 500 MB/);
+    expect(withFree(5e8)).to.match(/^warning: The disk has only 500 MB/);
     expect(withFree(0)).to.match(/^error: The disk is full/);
   });
 });
