@@ -12,7 +12,7 @@ import { grown, RankedSlots } from './ranked-slots.ts';
 const QUARANTINED = 1;
 /** The load has changed since its hash in `loadWords` was computed. */
 const STALE = 2;
-/** The entry was relayed without any valid attestation. The relaying node may have stripped the attestations. */
+/** The entry was relayed with no attestation or an invalid one. The relaying node may have stripped or altered them. */
 const UNATTESTED = 4;
 
 /** The rank space is split into this many equal ranges, each with its own anti-entropy checksum. */

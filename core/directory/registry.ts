@@ -63,7 +63,9 @@ export function mergeAnnouncement(
   const hash = hashManifest(node, manifest, version);
   const knownHash = known === null || order > 0 ? '' : hashManifest(node, known.manifest, known.version);
   const isSameBody = known !== null && hash === knownHash;
-  if (isSameBody && compareFingerprints(node, index, slot, announced, hash) === 0) return 'old';
+  // A fingerprint covers only the attestations' signatures, so an altered attestation has the same one as the original.
+  const isSound = isSameBody && countValid(directory.validAt(slot)) === known.attestations.length;
+  if (isSound && compareFingerprints(node, index, slot, announced, hash) === 0) return 'old';
   const why = findRefusalReason(
     node,
     announced,
@@ -242,7 +244,8 @@ export function onRows(node: Node, index: IndexNode, now: Now, out: Outbox, enve
       directory.hear(node.pure, slot, { ...load }, directory.heardAt(slot));
     if (learnt !== 'new') continue;
     const isClaimed = announced.manifest.claimedTrust > EXPERIMENTAL;
-    directory.noteUnattested(slot, isClaimed && directory.validAt(slot) === 0);
+    const isLacking = countValid(directory.validAt(slot)) < Math.max(1, announced.attestations.length);
+    directory.noteUnattested(slot, isClaimed && isLacking);
     queueForwarding(node, index, now, id, Math.min(hopsLeft, node.config.parameters.maxHops));
   }
 }

@@ -227,7 +227,10 @@ export class LookupResultsCheck extends InternalCheck {
 
 /** Returns true if the index node has a peer's attestations, either directly or from honest index nodes. */
 function isAttested({ scenario }: World, { announced }: Hearing, peer: number): boolean {
-  return announced.has(peer) || scenario.malice?.some(({ as }) => as === 'equivocating-index') !== true;
+  return (
+    announced.has(peer) ||
+    scenario.malice?.some(({ as }) => as === 'equivocating-index' || as === 'document-forger') !== true
+  );
 }
 
 /** Describes what is wrong with a candidate, or returns null. */

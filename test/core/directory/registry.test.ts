@@ -139,6 +139,18 @@ describe('the registry of a cluster', () => {
     expect(beat()).not.to.include(kinds.MANIFEST_WANTED);
   });
 
+  it('replaces an attestation that another index node has altered under the original signature', () => {
+    const rig = startAlone([here, there]);
+    const announced = say(rig, EXTRAS[0]);
+    const attestations = announced.attestations.map((one) => ({ ...one, fromWallUs: one.fromWallUs + 1 }));
+    const { directory } = rig.node('index-1').index!;
+    const validMask = (): number => directory.validAt(directory.slotOf(announced.manifest.id));
+    bringRows(rig, rig.peer('index-2'), 'index-1', [row({ ...announced, attestations })]);
+    expect(validMask()).to.equal(0);
+    bring(rig, 'index-1', announced);
+    expect(validMask()).to.equal(1);
+  });
+
   law(
     'a guilty node whose highest version is double is quarantined, and no innocent one is',
     fc.array(says, { minLength: 3, maxLength: 14 }),
