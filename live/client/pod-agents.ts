@@ -4,6 +4,7 @@ import { planShape } from '../../core/schema/agent-plan.ts';
 import { proposedHash } from '../../core/consent/consent-hashes.ts';
 import { decodeResult, decryptPayload } from '../devices/payloads.ts';
 import { deriveAgreement } from '../devices/encryption.ts';
+import { COMMUNITY, EXPERIMENTAL } from '../../core/trust/attestation.ts';
 import { readAgentRequest } from '../http/agent-request.ts';
 import { signPlan, type SignedPlan } from '../http/agent-documents.ts';
 import { GatewayCalls, GatewayRefused, type Call } from './gateway-calls.ts';
@@ -73,7 +74,9 @@ export class PodAgents {
   async sign(order: unknown): Promise<SignedPlan> {
     const { ids, identity, peer } = this.owner;
     const { region } = await this.all.first(LOOK_MS);
-    const asked = readAgentRequest(order, region);
+    // A prompt is personal unless the order sets a level. Only the plain HTTP nodes of `watershed live` default to a test request.
+    const isLocal = this.gateways.every(({ url }) => !url.startsWith('https:'));
+    const asked = readAgentRequest(order, region, isLocal ? EXPERIMENTAL : COMMUNITY);
     if ('detail' in asked) throw GatewayRefused.definitely(asked.code, asked.detail);
     const logs = new Map(
       await Promise.all(
