@@ -114,7 +114,7 @@ describe('watershed fuzz', function () {
     writeFileSync(join(healthy.folder, 'changed.json'), stdout.replace('"seed": 1,', '"seed": 2,'));
     const changed = healthy.watershed('run', 'changed.json');
     expect(changed.status).to.equal(64);
-    expect(changed.stderr).to.match(/changed\.json: it was changed/);
+    expect(changed.stderr).to.match(/changed\.json: this file was edited/);
     expect(healthy.watershed('fuzz', story, '--seeds', '9..1').status).to.equal(64);
   });
 

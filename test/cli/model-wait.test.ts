@@ -27,7 +27,7 @@ describe('waiting for what a node was told to do with a model', () => {
   it('gives what was asked for, or why it was refused', async () => {
     const look = (): Promise<Wait> => Promise.resolve({ what: '', progress: '' });
     const later = new Promise((resolve) => setTimeout(() => resolve('done'), 10));
-    expect(await awaitOrder(later, look, () => undefined, PATIENCE)).to.equal('done');
+    expect(await awaitOrder(later, look, () => undefined, { ...PATIENCE, stallMs: 60_000 })).to.equal('done');
     const refused = Promise.reject(new CallFailed('NOT_ADMITTED'));
     const end: unknown = await awaitOrder(refused, look, () => undefined, PATIENCE).catch(
       (error: unknown) => error,

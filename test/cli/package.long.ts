@@ -40,7 +40,9 @@ describe('the package', function () {
     const words = ['--no-install', 'watershed', 'worker', '--redis', 'redis://nowhere.invalid'];
     const { status, stderr } = spawnSync('npx', words, { cwd: project, encoding: 'utf8' });
     expect(status).to.equal(64);
-    expect(stderr.replace(/\s+/g, ' ')).to.match(/^bullmq is not installed, .*`npm install bullmq ioredis`/);
+    expect(stderr.replace(/\s+/g, ' ')).to.match(
+      /^distributed runs need bullmq, .*`npm install bullmq ioredis`/,
+    );
   });
 
   it('brings the page', () => {

@@ -43,7 +43,7 @@ describe('the report of a run', () => {
     expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
     expect(text).to.match(/before +during faults +after\n/);
-    expect(text).to.match(/cut france, germany ↔ us-east, us-west, brazil +touched \d/);
+    expect(text).to.match(/cut france, germany ↔ us-east, us-west, brazil +affected \d/);
   });
 
   it('tells in 80 columns who paid what, and for whom it was too dear', () => {

@@ -202,7 +202,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     socket.on('data', (data) => (replies += data)).on('error', () => undefined);
     // The requests are pipelined, so that they exceed the rate even on a slow machine.
     socket.write('GET /v1/decisions HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(1_000));
-    await eventually('a 429', () => replies.includes('HTTP/1.1 429'));
+    await eventually('a 429', () =>
+      expect(new Set(replies.match(/HTTP\/1.1 \d+/g))).to.include('HTTP/1.1 429'),
+    );
     socket.destroy();
     expect(replies).not.to.include('HTTP/1.1 200');
   });
