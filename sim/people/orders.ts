@@ -14,7 +14,7 @@ import { KeyOwners } from './key-owners.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 import { demote } from './demotion.ts';
-import { supplyDocuments } from './supplied-documents.ts';
+import { lacksDocuments, supplyDocuments } from './supplied-documents.ts';
 
 /** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
@@ -69,7 +69,8 @@ export class Orders implements Actor {
         return;
       case 'supplyDocuments':
         for (const machine of this.among(order.nodes, cluster))
-          supplyDocuments(world, machine, registrarOf(world));
+          if (isFirst || lacksDocuments(machine)) supplyDocuments(world, machine, registrarOf(world));
+        this.schedule(slot, world.nowUs + BUSY_US);
         return;
       case 'set': {
         const wanted = Object.entries(order.parameters).map(([name, value]) => ({ name, value }));

@@ -36,6 +36,12 @@ export function supplyDocuments(world: World, machine: Machine, registrar: Regis
   operators.order(machine, DOCUMENTS, body, null);
 }
 
+/** Returns true if a running node needs its documents again. It does not store them, so each restart loses them. */
+export function lacksDocuments({ isUp, node }: Machine): boolean {
+  const state = node.features['documents'] as { readonly overrides: object | null } | null;
+  return isUp && (state?.overrides ?? null) === null;
+}
+
 /** Returns a node's boot configuration in the world's peer numbers. Renumbering is its own inverse. */
 function givenTo({ node, peer }: Machine): NodeConfig {
   return renumberConfig(node.given, node.self ^ peer);

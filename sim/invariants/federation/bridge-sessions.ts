@@ -131,6 +131,8 @@ export class BridgeSessionsCheck extends InternalCheck {
     const { cluster } = record.genesis;
     const { spec } = machine;
     const isOwn = cluster === spec.cluster;
+    // The owner may have supplied this record, so its age and hop count need not come from gossip.
+    if (!isOwn && machine.node.config.hasSuppliedDocuments === true) return;
     const heard = this.heard.of(machine).get(this.keyOf(item));
     const told = `${spec.name} gossips the record of ${cluster}`;
     const { clusterHops } = machine.node.config.parameters;

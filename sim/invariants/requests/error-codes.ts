@@ -167,10 +167,26 @@ function faultToUser(world: World, { want }: UserRequest, gateway: number, refus
     // Unless a request accepts `experimental` nodes, a node that forwards it needs at least trust level `community`.
     const least = want.minTrust >= PEER ? Math.max(want.minTrust, COMMUNITY) : trustFor(want);
     const isTrusted = hasFixedTrust(world, peer) && trustOf(world, peer) >= least;
-    if (reason === TRUST && isTrusted && cluster === world.machines[gateway].cluster)
+    if (
+      reason === TRUST &&
+      isTrusted &&
+      cluster === world.machines[gateway].cluster &&
+      !hasForgingIndex(world, cluster)
+    )
       return `for the trust level of ${spec.name}, which is sufficient`;
   }
   return null;
+}
+
+/** Members believe the trust levels that index nodes report to them, so a forging index node can lower any of them. */
+function hasForgingIndex({ machines, scenario }: World, cluster: number): boolean {
+  const forgers = (scenario.malice ?? []).filter(({ as }) => as === 'document-forger');
+  return machines.some(
+    (one) =>
+      one.cluster === cluster &&
+      one.spec.types.includes('index') &&
+      forgers.some(({ node }) => node === one.spec.name),
+  );
 }
 
 /** Describes what is wrong with a compute node's rejection, or returns null. */
