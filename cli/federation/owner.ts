@@ -33,7 +33,7 @@ export function identityFor(verb: string, folder: string): Identity {
       `${hint}; give your key folder with --owner, or create a key with watershed pod key`,
     );
   const made = openIdentity(folder);
-  console.error(`Created your key in ${folder}. Keep it private: anyone who has it can act as you.`);
+  printError(`Created your key in ${folder}. Keep it private: anyone who has it can act as you.`);
   return made;
 }
 

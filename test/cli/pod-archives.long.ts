@@ -35,9 +35,9 @@ describe('watershed pod, where pods come and go', function () {
   });
 
   after(async () => {
-    for (const line of said) expect(line.length, line).to.be.at.most(80);
     await federation?.stop();
     removeFolder(folder);
+    expect(said.filter((line) => line.length > 80)).to.deep.equal([]);
   });
 
   function run(...words: string[]): { status: number | null; out: string; err: string } {

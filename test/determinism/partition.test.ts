@@ -78,6 +78,6 @@ describe('a world in parts', function () {
     expect(() => new PartitionedWorld(scenario, [0, 1])).to.throw(RangeError, 'each cluster');
     const after = { event: 'node.down', of: [], nth: 1, delayUs: 0, forUs: null };
     const anchored = { ...scenario, faults: [{ ...scenario.faults[0], after }] };
-    expect(() => new PartitionedWorld(anchored, [0, 0, 1, 1])).to.throw(RangeError, 'waits');
+    expect(() => new PartitionedWorld(anchored, [0, 0, 1, 1])).to.throw(RangeError, 'event-triggered');
   });
 });
