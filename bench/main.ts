@@ -78,6 +78,16 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'live nodes on this machine against their simulated twin, two minutes  [--seconds S] [--seed N]',
     load: () => import('./truth.ts'),
   },
+  crashes: {
+    summary:
+      'kills and power cuts under load: lost writes, double billing  [--kills N] [--minutes M] [--seed N] [--control]',
+    load: () => import('./crashes.ts'),
+  },
+  prediction: {
+    summary:
+      'an exported scenario against its live cluster, with network delay  [--delay MS] [--seconds S] [--seed N]',
+    load: () => import('./prediction.ts'),
+  },
   inference: {
     summary:
       'a live cluster against onnxruntime, transformers.js and LiteLLM  [--provider P] [--threads N] [--only PART]',
@@ -113,7 +123,7 @@ async function main(): Promise<number> {
   const figures = await measure(rest.filter((arg) => arg !== '--json'));
   if (rest.includes('--json')) console.log(JSON.stringify(figures));
   else for (const [key, value] of Object.entries(figures)) console.log(`${key}: ${JSON.stringify(value)}`);
-  return 0;
+  return Number(process.exitCode ?? 0);
 }
 
 try {

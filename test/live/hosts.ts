@@ -15,6 +15,8 @@ import { callAdmin } from '../../live/host/admin-socket.ts';
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 /** Shorter periods, so that a test need not wait for sessions, offers and warm-up. */
 const QUICK = ['heartbeat=300ms', 'session=300ms', 'offers=500ms'];
+/** Give this as `set` to run with the default periods. */
+export const DEFAULT_PERIODS = ['heartbeat=1s', 'session=1s', 'offers=5s'];
 
 export interface Ran {
   code: number;
@@ -88,6 +90,8 @@ export class Host {
   /** Everything that the node's processes have printed. */
   log = '';
   process: ChildProcess | null = null;
+  /** A command that runs the node, e.g. in a network namespace. */
+  launcher: string[] = [];
 
   get id(): string {
     return readIdentity(this.folder).id;
@@ -117,9 +121,8 @@ export class Host {
   }
 
   start(): this {
-    const child = spawn(process.execPath, [CLI, 'node', 'start', this.folder], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
+    const [program, ...words] = [...this.launcher, process.execPath, CLI, 'node', 'start', this.folder];
+    const child = spawn(program!, words, { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (data: Buffer) => (this.log += data.toString()));
     this.process = child;

@@ -1,0 +1,101 @@
+/**
+ * A model of what a disk holds after a power cut. It stores a file's bytes when the file is synced, and a folder's
+ * entries when the folder is synced. Every other change may be lost, whichever function made it. Needs Linux.
+ */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+
+/** Returns a random whole number from 0 to `most`. */
+export type Dice = (most: number) => number;
+/** The ids of a folder's files and subfolders, by name. */
+type Entries = Record<string, string>;
+
+const FOLDER = 'folder-';
+
+export class SyncedState {
+  private readonly store: string;
+
+  /** @param store a folder on the same file system as the nodes' folders */
+  constructor(store: string) {
+    this.store = store;
+    fs.mkdirSync(store, { recursive: true });
+  }
+
+  /** The file that tells a process to die in one of its next syncs. */
+  trapOf(pid: number): string {
+    return join(this.store, `trap-${pid}`);
+  }
+
+  /** Records one fsync of a file or folder. The record is replaced atomically, because the process may be killed. */
+  record(path: string): void {
+    const id = this.identify(path);
+    if (id === null) return;
+    const aside = join(this.store, `aside-${process.pid}`);
+    if (id.startsWith(FOLDER)) fs.writeFileSync(aside, JSON.stringify(this.list(path)));
+    else fs.copyFileSync(path, aside);
+    fs.renameSync(aside, this.syncedPath(id));
+  }
+
+  /** Marks a whole folder as synced. */
+  recordAll(folder: string): void {
+    this.record(folder);
+    for (const name of fs.readdirSync(folder, { recursive: true, encoding: 'utf8' }))
+      this.record(join(folder, name));
+  }
+
+  /**
+   * Reverts the unsynced changes in the folder of a stopped node, and returns their number. With `dice`, some changes
+   * survive, in any order: a folder entry may be old or new, and an append may be cut off at any byte.
+   */
+  cutPower(folder: string, dice: Dice | null): number {
+    const synced = JSON.parse(this.read(this.identify(folder)!)?.toString() ?? '{}') as Entries;
+    const current = this.list(folder);
+    let reverted = 0;
+    for (const name of Object.keys({ ...synced, ...current }).sort()) {
+      const path = join(folder, name);
+      const id = dice?.(1) === 1 ? current[name] : synced[name];
+      if (id !== current[name]) {
+        reverted++;
+        fs.rmSync(path, { recursive: true, force: true });
+        if (id?.startsWith(FOLDER) === true) fs.mkdirSync(path);
+        else if (id !== undefined) fs.linkSync(join(this.store, id), path);
+      }
+      if (id === undefined) continue;
+      reverted += id.startsWith(FOLDER) ? this.cutPower(path, dice) : this.revertBytes(path, id, dice);
+    }
+    return reverted;
+  }
+
+  private revertBytes(path: string, id: string, dice: Dice | null): number {
+    const [synced, current] = [this.read(id) ?? Buffer.alloc(0), fs.readFileSync(path)];
+    if (current.equals(synced)) return 0;
+    const isAppended = current.subarray(0, synced.length).equals(synced);
+    const keptBytes = isAppended && dice !== null ? dice(current.length - synced.length - 1) : 0;
+    // Writing in place keeps the inode. A node takes a record log with a new inode for a restored backup.
+    fs.writeFileSync(path, isAppended ? current.subarray(0, synced.length + keptBytes) : synced);
+    return 1;
+  }
+
+  private list(folder: string): Entries {
+    const entries = fs.readdirSync(folder).map((name) => [name, this.identify(join(folder, name))]);
+    return Object.fromEntries(entries.filter(([, id]) => id !== null)) as Entries;
+  }
+
+  /** Returns null for a socket or a missing file. A hard link preserves each file, so that a deletion can be reverted. */
+  private identify(path: string): string | null {
+    const stats = fs.lstatSync(path, { bigint: true, throwIfNoEntry: false });
+    if (stats?.isDirectory() === true) return `${FOLDER}${stats.ino}-${stats.birthtimeNs}`;
+    if (stats?.isFile() !== true) return null;
+    const id = `file-${stats.ino}`;
+    if (!fs.existsSync(join(this.store, id))) fs.linkSync(path, join(this.store, id));
+    return id;
+  }
+
+  private read(id: string): Buffer | null {
+    return fs.existsSync(this.syncedPath(id)) ? fs.readFileSync(this.syncedPath(id)) : null;
+  }
+
+  private syncedPath(id: string): string {
+    return join(this.store, `${id}.synced`);
+  }
+}
