@@ -23,8 +23,8 @@ const PAUSE_MS = 250;
 const OUTAGE_LOAD_MS = 1_000;
 /** The limit for a restart, and for the first write and answer after it. */
 const PATIENCE_MS = 120_000;
-/** Gateways compare their usage records once a minute. */
-const REPAIR_MS = 80_000;
+/** Gateways compare their usage records once a minute, and a record may need several rounds. */
+const REPAIR_MS = 300_000;
 
 interface Plan {
   readonly kills: number;
