@@ -23,7 +23,7 @@ const PAUSE_MS = 250;
 const OUTAGE_LOAD_MS = 1_000;
 /** The limit for a restart, and for the first write and answer after it. */
 const PATIENCE_MS = 120_000;
-/** Gateways compare their usage records once a minute, and a record may need several rounds. */
+/** Gateways compare their usage records once a minute, and skip records that are less than two minutes old. */
 const REPAIR_MS = 300_000;
 
 interface Plan {
