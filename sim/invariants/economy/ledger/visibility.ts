@@ -35,8 +35,9 @@ export class LedgerVisibilityCheck extends Guarantee {
     )).has(to);
     if (isSubscriber && !documents.every((document) => isOpenTo(document, to)))
       this.violate(world, `${name} shows a subscriber the documents of others`);
-    const isOperator = world.operators.genesisOf(machine).operators.includes(to);
     const [after, reader] = [this.after.get(from)!, ownPeerOf(world, machine, to)];
+    // The right to read follows the decisions that this node knows, so a removed operator loses it.
+    const isOperator = machine.node.config.genesis.operators.includes(reader);
     let due = 0;
     for (const [id, document] of (machine.node.features['ledger'] as Ledger | null)?.documents ?? [])
       if (id > after && (next === null || id <= next) && (isOperator || isOpenTo(document, reader))) due++;
