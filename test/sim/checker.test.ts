@@ -113,6 +113,8 @@ const IDLE = [
   'ledgers-compared',
   'priorities-true',
   'protocol-agreed',
+  'demotion-honoured',
+  'api-key-revocation',
 ];
 
 describe('the checker', () => {

@@ -109,7 +109,7 @@ describe('nodes that share a computer', () => {
       ...scenario,
       computers: [{ nodes: ['france/front', 'us-east/front'], cores: 1, models: 'cpu' } as const],
     };
-    expect(() => new PartitionedWorld(across, [0, 1])).to.throw(RangeError, 'one part');
+    expect(() => new PartitionedWorld(across, [0, 1])).to.throw(RangeError, 'the same part');
   });
 });
 

@@ -145,7 +145,7 @@ describe('the invariant admission-honoured, of dates', () => {
     world.nowUs = TERM_US + 91e6;
     say(ANSWER, 4, 0);
     expect(invariant.breaches.at(-1)!.what).to.equal(
-      'france/helper, whose admission has run out, answers a request',
+      'france/helper, whose admission has expired, answers a request',
     );
   });
 });

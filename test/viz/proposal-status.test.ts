@@ -178,7 +178,7 @@ describe('how a proposal stands at a moment', () => {
     expect(told('track', 'policy.lastsUs', Number.MAX_SAFE_INTEGER, 60_000_000)).to.contain(
       'permanent instead of 1 min',
     );
-    expect(told('limit', 'heartbeatUs.least', 500_000, null)).to.equal('heartbeat, at least: 500 ms');
+    expect(told('limit', 'heartbeatUs.least', 500_000, null)).to.equal('heartbeat, at least: 0.50 s');
     expect(told('peering', 'japan', 0, 1)).to.equal('peering with japan: suspended instead of active');
     expect(told('confirm', 'a1', null, null)).to.contain('“patience”');
   });

@@ -5,9 +5,17 @@ import { makeFolder, removeFolder } from '../pilot.ts';
 describe('the inference benchmark', () => {
   it('says what to install for each part that it cannot measure', async () => {
     const folder = makeFolder();
-    const figures = await measure(['--peers', folder, '--embedding-model', folder]).finally(() =>
-      removeFolder(folder),
-    );
+    const figures = {} as Record<string, unknown>;
+    // The part `tls` needs nothing installed, so it would run in full.
+    try {
+      for (const part of ['embeddings', 'generation', 'proxy'])
+        Object.assign(
+          figures,
+          await measure(['--only', part, '--peers', folder, '--embedding-model', folder]),
+        );
+    } finally {
+      removeFolder(folder);
+    }
     expect(figures['embeddings']).to.match(/^not measured: .*--embedding-model/);
     expect(figures['generation']).to.match(/^not measured: run npm install --ignore-scripts/);
     expect(figures['proxy']).to.match(/^not measured: .*(litellm\[proxy\]|needs Linux)/);

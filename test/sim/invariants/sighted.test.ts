@@ -32,7 +32,8 @@ describe('every invariant', () => {
     const judging = new Set<unknown>(createInvariants(new Lineage(), true).map((each) => each.constructor));
     let classes = 0;
     for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-      if (!file.endsWith('.ts')) continue;
+      // invariant.ts has only the abstract base classes.
+      if (!file.endsWith('.ts') || file === 'invariant.ts') continue;
       const exported = (await import(new URL(file, folder).href)) as Readonly<Record<string, unknown>>;
       for (const [name, value] of Object.entries(exported)) {
         if (typeof value !== 'function' || !(value.prototype instanceof Invariant)) continue;
