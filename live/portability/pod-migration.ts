@@ -121,7 +121,7 @@ export async function importPod(
   // Compare the bytes, because hashes differ if the hosts store the pod encrypted.
   const others = there?.versions.filter(({ bytes: held }) => !Buffer.from(held).equals(bytes)) ?? [];
   if (others.length > 0) {
-    const detail = `the pod already has different contents in the target federation: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
+    const detail = `the target pod already has different contents: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
     throw GatewayRefused.definitely('NOT_EMPTY', detail);
   }
   const carried = documents.policy!;

@@ -200,8 +200,8 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     const socket = connectTls({ ...place, key, cert: certificateOf(identity) });
     let replies = '';
     socket.on('data', (data) => (replies += data)).on('error', () => undefined);
-    // The requests are pipelined, so that they exceed the rate even on a slow machine.
-    socket.write('GET /v1/decisions HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(1_000));
+    // The pipelined requests fit into one TLS record. With unread data, closing would reset the connection and lose the 429.
+    socket.write('GET /v1/decisions HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(320));
     await eventually('a 429', () =>
       expect(new Set(replies.match(/HTTP\/1.1 \d+/g))).to.include('HTTP/1.1 429'),
     );

@@ -192,7 +192,7 @@ describe('the page says only what is so @browser', function () {
     recordRun(join(folder, 'stopped'), load(NEVER_BACK), 60 * SECOND_US);
     const page = await openPage(`${await serve('stopped')}#view=map&t=100&select=fault:1`);
     expect(await page.textContent(at('clock'))).to.equal('1:00.0 / 2:00');
-    await page.waitForSelector('text=Meanwhile, 0:15 – 1:00');
+    await page.waitForSelector('text=During, 0:15 – 1:00');
   });
 
   it('a request that was open when the run ended was not refused', async () => {

@@ -35,7 +35,7 @@ const FORM_TITLES: Readonly<Record<RdfFormatName, string>> = {
   'json-ld': 'JSON-LD',
   'n-quads': 'N-Quads',
 };
-const EXPECTED = 'expected a URL that ends with “/”, --web-id URL, and headers written "Name: value"';
+const EXPECTED = 'expected a URL that ends with “/”, --web-id URL, and "Name: value" headers';
 const ENDING = '.pod.zip';
 const COLUMNS = 80;
 const HASH_DIGITS = 12;
