@@ -169,7 +169,7 @@ describe('watershed pod, at the terminal', function () {
     );
     expect(begun).to.deep.equal(names.map(() => 0));
     const listed = run(['list', ...at], '', 'crowd').out;
-    for (const name of names) expect(listed).to.match(new RegExp(`^${name}  in eu/fr`, 'm'));
+    for (const name of names) expect(listed).to.match(new RegExp(`^${name}  only in eu/fr`, 'm'));
   });
 
   it('a pod is noted before it is asked for, and asked for again it is the same', async () => {
@@ -218,7 +218,7 @@ describe('watershed pod, at the terminal', function () {
     expect(deleted.out).to.match(/^short is deleted from every pod host\n/);
     expect(run(['list', ...at]).out).to.match(/^short {2}deleted from every pod host, \d{4}/m);
     expect(run(['create', 'short', '--home', 'eu/de', ...at]).out).to.include('short created');
-    expect(run(['list', ...at]).out).to.match(/^short {2}in eu\/de/m);
+    expect(run(['list', ...at]).out).to.match(/^short {2}only in eu\/de/m);
   });
 
   it('mistakes are said in a line', () => {

@@ -294,7 +294,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     const [, shown] = await type('agents', agent);
     expect(shown.slice(0, 2)).to.deep.equal([
       `${agent}  done, 1 of 1 steps, at ${WORKER}`,
-      `  step 1 was given notes under ${second!.split(' ').at(-1)}`,
+      `  step 1 read notes under consent ${second!.split(' ').at(-1)}`,
     ]);
     expect(shown[2]).to.match(/^\{"model":"near","embedding":/);
     expect((await type('agents', undefined))[1]).to.include(shown[0]);
