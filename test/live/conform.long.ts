@@ -249,7 +249,7 @@ describe('watershed conform, where the test itself meets an obstacle', function 
 
   it('signs nothing if the operator is not the one who runs the node', async () => {
     const town = await openTown(['france/one'], null);
-    Object.assign(town.target.driver.node.config, { orderedBy: [] });
+    Object.assign(town.target.driver.node.config, { orderedBy: [], obeysOperators: undefined });
     const { code, out, err } = await conform(
       town,
       '--operator',
