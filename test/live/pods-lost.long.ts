@@ -197,7 +197,7 @@ describe('live pods whose hosts are lost', function () {
     await placesWhen(17, (holders) => holders.length === 3);
     const home = nodeOf('union/lyon').folder;
     const backup = join(folder, 'lyon.backup');
-    cpSync(home, backup, { recursive: true, filter: (source) => !source.endsWith('/keys') });
+    cpSync(home, backup, { recursive: true, filter: (source) => !/\/(keys|admin\.sock)$/.test(source) });
     expect((await ann.remove(17, 20_000)).isCertified).to.equal(true);
     expect(nodesWith(text)).to.deep.equal([]);
     await federation.kill('union/lyon');
@@ -315,7 +315,7 @@ function filesBelow(folder: string): string[] {
   if (!existsSync(folder)) return [];
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
-    return entry.isDirectory() ? filesBelow(path) : [path];
+    return entry.isDirectory() ? filesBelow(path) : entry.isFile() ? [path] : [];
   });
 }
 

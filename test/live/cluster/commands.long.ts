@@ -167,7 +167,7 @@ describe('a cluster of separately configured nodes', function () {
     for (const key of keys) await must('charter', file, '--sign', ...as(key));
     await decide(1, [bo, cy], '--remove', '1', '--track', 'emergency');
     await eventually('refusal', async () =>
-      (await cli('cluster', 'sign', ...as(ann))).said.includes('operator in office'),
+      /current operator|not an operator/.test((await cli('cluster', 'sign', ...as(ann))).said),
     );
     const local = await cli(
       'cluster',
