@@ -5,7 +5,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { hasType } from '../schema/manifest.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import { doesExport, sideOf } from '../peering/peering.ts';
-import { isSessionLive } from '../peering/sessions.ts';
+import { isSessionLive, sessionWith } from '../peering/sessions.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { MODEL_NEWS, MODEL_ROUND } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
@@ -115,6 +115,8 @@ export function onModelNews(node: Node, host: ModelHost, now: Now, out: Outbox, 
     host.nextLookUs = now.monoUs;
   }
   if (!news.asks) return;
+  // The full catalog includes unexported models and verdicts, which must not reach a foreign bridge (R5.2-4).
+  if (node.bridge !== null && sessionWith(node.bridge.sessions, envelope.from) !== null) return;
   const others = without(allOf(registry), news);
   if (countNews(others) > 0) sendDocuments(node, out, [envelope.from], others, false);
 }
