@@ -6,7 +6,7 @@ import { partOf } from '../../sim/study/part.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
 import { nameRun, RunRecord } from '../../sim/tables/record.ts';
 import { timelineOf } from '../../sim/tables/timeline.ts';
-import { writeTables, type LabelledRows, type TableOptions } from '../../sim/study/table-writer.ts';
+import { writeTables, type LabelledPart, type TableOptions } from '../../sim/study/table-writer.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
 import { readSummary } from '../simulation/run-folder.ts';
@@ -53,16 +53,17 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
 }
 
 /** Simulates one source at a time, writes its timeline and graph, and yields its rows. */
-function* simulateEach(sources: readonly Source[], folder: string): Generator<LabelledRows> {
+function* simulateEach(sources: readonly Source[], folder: string): Generator<LabelledPart> {
   for (const { name, scenario, hash, summary } of sources) {
     const record = new RunRecord(scenario, hash, summary?.simulatedUs);
-    const { run, digest, rows } = partOf(record);
+    const part = partOf(record);
+    const { run, digest } = part;
     writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
     if (summary !== null && summary.digest !== digest)
       printError(
         `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently; the tables show the new result`,
       );
-    yield { label: { name, settings: {} }, rows };
+    yield { label: { name, settings: {} }, part };
   }
 }

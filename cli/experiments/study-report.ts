@@ -2,24 +2,36 @@ import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import type { RunResult } from '../../sim/study/part.ts';
-import { rangeOf, valueOf } from '../../sim/study/measures.ts';
+import { measuresOf, valueOf, type Metric } from '../../sim/study/metric.ts';
 import { estimate, estimateDifference, isSignificant, type Estimate } from '../../sim/study/statistics.ts';
 import type { Progress, Seeds, Variant } from '../../sim/study/study.ts';
 import { alignColumns, COLUMNS, counted, formatNumber, printLine } from '../terminal/lines.ts';
 
 type Parts = Progress['parts'];
 
+const METRICS = new Map<string, Metric>();
+
+function rangeOf(name: string): [number, number] {
+  const [low, high] = METRICS.get(name)!.range;
+  return [low ?? -Infinity, high ?? Infinity];
+}
+
 /** Returns the names of all metrics that any run reported, in order of first appearance. */
 function namesOf(parts: Parts): string[] {
   const names = new Set<string>();
   for (const part of parts.flat())
-    for (const [name, value] of Object.entries(part?.measures ?? {})) if (value !== null) names.add(name);
+    for (const { metric, value } of part?.measurements ?? []) {
+      METRICS.set(metric.name, metric);
+      if (value !== null) names.add(metric.name);
+    }
   return [...names];
 }
 
 /** Returns a variant's values by seed. A value is null if the seed has not run or had nothing to measure. */
 function valuesOf(parts: readonly (RunResult | null)[], name: string): (number | null)[] {
-  return parts.map((part) => (part === null ? null : valueOf(part.measures, name)));
+  return parts.map((part) =>
+    part === null ? null : valueOf(measuresOf(part.measurements), METRICS.get(name)!),
+  );
 }
 
 function estimateOf(parts: readonly (RunResult | null)[], name: string): Estimate | null {

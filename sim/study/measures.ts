@@ -1,151 +1,198 @@
+/** The built-in metrics of a message-level run. */
 import { PHASES } from '../checks/phases.ts';
 import type { DecisionReport } from '../checks/decisions.ts';
 import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import { NOT_COUNTED, type ProposalFate } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
-import type { Range } from './statistics.ts';
+import { count, mean, measuresOf, proportion, scoped, type Measurement, type Measures } from './metric.ts';
 
-/** A run's metrics by name, in display order. Null means that there was nothing to measure. */
-export type Measures = Readonly<Record<string, number | null>>;
-
-/** Extracts the metrics that can be averaged across seeds from a summary. */
+/** Returns the values of `measureRun` by name. */
 export function measure(summary: Summary): Measures {
-  const { requests, latencyMs, outcomesByPhase, pods, agents, decisions, messages, dropped } = summary;
-  const inSeconds = (ms: number | null): number | null => (ms === null ? null : ms / 1_000);
-  const measures: Record<string, number | null> = {};
-  if (requests.total > 0 || [pods, agents, decisions].every((other) => other === undefined)) {
-    measures['requests'] = requests.total;
-    measures['answered, %'] = share(requests.ok, requests.total);
-    for (const phase of PHASES) {
-      const counts = outcomesByPhase[phase];
-      const ended = Object.values(counts).reduce((sum, count) => sum + count, 0);
-      if (summary.faults.length > 0)
-        measures[`answered ${PHASE_NAMES[phase]}, %`] = share(counts['OK'] ?? 0, ended);
-    }
-    measures['answered by the gateway asked, %'] = share(requests.servedBy.local, requests.total);
-    measures['answered in the home cluster, %'] = share(requests.servedBy.cluster, requests.total);
-    measures['answered by another cluster, %'] = share(requests.servedBy.federation, requests.total);
-    for (const code of Object.keys(requests.errors).sort()) measures[code] = requests.errors[code];
-    measures['half answered within, s'] = inSeconds(latencyMs.p50);
-    measures['95 % answered within, s'] = inSeconds(latencyMs.p95);
-    measures['99 % answered within, s'] = inSeconds(latencyMs.p99);
-    if (summary.firstTokenMs !== undefined)
-      for (const rank of ['p50', 'p95', 'p99'] as const)
-        measures[`time to first token ${rank}, s`] = inSeconds(summary.firstTokenMs[rank]);
-  }
-  if (decisions !== undefined) Object.assign(measures, measureDecisions(decisions, summary.proposals ?? []));
-  Object.assign(measures, measureMoney(summary));
-  for (const [what, affair] of [
-    ['pods', pods],
-    ['agents', agents],
-  ] as const)
-    for (const how of Object.keys(affair?.ended ?? {}).sort())
-      measures[`${what}: ${how}`] = affair!.ended[how];
-  if (pods !== undefined) measures['pods: deletions certified'] = pods.certified;
-  const sum = (counts: Readonly<Record<string, number>>): number =>
-    Object.values(counts).reduce((total, count) => total + count, 0);
-  measures['messages'] = sum(messages);
-  measures['messages that did not arrive'] = sum(dropped);
-  return measures;
+  return measuresOf(measureRun(summary));
 }
 
-function share(count: number, of: number): number | null {
-  return of === 0 ? null : (100 * count) / of;
+/** Extracts the metrics that can be averaged across seeds from a summary, in display order. */
+export function measureRun(summary: Summary): Measurement[] {
+  const { requests, pods, agents, decisions, messages, dropped } = summary;
+  const hasRequests = requests.total > 0 || [pods, agents, decisions].every((other) => other === undefined);
+  return [
+    ...(hasRequests ? [...measureRequests(summary), ...measureLatencies(summary)] : []),
+    ...(decisions === undefined ? [] : measureDecisions(decisions, summary.proposals ?? [])),
+    ...measureMoney(summary),
+    ...countOutcomes(pods?.ended ?? {}, 'Pod requests').map((one) => scoped('pods', one)),
+    ...countOutcomes(agents?.ended ?? {}, 'Agent jobs').map((one) => scoped('agents', one)),
+    ...(pods === undefined
+      ? []
+      : [count('pods: deletions certified', pods.certified, { meaning: 'Deletions with a certificate' })]),
+    count('messages', total(messages), { meaning: 'Messages sent' }),
+    count('messages that did not arrive', total(dropped), { meaning: 'Messages that were dropped' }),
+  ];
+}
+
+function total(counts: Readonly<Record<string, number>>): number {
+  return Object.values(counts).reduce((sum, one) => sum + one, 0);
+}
+
+function countOutcomes(counts: Readonly<Record<string, number>>, subject: string): Measurement[] {
+  return Object.keys(counts)
+    .sort()
+    .map((code) => count(code, counts[code], { meaning: `${subject} that ended with ${code}` }));
+}
+
+function measureRequests({ requests, outcomesByPhase, faults }: Summary): Measurement[] {
+  const answered = (how: string, ok: number): Measurement =>
+    proportion(`answered${how}, %`, ok, requests.total, {
+      meaning: `Requests answered${how}`,
+      per: 'requests sent',
+    });
+  return [
+    count('requests', requests.total, { meaning: 'Requests sent' }),
+    answered('', requests.ok),
+    ...(faults.length === 0 ? [] : PHASES).map((phase) =>
+      proportion(
+        `answered ${phase} faults, %`,
+        outcomesByPhase[phase]['OK'] ?? 0,
+        total(outcomesByPhase[phase]),
+        {
+          meaning: `Requests answered ${phase} faults`,
+          per: 'finished requests of that phase',
+        },
+      ),
+    ),
+    answered(' by the gateway asked', requests.servedBy.local),
+    answered(' in the home cluster', requests.servedBy.cluster),
+    answered(' by another cluster', requests.servedBy.federation),
+    ...countOutcomes(requests.errors, 'Requests'),
+  ];
+}
+
+const LATENCY_NAMES = {
+  p50: 'half answered within, s',
+  p95: '95 % answered within, s',
+  p99: '99 % answered within, s',
+} as const;
+
+function measureLatencies({ requests, latencyMs, firstTokenMs }: Summary): Measurement[] {
+  const inSeconds = (ms: number | null): number | null => (ms === null ? null : ms / 1_000);
+  const ranks = ['p50', 'p95', 'p99'] as const;
+  const time = { unit: 's', range: [0, null] } as const;
+  return [
+    ...ranks.map((rank) =>
+      mean(LATENCY_NAMES[rank], inSeconds(latencyMs[rank]), {
+        ...time,
+        label: `latency ${rank}, s`,
+        meaning: `${rank.slice(1)}th percentile of the latency of answered requests`,
+        per: 'requests answered',
+        denominator: requests.ok,
+      }),
+    ),
+    ...(firstTokenMs === undefined ? [] : ranks).map((rank) =>
+      mean(`time to first token ${rank}, s`, inSeconds(firstTokenMs![rank]), {
+        ...time,
+        meaning: `${rank.slice(1)}th percentile of the time to the first token of streamed requests`,
+      }),
+    ),
+  ];
 }
 
 /** Returns the metrics for all planned proposals, and per decision log if several logs have proposals. */
-function measureDecisions(all: readonly DecisionReport[], fates: readonly ProposalFate[]): Measures {
+function measureDecisions(all: readonly DecisionReport[], fates: readonly ProposalFate[]): Measurement[] {
   const final = all.filter(({ outcome }) => outcome !== 'extended');
   const votes = final.filter(({ isPlannedVote }) => isPlannedVote);
-  const measures: Record<string, number | null> = { ...measureVotes(votes, fates), decisions: final.length };
-  const chains = new Set(fates.map(({ cluster }) => cluster));
-  for (const chain of chains.size > 1 ? chains : []) {
-    const isOwn = ({ cluster }: { readonly cluster: string }): boolean => cluster === chain;
-    for (const [name, value] of Object.entries(measureVotes(votes.filter(isOwn), fates.filter(isOwn))))
-      measures[`${chain}: ${name}`] = value;
-  }
-  return measures;
+  const chains = [...new Set(fates.map(({ cluster }) => cluster))];
+  return [
+    ...measureVotes(votes, fates),
+    count('decisions', final.length, { meaning: 'Final entries in all decision logs' }),
+    ...(chains.length > 1 ? chains : []).flatMap((chain) => {
+      const isOwn = ({ cluster }: { readonly cluster: string }): boolean => cluster === chain;
+      return measureVotes(votes.filter(isOwn), fates.filter(isOwn)).map((one) => scoped(chain, one));
+    }),
+  ];
 }
 
+type Vote = Pick<DecisionReport, 'outcome' | 'wantedBy' | 'electorate'>;
+
 /** Returns the share of votes whose result contradicted the operators' private majority, with the number of such votes. */
-function measureVotes(votes: readonly DecisionReport[], fates: readonly ProposalFate[]): Measures {
-  const passed = (some: readonly DecisionReport[]): number =>
-    some.filter(({ outcome }) => outcome === 'passed').length;
+function measureVotes(votes: readonly Vote[], fates: readonly Pick<ProposalFate, 'fate'>[]): Measurement[] {
+  const ended = (some: readonly Vote[], how: string): number =>
+    some.filter(({ outcome }) => outcome === how).length;
   const wanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy > electorate);
   const unwanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy < electorate);
-  return {
-    'captured, %': share(passed(unwanted), unwanted.length),
-    'blocked, %': share(wanted.length - passed(wanted), wanted.length),
-    'no quorum, %': share(votes.filter(({ outcome }) => outcome === 'no quorum').length, votes.length),
-    'proposals that most oppose': unwanted.length,
-    'proposals that most want': wanted.length,
-    'proposals voted on': votes.length,
-    'proposals not counted': fates.filter(({ fate }) => fate === NOT_COUNTED).length,
-  };
+  return [
+    proportion('captured, %', ended(unwanted, 'passed'), unwanted.length, {
+      meaning: 'Proposals that passed although a majority opposed them',
+      per: 'proposals that a majority opposed',
+    }),
+    proportion('blocked, %', wanted.length - ended(wanted, 'passed'), wanted.length, {
+      meaning: 'Proposals that failed although a majority wanted them',
+      per: 'proposals that a majority wanted',
+    }),
+    proportion('no quorum, %', ended(votes, 'no quorum'), votes.length, {
+      meaning: 'Proposals that missed the quorum',
+      per: 'proposals voted on',
+    }),
+    count('proposals that most oppose', unwanted.length, { meaning: 'Proposals that a majority opposed' }),
+    count('proposals that most want', wanted.length, { meaning: 'Proposals that a majority wanted' }),
+    count('proposals voted on', votes.length, { meaning: 'Planned proposals that were counted' }),
+    count('proposals not counted', fates.filter(({ fate }) => fate === NOT_COUNTED).length, {
+      meaning: 'Planned proposals that were never counted',
+    }),
+  ];
 }
 
 /** Returns the service, affordability and cost metrics of each cluster that has billing. */
-function measureMoney({ money = [], fifths = [] }: Summary): Measures {
+function measureMoney({ money = [], fifths = [] }: Pick<Summary, 'money' | 'fifths'>): Measurement[] {
   const clusters = [...new Set(money.map(({ cluster }) => cluster))];
-  const measures: Record<string, number | null> = {};
-  for (const cluster of clusters) {
+  return clusters.flatMap((cluster) => {
     const own = fifths.filter((one) => one.cluster === cluster);
     const [poorest, richest] = [own.slice(0, 1), own.slice(-1)];
-    const told = {
-      'served, %': served(own),
-      'poorest served, %': served(poorest),
-      'richest served, %': served(richest),
-      'poorest pay, % of income': payOf(poorest[0]),
-      'richest pay, % of income': payOf(richest[0]),
-      'in arrears, %': share(sumOf(own, 'inArrears'), sumOf(own, 'people')),
-      'costs covered, %': covered(money.filter((one) => one.cluster === cluster)),
-    };
-    for (const [name, value] of Object.entries(told))
-      measures[clusters.length === 1 ? name : `${cluster}: ${name}`] = value;
-  }
-  return measures;
+    return [
+      served('served, %', own, 'all subscribers'),
+      served('poorest served, %', poorest, 'the poorest quintile'),
+      served('richest served, %', richest, 'the richest quintile'),
+      pay('poorest', poorest[0]),
+      pay('richest', richest[0]),
+      proportion('in arrears, %', sumOf(own, 'inArrears'), sumOf(own, 'people'), {
+        meaning: 'Subscribers whose debt is older than the notice period',
+        per: 'subscribers',
+      }),
+      covered(money.filter((one) => one.cluster === cluster)),
+    ].map((one) => (clusters.length === 1 ? one : scoped(cluster, one)));
+  });
 }
 
-/** A quintile can be empty if there are fewer than five subscribers. */
-function payOf({ people, sharePpm }: QuintileReport): number | null {
-  return people === 0 ? null : sharePpm / 10_000;
+/** A quintile can be empty if there are fewer than five subscribers. Payments can exceed income. */
+function pay(quintile: string, { people, sharePpm }: QuintileReport): Measurement {
+  return mean(`${quintile} pay, % of income`, people === 0 ? null : sharePpm / 10_000, {
+    unit: '%',
+    range: [0, null],
+    meaning: `Share of income that the ${quintile} quintile pays`,
+    per: 'subscribers in the quintile',
+    denominator: people,
+  });
 }
 
 function sumOf<Key extends string>(all: readonly Readonly<Record<Key, number>>[], key: Key): number {
   return all.reduce((sum, one) => sum + one[key], 0);
 }
 
-/** Returns the answered requests as a percentage of demand, including requests forgone because of cost. */
-function served(people: readonly QuintileReport[]): number | null {
-  return share(sumOf(people, 'answered'), sumOf(people, 'asked') + sumOf(people, 'forgone'));
+function served(name: string, people: readonly QuintileReport[], group: string): Measurement {
+  return proportion(name, sumOf(people, 'answered'), sumOf(people, 'asked') + sumOf(people, 'forgone'), {
+    meaning: `Requests answered for ${group}`,
+    per: 'requests sent, or forgone because of their cost',
+  });
 }
 
 /** Returns income as a percentage of spending. Skips the first month, which has no earlier usage to pay for. */
-function covered(months: readonly MoneyReport[]): number | null {
+function covered(months: readonly MoneyReport[]): Measurement {
   const later = months.slice(1);
-  if (later.length === 0) return null;
-  const came = sumOf(later, 'incomeMicros') + sumOf(later, 'fromOthersMicros');
-  return share(came, came - (later.at(-1)!.cashMicros - months[0].cashMicros));
-}
-
-const PHASE_NAMES = {
-  before: 'before faults',
-  during: 'during faults',
-  between: 'between faults',
-  after: 'after faults',
-} as const;
-
-/** Percentages and times end in a unit after a comma. Counts have no unit. */
-const HAS_UNIT = /, (%|s$)/;
-
-/** Returns a metric's possible range. Some percentages have no upper bound: income can exceed costs, and payments income. */
-export function rangeOf(name: string): Range {
-  if (name.endsWith('costs covered, %')) return [-Infinity, Infinity];
-  return [0, name.endsWith(', %') ? 100 : Infinity];
-}
-
-/** Looks up a metric. A missing count is 0, and a missing percentage or time is null. */
-export function valueOf(measures: Measures, name: string): number | null {
-  if (measures[name] !== undefined) return measures[name];
-  return HAS_UNIT.test(name) ? null : 0;
+  const income = sumOf(later, 'incomeMicros') + sumOf(later, 'fromOthersMicros');
+  const spending = income - (months.at(-1)!.cashMicros - months[0].cashMicros);
+  return mean('costs covered, %', spending === 0 ? null : (100 * income) / spending, {
+    unit: '%',
+    meaning: 'Income as a percentage of spending, from the second month on',
+    per: 'spending in millionths of the currency',
+    numerator: income,
+    denominator: spending,
+  });
 }

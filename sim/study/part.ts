@@ -1,8 +1,9 @@
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { TABLES } from '../tables/all.ts';
 import { RunRecord } from '../tables/record.ts';
-import { measure, type Measures } from './measures.ts';
+import { measureRun } from './measures.ts';
+import type { Measurement } from './metric.ts';
+import { builtInTables, type PartTable } from './part-table.ts';
 
 export interface RunResult {
   readonly run: string;
@@ -11,13 +12,13 @@ export interface RunResult {
   readonly verdict: string;
   /** The verdict's first reason, or an empty string. */
   readonly reason: string;
-  readonly measures: Measures;
+  readonly measurements: readonly Measurement[];
 }
 
 /** One run as a study stores it on disk. It is plain data, and does not depend on the machine that produced it. */
 export interface Part extends RunResult {
-  /** The CSV lines of each table, in the order of TABLES. */
-  readonly rows: readonly string[];
+  /** The run's rows of each table. One of the tables must be `runs`. */
+  readonly tables: readonly PartTable[];
 }
 
 export function runPart(scenario: ResolvedScenario, untilUs?: number): Part {
@@ -33,8 +34,8 @@ export function partOf(record: RunRecord): Part {
     digest: summary.digest,
     verdict: summary.verdict,
     reason: summary.reasons[0] ?? '',
-    measures: measure(summary),
-    rows: TABLES.map(({ rows }) => rows(record)),
+    measurements: measureRun(summary),
+    tables: builtInTables(record),
   };
 }
 

@@ -6,7 +6,7 @@ import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { nameBuild } from './build.ts';
 import { keyOfPart, type Part, type RunResult } from './part.ts';
-import { writeTables, type LabelledRows, type RunLabel, type TableOptions } from './table-writer.ts';
+import { writeTables, type LabelledPart, type RunLabel, type TableOptions } from './table-writer.ts';
 
 /** One of the scenarios that a study compares. Its name is a file or its settings, e.g. `clusters.leeds.nodes.gateway=1`. */
 export interface Variant extends RunLabel {
@@ -123,7 +123,7 @@ export class Study {
     writeTables(this.folder, paths, this.readRows(onWritten), options);
   }
 
-  private *readRows(onWritten: (count: number) => void): Generator<LabelledRows> {
+  private *readRows(onWritten: (count: number) => void): Generator<LabelledPart> {
     let count = 0;
     for (const [variant, label] of this.variants.entries())
       for (const [at, result] of this.results[variant].entries()) {
@@ -131,13 +131,17 @@ export class Study {
         const path = this.pathOf(variant, at);
         const part = readPart(path);
         if (part === null) throw new PartLost(`${path} is missing or damaged`);
-        yield { label, rows: part.rows };
+        yield { label, part };
         onWritten(++count);
       }
   }
 
-  private record(variant: number, at: number, { run, seed, digest, verdict, reason, measures }: Part): void {
-    this.results[variant][at] = { run, seed, digest, verdict, reason, measures };
+  private record(
+    variant: number,
+    at: number,
+    { run, seed, digest, verdict, reason, measurements }: Part,
+  ): void {
+    this.results[variant][at] = { run, seed, digest, verdict, reason, measurements };
     this.done++;
   }
 

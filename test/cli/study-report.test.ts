@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { describeStudy, printStudy } from '../../cli/experiments/study-report.ts';
+import { count, mean, proportion } from '../../sim/study/metric.ts';
 import type { Part } from '../../sim/study/part.ts';
 import type { Variant } from '../../sim/study/study.ts';
 import type { Json } from '../live/pilot.ts';
@@ -13,6 +14,12 @@ const variants: Variant[] = TARIFFS.flatMap((economy) =>
   })),
 );
 
+const measured = (values: Record<string, number>) =>
+  Object.entries(values).map(([name, value]) => {
+    if (/covered|, s$/.test(name)) return mean(name, value);
+    return name.endsWith('%') ? proportion(name, value, 100) : count(name, value);
+  });
+
 /** What is printed of two seeds each. */
 function linesOf(...show: string[]): string[] {
   const parts = variants.map((_, i) =>
@@ -22,7 +29,15 @@ function linesOf(...show: string[]): string[] {
         'city: poorest served, %': 50 - i,
         'city: richest served, %': seed,
       };
-      return { run: 'r', seed, digest: '', verdict: 'pass', reason: '', measures, rows: [] };
+      return {
+        run: 'r',
+        seed,
+        digest: '',
+        verdict: 'pass',
+        reason: '',
+        measurements: measured(measures),
+        tables: [],
+      };
     }),
   );
   return printed(variants, parts, show);
@@ -68,9 +83,17 @@ describe('the report of a study', () => {
 
 describe('what a study must not pass off as a finding', () => {
   const pair = variants.filter((_, i) => i % 2 === 0);
-  const partsOf = (...all: Part['measures'][]): Part[][] =>
+  const partsOf = (...all: Record<string, number>[]): Part[][] =>
     all.map((measures) =>
-      [1, 2].map((seed) => ({ run: 'r', seed, digest: '', verdict: 'pass', reason: '', measures, rows: [] })),
+      [1, 2].map((seed) => ({
+        run: 'r',
+        seed,
+        digest: '',
+        verdict: 'pass',
+        reason: '',
+        measurements: measured(measures),
+        tables: [],
+      })),
     );
   const textOf = (parts: Part[][], some = pair): string =>
     printed(some, parts).join(' ').replaceAll(/ +/g, ' ');

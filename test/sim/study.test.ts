@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
+import { measuresOf } from '../../sim/study/metric.ts';
 import { runPart } from '../../sim/study/part.ts';
 import { estimate, estimateDifference, isSignificant } from '../../sim/study/statistics.ts';
 import { Study, type Variant } from '../../sim/study/study.ts';
@@ -65,7 +66,7 @@ describe('what is measured of decisions', () => {
     ];
     const text = DECISIONS.replace(/proposals: .*/, `proposals: [${proposals.join(', ')}]`);
     const measured = (people: string): object =>
-      runPart(load(text.replace('ballot: 20s', `ballot: 20s\n      ${people}`))).measures;
+      measuresOf(runPart(load(text.replace('ballot: 20s', `ballot: 20s\n      ${people}`))).measurements);
     expect(measured('quorum: 50%')).to.include({ 'captured, %': 0, 'blocked, %': 0, decisions: 2 });
     const absent = 'people: [{ operators: [1, 3, 4], are: absent }]';
     expect(measured(`quorum: 25%\n      ${absent}`)).to.include({ 'captured, %': 100, 'blocked, %': 100 });

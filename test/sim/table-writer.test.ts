@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { count } from '../../sim/study/metric.ts';
 import { Study } from '../../sim/study/study.ts';
 import { writeTables } from '../../sim/study/table-writer.ts';
 import { TABLES } from '../../sim/tables/all.ts';
@@ -14,7 +15,16 @@ describe('writing tables', () => {
   beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'watershed-tables-'))));
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  const runNamed = (name: string) => ({ label: { name, settings: {} }, rows: TABLES.map(() => `${name}\n`) });
+  const runNamed = (name: string) => ({
+    label: { name, settings: {} },
+    part: {
+      run: name,
+      seed: 1,
+      verdict: 'pass',
+      measurements: [],
+      tables: TABLES.map((table) => ({ name: table.name, csv: `${name}\n` })),
+    },
+  });
   const read = (...path: string[]) => readFileSync(join(folder, ...path), 'utf8');
   const contents = () => readdirSync(folder).map((file) => [file, read(file)]);
 
@@ -63,9 +73,16 @@ describe('writing tables', () => {
       from: 1,
       to: 1,
     });
-    const result = { run: 'r', seed: 1, digest: '', verdict: 'pass', reason: '', measures: { messages: 7 } };
+    const result = {
+      run: 'r',
+      seed: 1,
+      digest: '',
+      verdict: 'pass',
+      reason: '',
+      measurements: [count('messages', 7)],
+    };
     await study.run(
-      async (_, onPart) => onPart(0, { ...result, rows: runNamed('r').rows }),
+      async (_, onPart) => onPart(0, { ...result, tables: runNamed('r').part.tables }),
       () => undefined,
       () => false,
     );

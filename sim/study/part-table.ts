@@ -1,0 +1,50 @@
+import { TABLES } from '../tables/all.ts';
+import type { RunRecord } from '../tables/record.ts';
+import { lineOf, type Cell } from '../tables/table.ts';
+
+/** A column's entry in the codebook. */
+export interface ColumnInfo {
+  readonly name: string;
+  readonly type: 'text' | 'integer' | 'number' | 'boolean';
+  readonly unit?: string;
+  readonly meaning: string;
+  /** The meaning of an empty cell, if cells can be empty. */
+  readonly empty?: string;
+}
+
+/** One run's rows of the table `NAME.csv`. */
+export interface PartTable {
+  readonly name: string;
+  /** Absent for the built-in tables, whose columns are defined in TABLES. */
+  readonly columns?: readonly ColumnInfo[];
+  /** CSV lines without a header. */
+  readonly csv: string;
+}
+
+/** Returns all built-in tables of a message-level run, with `runs` first. */
+export function builtInTables(record: RunRecord): PartTable[] {
+  return TABLES.map(({ name, rows }) => ({ name, csv: rows(record) }));
+}
+
+/** Returns a run's row of `runs.csv` from cells by column name. Columns that are not given stay empty. */
+export function runsTable(cells: { readonly run: string } & Readonly<Record<string, Cell>>): PartTable {
+  return { name: 'runs', csv: lineOf(TABLES[0].header.map((column) => cells[column] ?? null)) };
+}
+
+/** Returns a table that is not built in. The column `run` is added in front. */
+export function customTable<Row>(
+  name: string,
+  run: string,
+  columns: readonly (ColumnInfo & { readonly of: (row: Row) => Cell })[],
+  rows: Iterable<Row>,
+): PartTable {
+  let csv = '';
+  for (const row of rows) csv += lineOf([run, ...columns.map(({ of }) => of(row))]);
+  return { name, columns: [RUN_COLUMN, ...columns.map(({ of: _, ...info }) => info)], csv };
+}
+
+export const RUN_COLUMN: ColumnInfo = {
+  name: 'run',
+  type: 'text',
+  meaning: 'Run id: scenario name, seed and scenario hash',
+};
