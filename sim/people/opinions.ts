@@ -1,4 +1,9 @@
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
+import type { HookContext } from '../extensions/definition.ts';
+import { expectBoolean, expectOneOf, guard, type RunPosition } from '../extensions/guard.ts';
+import { KeyedRandom, randomRoot } from '../extensions/random.ts';
+import { findDefinition, type Found } from '../extensions/registry.ts';
+import type { Vote, VoterView } from '../extensions/voter-behaviour.ts';
 import type {
   Behaviour,
   ResolvedGovernance,
@@ -15,11 +20,18 @@ const COMMENT = 5;
 
 const HONEST: ResolvedPeople = { operators: [], are: 'honest', votesPpm: 1_000_000 };
 const WORDS = 4_294_967_296;
+const NO_EXPERIENCE = Object.freeze({});
+const NO_RUN: RunPosition = { scenario: { seed: 0 }, nowUs: 0 };
+/** The built-in behaviours have no parameters and take no samples of their own. */
+const BUILT_IN_CONTEXT: HookContext = { parameters: {}, random: new KeyedRandom(0, 0) };
+const expectVote = expectOneOf('yes', 'no', 'abstain');
 
 /** A voting body's rules, and its operators' names by number. */
 export interface Electors {
   readonly governance: ResolvedGovernance;
   nameOf(number: number): string;
+  /** Returns the figures that a voter behaviour sees as `experience`. */
+  experienceOf?(number: number): VoterView['experience'];
 }
 
 /**
@@ -30,8 +42,12 @@ export interface Electors {
 export class Opinions {
   private readonly root: number;
   private readonly electors: Electors;
+  private readonly run: RunPosition;
+  private readonly behaviours = new Map<string, Found<'voterBehaviours'>>();
 
-  constructor(root: number, electors: Electors) {
+  /** `run` is needed only to call behaviours from extensions. */
+  constructor(root: number, electors: Electors, run: RunPosition = NO_RUN) {
+    this.run = run;
     this.root = root;
     this.electors = electors;
   }
@@ -78,10 +94,39 @@ export class Opinions {
     return proposal.wantedBy.includes(number) || this.utilityOf(number, proposal) > 0;
   }
 
-  /** Returns true if an operator votes yes, which depends on who controls its vote. */
+  /** Returns true if an operator votes yes. */
   isFor(number: number, proposal: ResolvedProposal): boolean {
-    if (this.hasHabit(number, 'rubber-stamping')) return true;
-    return this.wants(this.controllerOf(number), proposal);
+    return this.voteOf(number, proposal) === 'yes';
+  }
+
+  /** Returns the vote that an operator casts if it takes part. */
+  voteOf(number: number, proposal: ResolvedProposal): Vote {
+    if (this.peopleOf(number).also?.includes('rubber-stamping') === true) return 'yes';
+    const found = this.behaviourOf(number);
+    const voter = new Situation(this, number, proposal, true);
+    const context = this.contextOf(number, proposal, 'vote');
+    return guard(found, this.run, () => found.definition.vote(voter, context), expectVote);
+  }
+
+  experienceOf(number: number): VoterView['experience'] {
+    return this.electors.experienceOf?.(number) ?? NO_EXPERIENCE;
+  }
+
+  private behaviourOf(number: number): Found<'voterBehaviours'> {
+    const { are, behaviour } = this.peopleOf(number);
+    const name = behaviour?.name ?? are;
+    let found = this.behaviours.get(name);
+    if (found === undefined)
+      this.behaviours.set(name, (found = findDefinition(this.run.scenario, 'voterBehaviours', name)));
+    return found;
+  }
+
+  private contextOf(number: number, { name }: ResolvedProposal, hook: string): HookContext {
+    const { behaviour } = this.peopleOf(number);
+    if (behaviour === undefined) return BUILT_IN_CONTEXT;
+    const root = randomRoot(this.run.scenario.seed, hook);
+    const random = new KeyedRandom(root, keyOfName(this.electors.nameOf(number)), keyOfName(name));
+    return { parameters: { ...behaviour.parameters }, random };
   }
 
   /** Ranks the candidates' indexes by distance from the controller's ideal point. A candidate ranks itself first. */
@@ -96,8 +141,18 @@ export class Opinions {
     return places.sort((one, other) => distances[one] - distances[other]);
   }
 
-  /** Samples whether an operator votes. Turnout falls with `others` (recent ballots). With null, for an extended vote, all do. */
-  takesPart(number: number, { name }: ResolvedProposal, others: number | null): boolean {
+  /** Returns true if an operator votes. `others` is the number of recent ballots, or null in an extended vote. */
+  takesPart(number: number, proposal: ResolvedProposal, others: number | null): boolean {
+    const turnsOut = this.turnsOut(number, proposal, others);
+    const found = this.behaviourOf(number);
+    if (found.definition.takesPart === undefined) return turnsOut;
+    const voter = new Situation(this, number, proposal, turnsOut);
+    const context = this.contextOf(number, proposal, 'takesPart');
+    return guard(found, this.run, () => found.definition.takesPart!(voter, context), expectBoolean);
+  }
+
+  /** Samples turnout, which falls with each recent ballot. In an extended vote, all operators turn out. */
+  private turnsOut(number: number, { name }: ResolvedProposal, others: number | null): boolean {
     const { are, votesPpm } = this.peopleOf(number);
     if (are === 'absent' || (are === 'delegating' && votesPpm === 0)) return false;
     if (others === null) return true;
@@ -122,5 +177,41 @@ export class Opinions {
     let sum = -6;
     for (let part = 0; part < 12; part++) sum += this.draw(number, what, about, part);
     return sum;
+  }
+}
+
+/** A voter's view. Preferences are computed on demand, because each takes dozens of samples. */
+class Situation implements VoterView {
+  readonly operator: number;
+  readonly turnsOut: boolean;
+  readonly #opinions: Opinions;
+  readonly #proposal: ResolvedProposal;
+
+  constructor(opinions: Opinions, operator: number, proposal: ResolvedProposal, turnsOut: boolean) {
+    this.operator = operator;
+    this.turnsOut = turnsOut;
+    this.#opinions = opinions;
+    this.#proposal = proposal;
+  }
+
+  get proposal(): VoterView['proposal'] {
+    const { name, track, appeal, position } = this.#proposal;
+    return { name, track, appeal, position: [...position] };
+  }
+
+  get utility(): number {
+    return this.#opinions.utilityOf(this.operator, this.#proposal);
+  }
+
+  get wants(): boolean {
+    return this.#opinions.wants(this.operator, this.#proposal);
+  }
+
+  get controllerWants(): boolean {
+    return this.#opinions.wants(this.#opinions.controllerOf(this.operator), this.#proposal);
+  }
+
+  get experience(): VoterView['experience'] {
+    return { ...this.#opinions.experienceOf(this.operator) };
   }
 }

@@ -189,7 +189,9 @@ export class Voter {
       const order = this.opinions.prefer(this.number, candidates);
       return [order, order.toReversed()];
     }
-    return this.opinions.isFor(this.number, meant) ? [[YES], [NO]] : [[NO], [YES]];
+    const vote = this.opinions.voteOf(this.number, meant);
+    if (vote === 'abstain') return [[], [YES]];
+    return vote === 'yes' ? [[YES], [NO]] : [[NO], [YES]];
   }
 
   /** Delegates the vote, either permanently or on and off every `everyUs`. */

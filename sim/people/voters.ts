@@ -45,7 +45,7 @@ export class Voters implements Population {
     this.deciding = world.scopes.map((scope) => ({
       scope,
       charter: scope.charter,
-      opinions: new Opinions(world.roots.users, scope),
+      opinions: new Opinions(world.roots.users, scope, world),
     }));
     this.list = this.deciding.flatMap((deciding) => this.createVoters(deciding));
     const programs = world.scopes

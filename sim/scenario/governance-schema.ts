@@ -19,6 +19,7 @@ import {
   REGION,
   wordField,
 } from './fields.ts';
+import { useField } from './extension-use.ts';
 import { parametersSchema } from './parameters-schema.ts';
 import { nodesField } from './places/place-fields.ts';
 import { fractionToPercent, VOTE_SHARE_PATTERN } from './vote-shares.ts';
@@ -132,6 +133,9 @@ const peopleSchema = mapField('The behaviour of a group of operators.', {
     'Additional behaviours that are combined with `are`.',
     choiceField('A behaviour.', EXTRA_HABITS),
     1,
+  ).optional(),
+  behaviour: useField(
+    'A voter behaviour from an extension, which decides whether and how they vote: a name, or a map of name and parameters.',
   ).optional(),
   votes: chanceField(
     'Share of ballots in which they vote. Default 100%, or 0% for delegating operators.',

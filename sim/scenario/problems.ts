@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import type { ExtensionId } from '../extensions/definition.ts';
 import { suggestAmounts } from './amounts.ts';
 import { MODEL, ONE_NUMBER, oneOf } from './fields.ts';
 import { STRANGE_SPACE } from './yaml-pitfalls.ts';
@@ -20,6 +21,8 @@ export class Problems {
   readonly list: Problem[] = [];
   /** False after an unreadable include or a duplicate key. Unknown names are then not reported, since they may exist. */
   areNamesKnown = true;
+  /** The extensions whose definitions the scenario may name. */
+  extensions: readonly ExtensionId[] = [];
   private readonly seen = new Set<string>();
   private readonly misspelt = new Set<string>();
 

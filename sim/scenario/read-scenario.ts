@@ -6,6 +6,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { ExtensionId } from '../extensions/definition.ts';
+import { identifyExtensions } from '../extensions/registry.ts';
 import { Problems } from './problems.ts';
 import { checkLibrary, resolveSections } from './resolve.ts';
 import { readText } from './read-text.ts';
@@ -23,6 +25,8 @@ export interface LoadOptions {
   readonly seed?: number;
   /** Overrides individual values (`--set`). */
   readonly settings?: readonly Setting[];
+  /** Extensions from `loadExtensions`. The scenario may name their definitions, and records their hashes. */
+  readonly extensions?: readonly ExtensionId[];
 }
 
 /** Turns the `swarm` section of a freshly resolved scenario into explicit faults. */
@@ -44,7 +48,7 @@ export function readScenarioFile(path: string): string {
 export function resolveScenarioText(
   text: string,
   path: string,
-  { seed, settings = [] }: LoadOptions,
+  { seed, settings = [], extensions = [] }: LoadOptions,
   expandSwarm: ExpandSwarm,
 ): ResolvedScenario {
   const before = readResolved(text, path);
@@ -63,13 +67,15 @@ export function resolveScenarioText(
     throw new ScenarioError([problemOfFile(path, 'this is an include file', expected)]);
   }
   const problems = new Problems();
+  problems.extensions = identifyExtensions(extensions);
   const written = [source, ...readIncluded(source, problems)];
   const [main, ...included] = applySettings(written, settings, problems);
   for (const problem of parsed.problems) problems.push(problem);
   problems.areNamesKnown = problems.list.length === 0;
   const resolved = resolveSections(new SectionReader(main, included, problems), included, problems);
   if (problems.list.length > 0) throw new ScenarioError(inOrder(problems, [...included, source]));
-  const seeded = seed === undefined ? resolved! : { ...resolved!, seed };
+  const extended = extensions.length === 0 ? resolved! : { ...resolved!, extensions: problems.extensions };
+  const seeded = seed === undefined ? extended : { ...extended, seed };
   return seeded.swarm === undefined ? seeded : expandSwarm(seeded);
 }
 

@@ -6,6 +6,8 @@ import {
   type Track,
 } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
+import { VOTER_BEHAVIOURS } from '../people/voter-behaviours.ts';
+import { resolveUse } from './extension-use.ts';
 import type { ResolveContext } from './faults/fault-context.ts';
 import type {
   FederationGovernance,
@@ -141,6 +143,7 @@ function resolvePeople(
     operators,
     are = 'honest',
     also,
+    behaviour,
     votes: votesPpm = are === 'delegating' ? 0 : ALL_PPM,
     to,
     by,
@@ -163,10 +166,17 @@ function resolvePeople(
     problems.add(place, `${are} operators need to name another operator`, isOfAnother ? 'by' : 'to');
   if (to !== undefined && are !== 'delegating')
     problems.add(place, `"to" has no effect on ${are} operators`, 'are: delegating, or no "to"');
+  const use =
+    behaviour === undefined
+      ? null
+      : resolveUse('voterBehaviours', behaviour, place.at('behaviour'), problems);
+  if (use !== null && Object.hasOwn(VOTER_BEHAVIOURS, use.name))
+    problems.add(place.at('behaviour'), `${use.name} is a built-in behaviour`, `"are: ${use.name}"`);
   return {
     operators: resolveOperators(operators, place.at('operators'), count, body),
     are,
     ...(also === undefined ? {} : { also }),
+    ...(use === null ? {} : { behaviour: use }),
     votesPpm,
     ...(whom === undefined ? {} : { whom }),
     ...(are === 'bribed' ? { pays: pays ?? 1 } : {}),

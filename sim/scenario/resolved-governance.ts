@@ -1,5 +1,6 @@
 import type { ChangeName } from '../../core/governance/rules/changes.ts';
 import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { ResolvedUse } from '../extensions/definition.ts';
 import type { BEHAVIOURS, EXTRA_HABITS } from './governance-schema.ts';
 
 /**
@@ -41,6 +42,8 @@ export interface ResolvedPeople {
   readonly are: Behaviour;
   /** Additional behaviours that are combined with `are`. */
   readonly also?: readonly (typeof EXTRA_HABITS)[number][];
+  /** An extension's voter behaviour, which replaces the choices of `are`. */
+  readonly behaviour?: ResolvedUse;
   readonly votesPpm: number;
   /** The delegate (for `delegating`), the briber (for `bribed`) or the controlling operator (for `sybils`). */
   readonly whom?: number;

@@ -1,5 +1,6 @@
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
+import type { ExtensionId } from '../extensions/definition.ts';
 import type { ResolvedAudit } from './trust/resolved-audits.ts';
 import type { ResolvedVouch } from './trust/resolved-vouches.ts';
 import type { ResolvedAgents } from './agents/resolved-agents.ts';
@@ -44,6 +45,8 @@ export interface ResolvedScenario {
   readonly durationUs: number;
   /** `settled` nodes have already discovered each other at time 0. The default, `cold`, boots them at time 0. */
   readonly start?: StartKind;
+  /** The extensions that the run needs, sorted by name. Reading a scenario never loads them. */
+  readonly extensions?: readonly ExtensionId[];
   /** The protocol parameters, with defaults applied. */
   readonly parameters: Parameters;
   /** The regions that contain a cluster or node. */

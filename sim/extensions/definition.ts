@@ -1,0 +1,32 @@
+import type { Random } from './random.ts';
+
+/** The parameters of a definition: its defaults, overridden by the values in the scenario. */
+// oxlint-disable-next-line typescript/no-explicit-any -- Each value has the type of its default, which the loader checks.
+export type ExtensionParameters = Readonly<Record<string, any>>;
+
+/** The fields that every kind of definition has. */
+export interface Definition {
+  /** The parameters that a scenario may set, with their defaults. */
+  readonly parameters?: Readonly<Record<string, number | string | boolean>>;
+}
+
+/** The second argument of every function in a definition. */
+export interface HookContext {
+  readonly parameters: ExtensionParameters;
+  /** A random stream that depends only on the run's seed and on the subject of this call. */
+  readonly random: Random;
+}
+
+/** A scenario's reference to a definition. `parameters` includes the defaults. */
+export interface ResolvedUse {
+  readonly name: string;
+  readonly parameters: Readonly<Record<string, number | string | boolean>>;
+}
+
+/** Identifies an extension in a resolved scenario. It has no path, so that a scenario cannot cause code to be loaded. */
+export interface ExtensionId {
+  /** The module's file name, e.g. `my-rules.ts`. */
+  readonly name: string;
+  /** The SHA-256 of the module and the files that it imports, in hex. */
+  readonly hash: string;
+}

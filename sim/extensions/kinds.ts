@@ -1,0 +1,34 @@
+/**
+ * Extensions add named definitions to the simulator. This file defines the module format. `registry.ts` finds the
+ * definitions that a scenario names, `guard.ts` calls them, and `sim/explore/load-extension.ts` loads modules.
+ */
+import type { VoterBehaviour } from './voter-behaviour.ts';
+
+/** The type of definition for each key of an extension. */
+export interface Definitions {
+  readonly voterBehaviours: VoterBehaviour;
+}
+
+export type Kind = keyof Definitions;
+
+/** The default export of an extension module: definitions by kind, and then by name. */
+export type Extension = { readonly [K in Kind]?: Readonly<Record<string, Definitions[K]>> };
+
+interface KindRules {
+  /** The kind's name in messages. */
+  readonly label: string;
+  /** The functions that a definition must have, and those that it may have. */
+  readonly required: readonly string[];
+  readonly optional: readonly string[];
+  /** The other fields that a definition may have, besides `parameters`. */
+  readonly fields?: readonly string[];
+}
+
+export const KINDS: Readonly<Record<Kind, KindRules>> = {
+  voterBehaviours: { label: 'voter behaviour', required: ['vote'], optional: ['takesPart'] },
+};
+
+/** Returns its argument. Use it for the default export of an extension, so that editors know the types. */
+export function defineExtension(extension: Extension): Extension {
+  return extension;
+}

@@ -1,0 +1,87 @@
+import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
+import { BUILT_INS } from './built-ins.ts';
+import type { ExtensionId } from './definition.ts';
+import { ExtensionError } from './extension-error.ts';
+import { KINDS, type Definitions, type Extension, type Kind } from './kinds.ts';
+
+/** An extension whose module has been evaluated. */
+export interface LoadedExtension extends ExtensionId {
+  readonly definitions: Extension;
+  /** Returns the source position at which an error was thrown, e.g. `my-rules.ts:12`, or '' if it is unknown. */
+  locate(error: unknown): string;
+}
+
+/** A definition and its origin. It is frozen, so checkpoints share it instead of copying it. */
+export interface Found<K extends Kind = Kind> {
+  readonly kind: K;
+  readonly name: string;
+  /** Null for a built-in definition. */
+  readonly extension: LoadedExtension | null;
+  readonly definition: Definitions[K];
+}
+
+/** A resolved scenario, or anything else that lists extensions. */
+export interface UsesExtensions {
+  readonly extensions?: readonly ExtensionId[];
+}
+
+/** The extensions that this thread has loaded, by hash. A run sees only those that its scenario lists. */
+const loaded = new Map<string, LoadedExtension>();
+
+export function registerExtension(extension: LoadedExtension): void {
+  loaded.set(extension.hash, extension);
+}
+
+/** Returns what a resolved scenario records of its extensions. The order of the argument does not matter. */
+export function identifyExtensions(extensions: readonly ExtensionId[]): ExtensionId[] {
+  return extensions
+    .map(({ name, hash }) => ({ name, hash }))
+    .sort((left, right) => (left.name + left.hash < right.name + right.hash ? -1 : 1));
+}
+
+/** Returns a scenario's extensions. Throws ExtensionError if one has not been loaded. */
+export function extensionsOf({ extensions = [] }: UsesExtensions): LoadedExtension[] {
+  return extensions.map((id) => {
+    const extension = loaded.get(id.hash);
+    if (extension !== undefined) return extension;
+    const other = [...loaded.values()].find(({ name }) => name === id.name);
+    const found = other === undefined ? 'it is not loaded' : `the loaded one has hash ${shortHash(other)}`;
+    throw new ExtensionError(
+      `the scenario needs the extension ${describeExtension(id)}, but ${found}; pass that version with --extension`,
+    );
+  });
+}
+
+function shortHash({ hash }: ExtensionId): string {
+  return hash.slice(0, 12);
+}
+
+export function describeExtension(id: ExtensionId): string {
+  return `${id.name} (hash ${shortHash(id)})`;
+}
+
+/** Lists the definitions of one kind that a scenario can use: the built-in ones, then those of its extensions. */
+export function listDefinitions<K extends Kind>(scenario: UsesExtensions, kind: K): Found<K>[] {
+  return [null, ...extensionsOf(scenario)].flatMap((extension) => {
+    const named = extension === null ? BUILT_INS[kind] : (extension.definitions[kind] ?? {});
+    return Object.entries(named as Record<string, Definitions[K]>).map(([name, definition]) =>
+      Object.freeze({ kind, name, extension, definition }),
+    );
+  });
+}
+
+/** Looks up a definition. Call it once per run. Throws ExtensionError if there is none with this name. */
+export function findDefinition<K extends Kind>(scenario: UsesExtensions, kind: K, name: string): Found<K> {
+  const all = listDefinitions(scenario, kind);
+  const found = all.find((one) => one.name === name);
+  if (found !== undefined) return found;
+  const names = all.map((one) => one.name);
+  throw new ExtensionError(`there is no ${KINDS[kind].label} "${name}"; ${hintForUnknown(name, names)}`);
+}
+
+export function hintForUnknown(name: string, known: readonly string[]): string {
+  const guess = didYouMean(nearestSpelling(name, known));
+  return guess === ''
+    ? 'if an extension defines it, pass its file with --extension'
+    : `${guess} If an extension defines it, pass its file with --extension`;
+}
