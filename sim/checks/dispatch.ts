@@ -1,3 +1,4 @@
+import { canStopJobs } from '../devices/running-jobs.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
@@ -22,7 +23,7 @@ export function selectInvariants(
     agents: agents !== undefined,
     releases: publishers !== undefined || models.some(({ moves }) => moves !== undefined),
     decisions: assemblies !== undefined || clusters.some(({ governance }) => governance !== undefined),
-    streams: scenario.workloads.some(({ streaming }) => streaming !== undefined),
+    streams: canStopJobs(scenario),
   };
   return all.map((one) => {
     const isIdle = !isChecking && one.subject !== undefined && !has[one.subject];

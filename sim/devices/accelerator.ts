@@ -35,7 +35,10 @@ export function isDerived(answer: Ref, prompt: Ref, model: string): boolean {
   return answer.hash === hashOfAnswer(prompt.hash, model);
 }
 
-/** Simulates inference. It takes a fixed overhead plus a time per token, independent of other jobs unless nodes share a CPU. */
+/**
+ * Simulates inference. It takes a fixed overhead plus a time per token, independent of other jobs. A shared CPU or an
+ * accelerator profile replaces that time, and keeps the rest of the result.
+ */
 export function infer(world: World, machine: Machine, n: number, body: Infer): DeviceAnswer {
   const { model, prompt, contexts, contextTokens, maxTokens } = body;
   const error = failureOf(machine, n);
@@ -129,10 +132,11 @@ function strikes(
   return true;
 }
 
-function speedOf(machine: Machine): number {
+/** Returns the accelerator's speed in ppm. If `isAffecting`, the faults that slow it down count one more effect. */
+export function speedOf(machine: Machine, isAffecting = true): number {
   let { speedPpm } = machine;
   for (const slow of activeFaults(machine, 'slowAccelerator')) {
-    slow.affected++;
+    if (isAffecting) slow.affected++;
     speedPpm = Math.max(1, Math.floor((speedPpm * slow.fault.toPpm) / 1_000_000));
   }
   return speedPpm;

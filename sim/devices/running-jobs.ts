@@ -2,7 +2,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Infer, Inferred, Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
-import type { ResolvedModel } from '../scenario/resolved.ts';
+import type { ResolvedModel, ResolvedScenario } from '../scenario/resolved.ts';
 
 /** A stream that has begun sends an empty piece after this long without a token. */
 const KEEP_ALIVE_US = 5_000_000;
@@ -17,7 +17,7 @@ export interface Progress {
 
 /**
  * An accelerator job that can be streamed and stopped. It reads the prompt, then writes tokens at a steady rate. In
- * scenarios without streams or cancellations, a job is a single event instead.
+ * scenarios without streams, cancellations or profiles, a job is a single event instead.
  */
 export class RunningJob {
   private readonly infer: Infer;
@@ -26,7 +26,8 @@ export class RunningJob {
   /** The part of `whole.computedUs` that is spent writing tokens. */
   private readonly writingUs: number;
   private readonly startedUs: number;
-  private limitUs: number;
+  /** When the job times out. The first piece of a stream extends it. */
+  limitUs: number;
   private isStopped = false;
   private pieces = 0;
   private sentTokens = 0;
@@ -49,34 +50,31 @@ export class RunningJob {
 
   /** @param sharedLeftUs the work that is left if the job shares a processor, or null if it has its own accelerator */
   advance(nowUs: number, sharedLeftUs: number | null): Progress {
-    const computedUs = nowUs - this.startedUs;
-    const leftUs = sharedLeftUs ?? this.whole.computedUs - computedUs;
-    const end = (changes: Partial<Inferred>): Progress => ({
-      piece: null,
-      inferred: { ...this.whole, computedUs, ...changes },
-      nextUs: 0,
-    });
-    if (leftUs <= 0) return end({});
+    const leftUs = sharedLeftUs ?? this.whole.computedUs - (nowUs - this.startedUs);
     const tokens =
       leftUs >= this.writingUs ? 0 : Math.floor(this.infer.maxTokens * (1 - leftUs / this.writingUs));
-    if (this.isStopped) {
-      const answer = {
-        hash: `${this.whole.answer!.hash}-first-${tokens}`,
-        sizeBytes: this.bytesOf(tokens),
-        keyId: 0,
-      };
-      return end({ answer, generatedTokens: tokens });
-    }
-    if (nowUs >= this.limitUs)
-      return end({ answer: null, generatedTokens: 0, error: 'timed out', failure: FAILURE_TIMED_OUT });
-    return {
-      piece: this.takePiece(nowUs, tokens),
-      inferred: null,
-      nextUs: Math.min(leftUs, PIECE_INTERVAL_US),
-    };
+    const inferred = this.resultAt(nowUs, tokens, leftUs <= 0);
+    if (inferred !== null) return { piece: null, inferred, nextUs: 0 };
+    return { piece: this.takePiece(nowUs, tokens), inferred, nextUs: Math.min(leftUs, PIECE_INTERVAL_US) };
   }
 
-  private takePiece(nowUs: number, tokens: number): Piece | null {
+  /** Returns the final result if the job is complete, stopped or late, and otherwise null. */
+  resultAt(nowUs: number, tokens: number, isComplete: boolean): Inferred | null {
+    const computedUs = nowUs - this.startedUs;
+    if (computedUs < 0) return null;
+    if (isComplete) return { ...this.whole, computedUs };
+    if (this.isStopped) {
+      const hash = `${this.whole.answer!.hash}-first-${tokens}`;
+      const answer = { hash, sizeBytes: this.bytesOf(tokens), keyId: 0 };
+      return { ...this.whole, computedUs, answer, generatedTokens: tokens };
+    }
+    if (nowUs < this.limitUs) return null;
+    const failure = { answer: null, generatedTokens: 0, error: 'timed out', failure: FAILURE_TIMED_OUT };
+    return { ...this.whole, computedUs, ...failure };
+  }
+
+  /** Returns the next piece of a streamed job that has generated `tokens`, if one is due. */
+  takePiece(nowUs: number, tokens: number): Piece | null {
     const sinceUs = this.pieces === 0 ? null : nowUs - this.lastPieceUs;
     const isDue =
       tokens > this.sentTokens ? (sinceUs ?? Infinity) >= PIECE_INTERVAL_US : (sinceUs ?? 0) >= KEEP_ALIVE_US;
@@ -92,6 +90,14 @@ export class RunningJob {
   private bytesOf(tokens: number): number {
     return tokens === 0 ? 0 : (tokens * this.whole.answer!.sizeBytes) / this.infer.maxTokens;
   }
+}
+
+/** Returns true if the scenario's jobs can end early. Otherwise each job is a single event. */
+export function canStopJobs({ workloads, nodes }: ResolvedScenario): boolean {
+  return (
+    workloads.some(({ streaming }) => streaming !== undefined) ||
+    nodes.some(({ profile }) => profile !== undefined)
+  );
 }
 
 /** Returns the key of a node's job, given the job's INFER, CANCEL or INFERRED message. */

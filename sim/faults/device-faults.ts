@@ -64,7 +64,15 @@ export const DEVICE_HANDLERS: FaultHandlers<DeviceFault> = {
     },
   },
   outOfMemory: passiveHandler(),
-  slowAccelerator: passiveHandler(),
+  slowAccelerator: {
+    label: labelOfNodes,
+    begin(world, armed) {
+      for (const machine of attachFault(world, armed)) world.stepper.batches.onSpeedChanged(machine);
+    },
+    end(world, armed) {
+      for (const machine of detachFault(world, armed)) world.stepper.batches.onSpeedChanged(machine);
+    },
+  },
   failingAccelerator: passiveHandler(),
   wrongAccelerator: passiveHandler(),
 };

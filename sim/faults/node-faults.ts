@@ -78,11 +78,11 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
     begin(world, armed) {
       for (const machine of attachFault(world, armed)) {
         armed.affected++;
-        setSpeed(machine);
+        setSpeed(world, machine);
       }
     },
     end(world, armed) {
-      for (const machine of detachFault(world, armed)) setSpeed(machine);
+      for (const machine of detachFault(world, armed)) setSpeed(world, machine);
     },
   },
   otherVersion: versionHandler(),
@@ -110,10 +110,11 @@ function restart(world: World, machine: Machine): void {
   world.stepper.boot(machine);
 }
 
-function setSpeed(machine: Machine): void {
+function setSpeed(world: World, machine: Machine): void {
   machine.speedPpm = machine.spec.speedPpm;
   for (const { fault } of activeFaults(machine, 'slowNode'))
     machine.speedPpm = Math.max(1, Math.floor((machine.speedPpm * fault.toPpm) / 1_000_000));
+  world.stepper.batches.onSpeedChanged(machine);
 }
 
 /** The fault is applied in every thread of a partitioned world, because receivers must know the sender's wire version. */

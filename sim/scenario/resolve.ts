@@ -32,6 +32,7 @@ import { agentsSchema } from './agents/agents-schema.ts';
 import { resolveAgents } from './agents/resolve-agents.ts';
 import { peeringsSchema } from './places/peering-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
+import { profileSchema } from './profile-schema.ts';
 import { resolvePods } from './pods/resolve-pods.ts';
 import type {
   ResolvedCluster,
@@ -78,7 +79,7 @@ export function resolveSections(
   const start = reader.required('start', shape.start);
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
   reader.required('include', shape.include);
-  const { regions, roundTrips, models, demands, templates, insideUs } = readLibrary(reader);
+  const { regions, roundTrips, models, demands, profiles, templates, insideUs } = readLibrary(reader);
   const clusters = reader.named(
     'clusters',
     clusterSchema,
@@ -94,7 +95,7 @@ export function resolveSections(
     regions,
     problems,
   );
-  const nodes = resolveNodes(clusters, { templates, models, problems });
+  const nodes = resolveNodes(clusters, { templates, models, profiles, problems });
   const computers = resolveComputers(reader.listed('computers', computerSchema), { nodes, problems });
   const peerings = resolvePeerings(reader.single('peerings', peeringsSchema), {
     clusters,
@@ -185,6 +186,7 @@ function readLibrary(reader: SectionReader) {
     roundTrips: reader.gathered('roundTrips', roundTripsSchema, REGION, 'a region, e.g. eu/fr'),
     models: reader.named('models', modelSchema, MODEL, 'a name, e.g. lifeos/sense-maker-v1'),
     demands: reader.named('demands', demandSchema, NAME, 'lower-case letters, digits and hyphens'),
+    profiles: reader.named('profiles', profileSchema, NAME, 'lower-case letters, digits and hyphens'),
     templates: reader.named('templates', templateSchema, NAME, 'lower-case letters, digits and hyphens'),
   };
 }

@@ -1,3 +1,4 @@
+import type { ResolvedProfile } from './profile-schema.ts';
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ExtensionId } from '../extensions/definition.ts';
@@ -248,6 +249,8 @@ export interface ResolvedNode {
   readonly bandwidthBytesPerSecond: number;
   /** Speed relative to the protocol's cost table and the models' token rates. */
   readonly speedPpm: number;
+  /** Measured times that depend on the batch. They replace the token rates of the node's models. */
+  readonly profile?: ResolvedProfile;
   /** Overheads in addition to the cost of protocol steps. */
   readonly costs?: ResolvedCosts;
   /** The times at which the node is ordered to join and to leave. By default it is a member for the whole run. */

@@ -8,6 +8,7 @@ import { agentsSchema } from './agents/agents-schema.ts';
 import { computerSchema, costsField } from './places/computer-schema.ts';
 import { economySchema } from './economy-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
+import { profileSchema } from './profile-schema.ts';
 import { calmSchema, expectSchema } from './expect-schema.ts';
 import {
   bandwidthField,
@@ -150,6 +151,11 @@ const nodeFields = {
     EXACT_NAME,
   ).optional(),
   gpuMemory: sizeField('Accelerator memory. Required for compute nodes.', 1).optional(),
+  profile: wordField(
+    "An accelerator profile. Its times depend on the batch, and replace the token rates of the node's models.",
+    NAME,
+    EXACT_NAME,
+  ).optional(),
   models: listField('Models that are installed and loaded at the start.', modelName('A model.')).optional(),
   follows: listField(
     'Models that the node downloads, in the version that their publisher has released.',
@@ -316,6 +322,7 @@ const shared = {
   ).optional(),
   models: namedField('Models, by name.', MODEL, modelSchema).optional(),
   demands: namedField('Demands, by name.', NAME, demandSchema).optional(),
+  profiles: namedField('Accelerator profiles, by name.', NAME, profileSchema).optional(),
   templates: namedField('Node templates, by name.', NAME, templateSchema).optional(),
 };
 

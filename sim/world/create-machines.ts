@@ -1,3 +1,4 @@
+import { canStopJobs } from '../devices/running-jobs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { createNode } from '../../core/node/node-state.ts';
 import type { Identities } from '../base/identities.ts';
@@ -24,7 +25,7 @@ export function createMachines(
   const own = scenario.models.some(({ moves }) => moves !== undefined) ? [PUBLISHER] : [];
   const publishers = [...own, ...(scenario.publishers ?? [])].map((name) => addPeer(name));
   const auditors = new Map(auditorNames(scenario).map((name) => [name, addPeer(`auditor ${name}`)]));
-  const hasAtomicJobs = scenario.workloads.every(({ streaming }) => streaming === undefined);
+  const hasAtomicJobs = !canStopJobs(scenario);
   const cast = { nodes, attestors, operators, publishers, auditors, hasAtomicJobs };
   const configs = configureNodes(scenario, cast, identities, (signer, hash) => identities.mint(signer, hash));
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));

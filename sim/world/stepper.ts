@@ -12,6 +12,7 @@ import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
 import { readClock, restartClock, WALL_EPOCH_US, worldUsAt } from '../base/clocks.ts';
 import { BodySizes, measureEnvelope } from '../base/body-sizes.ts';
+import { BatchedAccelerators } from '../devices/batched-accelerators.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower } from '../devices/disk.ts';
 import { keyOfJob, RunningJob } from '../devices/running-jobs.ts';
@@ -40,9 +41,12 @@ export class Stepper {
   private readonly sizes = new BodySizes();
   /** Jobs that can stream or be cancelled. Each job's `INFERRED` event is rescheduled repeatedly to advance it. */
   private readonly jobs = new Map<string, RunningJob>();
+  /** The jobs of nodes that have an accelerator profile. */
+  readonly batches: BatchedAccelerators;
 
   constructor(world: World) {
     this.world = world;
+    this.batches = new BatchedAccelerators(world);
   }
 
   boot(machine: Machine): void {
@@ -77,6 +81,7 @@ export class Stepper {
     for (const slot of machine.platter.takeHeld()) world.drop(slot, 'down');
     losePower(machine, world.nowUs);
     machine.computer?.dropWorks(machine.index, world.nowUs);
+    this.batches.onCrash(machine);
     world.announce('node.down', machine.spec.name);
   }
 
@@ -290,10 +295,16 @@ export class Stepper {
     world.watcher?.onSent?.(world, envelope);
     if (envelope.kind === CANCEL) {
       this.jobs.get(keyOfJob(machine.index, envelope))?.stop();
+      this.batches.stop(machine, envelope.n, atUs);
       return;
     }
     const answer = answerOf(world, machine, envelope);
     if (answer === null) return;
+    const isWork = answer.kind === INFERRED && (answer.body as Inferred).error === '';
+    if (isWork && machine.spec.profile !== undefined) {
+      this.batches.start(machine, envelope, answer.body as Inferred, atUs);
+      return;
+    }
     const slot = world.transport.pool.take(envelope, world.events);
     const sent = world.transport.pool.at(slot);
     sent.kind = answer.kind;
@@ -301,7 +312,6 @@ export class Stepper {
     sent.from = envelope.to;
     sent.to = machine.peer;
     sent.sizeBytes = measureEnvelope(sent);
-    const isWork = answer.kind === INFERRED && (answer.body as Inferred).error === '';
     const isShared = isWork && machine.computer?.takeWork(slot, machine.index, answer.delayUs) === true;
     const isStepwise = isWork && machine.node.config.hasAtomicJobs !== true;
     if (isStepwise) {

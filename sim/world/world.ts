@@ -25,6 +25,7 @@ import { BudgetExceeded } from '../base/run-limits.ts';
 import { Schedule } from '../engine/schedule.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { createRoots, drawKeyed, keyOfName, type Roots } from '../engine/seeds.ts';
+import { BATCH } from '../devices/batched-accelerators.ts';
 import { stockDisk } from '../devices/disk.ts';
 import { ALARM, SERVE, Stepper } from './stepper.ts';
 import { Operators } from '../people/operators.ts';
@@ -50,7 +51,7 @@ import type { WorldEvent } from '../base/world-events.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
-/** Event kinds. The transport and the stepper define the others. */
+/** Event kinds. The transport, the stepper and the batched accelerators define the others. */
 const FAULT = 3;
 const TICK = 5;
 const ADVERSARY = 7;
@@ -377,6 +378,9 @@ export class World extends DeprecatedWorldMembers {
         return;
       case BOOT:
         this.bootFirst(this.machines[slot]);
+        return;
+      case BATCH:
+        this.stepper.batches.wake(this.machines[slot]);
         return;
       case ENTER:
         this.transport.enter(slot);

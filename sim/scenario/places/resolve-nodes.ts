@@ -1,5 +1,6 @@
 import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
+import type { Profile } from '../profile-schema.ts';
 import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
 import { type Cluster, type Group, type Model, type Template } from '../schema.ts';
 import { TRUST_LEVELS, type TrustLevel } from '../word-fields.ts';
@@ -22,6 +23,7 @@ export function trustOf(level: TrustLevel): number {
 interface Definitions {
   readonly templates: Items<Template>;
   readonly models: Items<Model>;
+  readonly profiles: Items<Profile>;
   readonly problems: Problems;
 }
 
@@ -176,6 +178,7 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
     queueLimit: all.queue ?? NODE_DEFAULTS.queue,
     bandwidthBytesPerSecond: all.bandwidth ?? NODE_DEFAULTS.bandwidthBytesPerSecond,
     speedPpm: all.speed ?? NODE_DEFAULTS.speedPpm,
+    ...profileOf(fields, definitions),
     ...(all.costs === undefined ? {} : { costs: costsOf(all.costs) }),
     ...(all.joins === undefined ? {} : { joinsUs: all.joins }),
     ...(all.leaves === undefined ? {} : { leavesUs: all.leaves }),
@@ -184,6 +187,17 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
     ...(all.unreachable === true ? { isUnreachable: true as const } : {}),
     ...(all.admitted === false ? { isAdmitted: false as const } : {}),
   };
+}
+
+function profileOf(fields: Fields, { profiles, problems }: Definitions): Pick<ResolvedNode, 'profile'> {
+  const { profile: name, types } = fields.all;
+  if (name === undefined) return {};
+  const place = fields.placeOf('profile');
+  if (!types!.includes('compute'))
+    problems.addOfKey(place, 'profile on a node that is not of type compute', 'compute among its types');
+  if (!profiles.has(name)) problems.addUnknown(place, 'profile', name, profiles.keys());
+  const found = profiles.get(name)?.value ?? null;
+  return found === null ? {} : { profile: { name, prefill: found.prefill, decode: found.decode } };
 }
 
 function costsOf({ message = 0, request = 0, framing = 0 }: NonNullable<Template['costs']>): ResolvedCosts {

@@ -1,0 +1,168 @@
+import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import { ACCELERATOR } from '../../core/kernel/peers.ts';
+import { INFERRED, PIECE, type Infer, type Inferred } from '../../core/schema/kinds.ts';
+import { PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
+import { measureEnvelope } from '../base/body-sizes.ts';
+import type { Timings } from '../scenario/profile-schema.ts';
+import type { Machine } from '../world/machine.ts';
+import { ARRIVE } from '../world/transport.ts';
+import type { World } from '../world/world.ts';
+import { speedOf } from './accelerator.ts';
+import { Batch, Sequence } from './batch.ts';
+import { RunningJob } from './running-jobs.ts';
+
+/** Event kind: a node's batch needs attention. */
+export const BATCH = 14;
+
+interface Job {
+  /** The INFERRED reply, and the event that asked for it. */
+  readonly reply: Envelope;
+  readonly cause: number;
+  readonly running: RunningJob;
+  readonly sequence: Sequence;
+  readonly isStreamed: boolean;
+  /** When the job joins the batch, or Infinity once it has. */
+  joinsUs: number;
+}
+
+/** One accelerator during one boot of its node. */
+class Device {
+  readonly batch: Batch;
+  /** Keyed by job number. */
+  readonly jobs = new Map<number, Job>();
+  /** The time of the valid BATCH event. Any others in the schedule are stale. */
+  dueUs = Infinity;
+  /** The batch has its own clock, which read `anchorBatchUs` at `anchorUs` and runs at the accelerator's speed. */
+  private anchorUs = 0;
+  private anchorBatchUs = 0;
+  private speedPpm = 0;
+
+  constructor(timings: Timings) {
+    this.batch = new Batch(timings);
+  }
+
+  setSpeed(nowUs: number, speedPpm: number): void {
+    this.anchorBatchUs = this.batchUsAt(nowUs);
+    this.anchorUs = nowUs;
+    this.speedPpm = speedPpm;
+  }
+
+  batchUsAt(worldUs: number): number {
+    return this.anchorBatchUs + Math.floor(((worldUs - this.anchorUs) * this.speedPpm) / 1_000_000);
+  }
+
+  worldUsAt(batchUs: number): number {
+    return this.anchorUs + Math.ceil(((batchUs - this.anchorBatchUs) * 1_000_000) / this.speedPpm);
+  }
+}
+
+/**
+ * Runs the jobs of the nodes that have a `profile`. Each accelerator has one timer, which fires when a job joins, changes
+ * its phase, is stopped or times out. While a job is streamed, it also fires once per piece interval.
+ */
+export class BatchedAccelerators {
+  private readonly world: World;
+  /** Keyed by machine index. */
+  private readonly devices = new Map<number, Device>();
+
+  constructor(world: World) {
+    this.world = world;
+  }
+
+  /** Starts the job that `request` asks for. `whole` is its result if it runs to its end. */
+  start(machine: Machine, request: Envelope, whole: Inferred, atUs: number): void {
+    const { world } = this;
+    const infer = request.body as Infer;
+    const device = this.devices.get(machine.index) ?? new Device(machine.spec.profile!);
+    this.devices.set(machine.index, device);
+    const speedPpm = speedOf(machine, false);
+    if (device.jobs.size === 0) device.setSpeed(world.nowUs, speedPpm);
+    const model = world.scenario.models.find(({ name }) => name === infer.model)!;
+    const slowPpm = world.library?.find(infer.version)?.slowPpm ?? 1_000_000;
+    const joinsUs = atUs + Math.ceil(((model.requestUs ?? 0) * slowPpm) / speedPpm);
+    const reply = copyEnvelope(request, new Envelope());
+    Object.assign(reply, { kind: INFERRED, body: whole, from: ACCELERATOR, to: machine.peer });
+    const running = new RunningJob(infer, whole, model, atUs);
+    device.jobs.set(request.n, {
+      reply,
+      cause: world.events,
+      running,
+      sequence: new Sequence(infer.contextTokens, infer.maxTokens, slowPpm),
+      isStreamed: infer.isStreamed === true,
+      joinsUs,
+    });
+    this.setTimer(machine, device, Math.max(atUs, Math.min(joinsUs, running.limitUs)));
+  }
+
+  /** Ends a job with the tokens that it has generated, unless it has already ended. */
+  stop(machine: Machine, n: number, atUs: number): void {
+    const device = this.devices.get(machine.index);
+    const job = device?.jobs.get(n);
+    if (job === undefined) return;
+    job.running.stop();
+    this.setTimer(machine, device!, atUs);
+  }
+
+  /** Applies a fault that changes the machine's speed to the running batch. */
+  onSpeedChanged(machine: Machine): void {
+    const device = this.devices.get(machine.index);
+    if (device === undefined) return;
+    device.setSpeed(this.world.nowUs, speedOf(machine, device.jobs.size > 0));
+    if (device.jobs.size > 0) this.setTimer(machine, device, this.world.nowUs);
+  }
+
+  onCrash(machine: Machine): void {
+    for (const { reply } of this.devices.get(machine.index)?.jobs.values() ?? [])
+      this.world.countDrop(reply, 'down');
+    this.devices.delete(machine.index);
+  }
+
+  /** Handles a BATCH event, unless it is stale. */
+  wake(machine: Machine): void {
+    const { nowUs, events } = this.world;
+    const device = this.devices.get(machine.index);
+    if (device?.dueUs !== nowUs) return;
+    const { batch, jobs } = device;
+    batch.advance(device.batchUsAt(nowUs));
+    let nextUs = Infinity;
+    for (const [n, job] of jobs) {
+      const { running, sequence } = job;
+      if (job.joinsUs <= nowUs) {
+        batch.join(sequence);
+        job.joinsUs = Infinity;
+      }
+      const inferred = running.resultAt(nowUs, sequence.tokens, sequence.phase === 'done');
+      if (inferred !== null) {
+        batch.leave(sequence);
+        jobs.delete(n);
+        this.send(job.reply, job.cause, INFERRED, inferred);
+        continue;
+      }
+      const piece = running.takePiece(nowUs, sequence.tokens);
+      if (piece !== null) this.send(job.reply, events, PIECE, piece);
+      const isStreaming = job.isStreamed && sequence.phase === 'decode';
+      nextUs = Math.min(
+        nextUs,
+        job.joinsUs,
+        running.limitUs,
+        isStreaming ? nowUs + PIECE_INTERVAL_US : Infinity,
+      );
+    }
+    device.dueUs = Infinity;
+    this.setTimer(machine, device, Math.max(nowUs + 1, Math.min(nextUs, device.worldUsAt(batch.plan()))));
+  }
+
+  private setTimer(machine: Machine, device: Device, atUs: number): void {
+    if (atUs >= device.dueUs) return;
+    device.dueUs = atUs;
+    this.world.pushFrom(machine.peer, atUs, BATCH, machine.index);
+  }
+
+  private send(reply: Envelope, cause: number, kind: number, body: unknown): void {
+    const { world } = this;
+    const slot = world.transport.pool.take(reply, cause);
+    const sent = Object.assign(world.transport.pool.at(slot), { kind, body });
+    sent.sizeBytes = measureEnvelope(sent);
+    world.pushFrom(reply.to, world.nowUs, ARRIVE, slot);
+  }
+}
