@@ -8,6 +8,7 @@ import type { Settings } from './inference/cluster.ts';
 import { measureEmbeddings } from './inference/embeddings.ts';
 import { measureGeneration } from './inference/generation.ts';
 import { measureProxy } from './inference/proxy.ts';
+import { measureTimings } from './inference/timings.ts';
 import { measureTls } from './inference/tls.ts';
 import type { Figures } from './main.ts';
 
@@ -19,6 +20,9 @@ const OPTIONS = {
   'embedding-model': { type: 'string', default: 'hf:Xenova/all-MiniLM-L6-v2' },
   'language-model': { type: 'string', default: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct' },
   peers: { type: 'string', default: fileURLToPath(new URL('../.cache/bench-peers', import.meta.url)) },
+  table: { type: 'string', default: 'runs/timings.csv' },
+  batches: { type: 'string', default: '1,2,4,8' },
+  prompts: { type: 'string', default: '32,128,512' },
 } as const;
 
 const PARTS = {
@@ -26,6 +30,7 @@ const PARTS = {
   generation: measureGeneration,
   proxy: measureProxy,
   tls: measureTls,
+  timings: measureTimings,
 };
 
 /** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy, and TLS with plain HTTP. */
@@ -40,6 +45,11 @@ export async function measure(args: string[]): Promise<Figures> {
     embeddingModel: values['embedding-model'],
     languageModel: values['language-model'],
     peers: resolve(values.peers),
+    timings: {
+      file: resolve(values.table),
+      batches: values.batches.split(',').map((size) => wholeNumber('--batches', size, 1, 4_096)),
+      prompts: values.prompts.split(',').map((size) => wholeNumber('--prompts', size, 1, 1_000_000)),
+    },
   };
   const figures: Figures = {
     benchmark: 'inference',

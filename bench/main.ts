@@ -93,6 +93,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'a live cluster against onnxruntime, transformers.js and LiteLLM  [--provider P] [--threads N] [--only PART]',
     load: () => import('./inference.ts'),
   },
+  profiles: {
+    summary: 'simulated batches against GPU measurements that the fit has not seen  FILE',
+    load: () => import('./profiles.ts'),
+  },
   steps: {
     summary: 'what a step of the core costs by kind of envelope, µs  [FILE]',
     load: () => import('./steps.ts'),

@@ -21,6 +21,12 @@ export interface Settings {
   readonly languageModel: string;
   /** The folder in which the programs that we compare with are installed. */
   readonly peers: string;
+  /** The table of times to write, and the batch sizes and prompt lengths to measure for it. */
+  readonly timings: {
+    readonly file: string;
+    readonly batches: readonly number[];
+    readonly prompts: readonly number[];
+  };
 }
 
 export const MODEL = 'bench/model';

@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import type { StudyOptions } from '../experiments/study.ts';
 import {
   EXCEL_HELP,
+  FORCE_HELP,
   REDIS_HELP,
   SEED_HELP,
   positiveNumber,
@@ -11,6 +12,7 @@ import {
 } from '../terminal/command.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import type { ProfileOptions } from './profile.ts';
 
 export function addSimulationCommands(program: CliCommand): void {
   program
@@ -86,6 +88,34 @@ export function addSimulationCommands(program: CliCommand): void {
     .action(async () => {
       const { printSchema } = await import('./schema.ts');
       process.exitCode = await printSchema();
+    });
+
+  program
+    .add(
+      'profile',
+      'Fit an accelerator profile to measured times',
+      "Prints a file for scenarios to include, and the fit's error on standard error.",
+    )
+    .argument(
+      '<table>',
+      'CSV file with the columns batch_size, prompt_size, prompt_time and token_time (in ms)',
+    )
+    .option('--model <name>', 'use only the rows of this model')
+    .option('--hardware <name>', 'use only the rows of this hardware')
+    .option('--tensor-parallel <n>', 'use only the rows with this number of GPUs', positiveNumber)
+    .addOption(
+      new Option('--decimal <mark>', 'decimal mark of ambiguous numbers').choices(['point', 'comma']),
+    )
+    .option('--name <name>', 'name of the profile (default: from the table)')
+    .option('--out <file>', 'write the include file instead of printing it')
+    .option('--force', FORCE_HELP)
+    .examples(
+      'profile timings.csv --name my-gpu --out my-gpu.yaml',
+      'profile timings.csv --model llama2-70b --hardware a100-80gb',
+    )
+    .action(async (file: string, options: ProfileOptions) => {
+      const { fitProfileFile } = await import('./profile.ts');
+      process.exitCode = fitProfileFile(file, options);
     });
 }
 
