@@ -1,4 +1,4 @@
-import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { tariffsOf } from '../../core/economy/ledger/accounts.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../../core/economy/ledger/names.ts';
 import { findTariff, type TariffInForce } from '../../core/economy/billing/tariffs.ts';
@@ -158,7 +158,7 @@ export class Payers {
     const { client } = this.world;
     for (let i = 0; i < client.countGateways(cluster); i++) {
       const { isUp, node } = client.gatewayOf(person, cluster, i);
-      const { tariffs } = recordsOf(node);
+      const tariffs = tariffsOf(node);
       if (isUp && tariffs.length > 0) return (this.tariffs[cluster] = tariffs);
     }
     return this.tariffs[cluster];

@@ -7,7 +7,7 @@ import {
   collectRecords,
   nameOfDocument,
   tokensOf,
-  withDocument,
+  withDocuments,
   type Records,
 } from '../../core/economy/ledger/records.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
@@ -128,11 +128,13 @@ describe('laws of money', () => {
     cases,
     ({ documents, order }) => {
       const named = new Map(documents.map((document) => [nameOfDocument(cast, document), document]));
-      const one = shuffle([...named.values()], order).reduce(
-        (records, document) => withDocument(cast, records, document, null),
-        collectRecords(cast, []),
-      );
-      expect(one).to.deep.equal(collectRecords(cast, documents));
+      const shuffled = shuffle([...named.values()], order);
+      for (const size of [1, 3]) {
+        let records = collectRecords(cast, []);
+        for (let i = 0; i < shuffled.length; i += size)
+          records = withDocuments(cast, records, shuffled.slice(i, i + size), null);
+        expect(records).to.deep.equal(collectRecords(cast, documents));
+      }
       return named.size > 2;
     },
     { seed: 6, runs: 150 },

@@ -8,14 +8,14 @@
 import { replyAddressOf, replyTo } from '../../base/reply-address.ts';
 import { Step, type Feature } from '../../feature/feature.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
-import { namesAfter } from '../../kernel/name-set.ts';
+import { namesAfter, nthNameAfter } from '../../kernel/name-set.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { list, optional, record, text, type Of } from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../../schema/message-classes.ts';
-import { isOperator, recordsOf } from './accounts.ts';
+import { isOperator } from './accounts.ts';
 import { findDocumentFault, findEntryFault } from './validation.ts';
-import { documentId, ENTRY_KINDS, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
+import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import {
   startLedgerSync,
   onLedgerSync,
@@ -37,7 +37,8 @@ import {
   type Ledger,
   type LedgerStep,
 } from './state.ts';
-import { hasOneField, nameOfDocument, subscriberOf } from './records.ts';
+import { namesVisibleTo } from './readers.ts';
+import { hasOneField, nameOfDocument } from './records.ts';
 import { startCounting, storage } from '../usage/storage-metering.ts';
 
 /** An operator submits documents to any node. The reply has an error for each, or '' once it is on disk. */
@@ -49,8 +50,8 @@ export const LEDGER_PAGE = kindOf('RESPONSE', 26);
 
 /** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
-/** Maximum documents scanned per page for a reader with restricted access. */
-const MAX_SCANNED = 1_024;
+/** Maximum number of ledger documents, visible or not, between a page's cursor and the next. */
+const MAX_SPAN = 1_024;
 
 const submitShape = record({ documents: list(ledgerDocumentShape, MAX_PER_MESSAGE) });
 export type LedgerSubmit = Readonly<Of<typeof submitShape>>;
@@ -135,9 +136,9 @@ function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelo
 /** Validates and stores a submitted document. Returns the error, or null. */
 function acceptDocument(step: LedgerStep, document: LedgerDocument): string | null {
   const { node, now, state } = step;
-  const { config, pure } = node;
+  const { pure } = node;
   if (hasOneField(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
-  const fault = findEntryFault(pure, config, now.wallUs, document, recordsOf(node));
+  const fault = findEntryFault(node, now.wallUs, document);
   if (fault !== null) return fault;
   if (isFull(step)) return 'the ledger is full';
   put(step, nameOfDocument(pure, document), document, true);
@@ -190,14 +191,18 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
 }
 
 function pageAfter({ state, node }: LedgerStep, after: string, reader: Peer): Page {
-  const mayReadAll = isOperator(node, reader);
-  const documents: LedgerDocument[] = [];
-  const names = namesAfter(namesOf(state), after, (mayReadAll ? MAX_PAGE : MAX_SCANNED) + 1);
-  for (const [i, name] of names.entries()) {
-    if (documents.length === MAX_PAGE || i === MAX_SCANNED) return { documents, next: names[i - 1] };
-    const document = state!.documents.get(name)!;
-    const isPublic = document.tariff !== null || document.reversal?.sort === ENTRY_KINDS.indexOf('tariff');
-    if (mayReadAll || isPublic || subscriberOf(document) === reader) documents.push(document);
-  }
-  return { documents, next: null };
+  const all = namesOf(state);
+  if (state === null || nthNameAfter(all, after, 1) === null) return { documents: [], next: null };
+  const spanEnd = nthNameAfter(all, after, MAX_SPAN);
+  const names = isOperator(node, reader)
+    ? namesAfter(all, after, MAX_PAGE)
+    : namesVisibleTo(state.documents, reader)
+        .filter((name) => name > after && (spanEnd === null || name <= spanEnd))
+        .sort((left, right) => (left < right ? -1 : 1))
+        .slice(0, MAX_PAGE);
+  const last = names.length === MAX_PAGE ? names[MAX_PAGE - 1] : spanEnd;
+  return {
+    documents: names.map((name) => state.documents.get(name)!),
+    next: last === null || nthNameAfter(all, last, 1) === null ? null : last,
+  };
 }

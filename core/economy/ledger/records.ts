@@ -94,33 +94,44 @@ function findReversed(
   return reversed;
 }
 
-/** Adds one entry, which must be neither a reversal nor reversed. Faster than `gather` for a large ledger. */
-export function withDocument(
+/** Adds entries, which must be neither reversals nor reversed. Faster than `collectRecords` for a large ledger. */
+export function withDocuments(
   pure: Pure,
   records: Records,
-  document: LedgerDocument,
+  documents: readonly LedgerDocument[],
   decided: DecidedTariffs | null,
 ): Records {
-  const { tariff, subscription, payment, spending } = document;
-  if (payment !== null) return { ...records, payments: insert(records.payments, payment, ofPayments(pure)) };
-  if (spending !== null)
-    return { ...records, spendings: insert(records.spendings, spending, ofSpendings(pure)) };
-  if (subscription !== null) {
-    const { subscriber } = subscription;
-    const own = records.subscriptions.get(subscriber) ?? [];
-    const subscriptions = new Map(records.subscriptions);
-    subscriptions.set(subscriber, insert(own, subscription, ofSubscriptions(pure)));
-    return { ...records, subscriptions };
-  }
-  const [started] = start(pure, tariff, decided);
-  return started === undefined
-    ? records
-    : { ...records, tariffs: insert(records.tariffs, started, compareStarts) };
+  const tariffs = documents.flatMap(({ tariff }) => start(pure, tariff, decided));
+  const payments = documents.flatMap(({ payment }) => payment ?? []);
+  const spendings = documents.flatMap(({ spending }) => spending ?? []);
+  const subscriptions = documents.flatMap(({ subscription }) => subscription ?? []);
+  return {
+    ...records,
+    tariffs: insert(records.tariffs, tariffs, compareStarts),
+    subscriptions: withSubscriptions(pure, records.subscriptions, subscriptions),
+    payments: insert(records.payments, payments, ofPayments(pure)),
+    spendings: insert(records.spendings, spendings, ofSpendings(pure)),
+  };
 }
 
-/** Searches from the end, because a new item is usually the latest. */
-function insert<T>(items: readonly T[], item: T, compare: Compare<T>): readonly T[] {
-  return items.toSpliced(items.findLastIndex((other) => compare(other, item) < 0) + 1, 0, item);
+function withSubscriptions(
+  pure: Pure,
+  known: Records['subscriptions'],
+  added: readonly Subscription[],
+): Records['subscriptions'] {
+  if (added.length === 0) return known;
+  const all = new Map(known);
+  for (const [subscriber, own] of bySubscriber(added))
+    all.set(subscriber, insert(known.get(subscriber) ?? [], own, ofSubscriptions(pure)));
+  return all;
+}
+
+/** Merges items into a sorted list. It searches from the end, because new items are usually the latest. */
+function insert<T>(sorted: readonly T[], items: readonly T[], compare: Compare<T>): readonly T[] {
+  if (items.length === 0) return sorted;
+  const first = items.reduce((least, item) => (compare(item, least) < 0 ? item : least));
+  const place = sorted.findLastIndex((other) => compare(other, first) < 0) + 1;
+  return sorted.slice(0, place).concat(sorted.slice(place).concat(items).sort(compare));
 }
 
 type Compare<T> = (left: T, right: T) => number;

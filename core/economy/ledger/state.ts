@@ -4,9 +4,8 @@ import { GrowingMap } from '../../kernel/growing-map.ts';
 import { nameSetOf, NO_NAMES, withName, type NameSet } from '../../kernel/name-set.ts';
 import { addNews, gossipListShape } from '../../kernel/gossip-queue.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../../kernel/shape.ts';
-import type { DecidedTariffs } from '../../schema/config.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
-import { withDocument, type Records } from './records.ts';
+import { withEntry, type RecordCache } from './record-cache.ts';
 
 export const MAX_PER_MESSAGE = 32;
 /** Maximum submissions waiting for a disk write. */
@@ -32,7 +31,7 @@ export const ledgerShape = record({
   names: derived<NameSet | null>(),
   /** The hashes of all reversed entries, including entries that have not arrived yet. */
   reversedNames: derived<Set<string> | null>(),
-  records: derived<{ readonly decided: DecidedTariffs | null; readonly records: Records } | null>(),
+  records: derived<RecordCache | null>(),
 });
 export type Ledger = Of<typeof ledgerShape>;
 export type LedgerStep = Step<Ledger>;
@@ -57,13 +56,10 @@ export function putDocument(step: LedgerStep, name: string, document: LedgerDocu
   const ledger = ledgerOf(step);
   ledger.names = withName(namesOf(ledger), name);
   ledger.documents.set(name, document);
-  // Only `gather` matches reversals with their entries, which may arrive in either order.
+  // Only `collectRecords` matches reversals with their entries, which may arrive in either order.
   if (document.reversal || reversedNamesOf(ledger).has(name)) ledger.records = null;
   if (document.reversal) reversedNamesOf(ledger).add(document.reversal.entry);
-  if (ledger.records !== null) {
-    const { decided, records } = ledger.records;
-    ledger.records = { decided, records: withDocument(step.node.pure, records, document, decided) };
-  }
+  if (ledger.records !== null) ledger.records = withEntry(step.node.pure, ledger.records, document);
   ledger.storing.set(step.keep(name, document), name);
   if (!isNews) return;
   addNews(ledger.news, name);

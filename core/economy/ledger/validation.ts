@@ -1,10 +1,12 @@
+import type { Node } from '../../feature/node.ts';
 import type { Pure } from '../../kernel/peers.ts';
 import { HOUR_US } from '../../kernel/time.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
-import type { DecidedTariffs, NodeConfig } from '../../schema/config.ts';
+import type { DecidedTariffs } from '../../schema/config.ts';
 import { genesisHash, termAt, termsOf } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
 import { isExact } from '../billing/amounts.ts';
+import { recordsOf, tariffsOf, totalOf } from './accounts.ts';
 import {
   ENTRY_KINDS,
   PURPOSES,
@@ -96,25 +98,22 @@ export function findSpendingFault({ purpose, subscriber, isImport }: Spending): 
  * Validates a newly submitted document. Checks that depend on the clock or on parameters run only here, so a document
  * that one node has accepted stays valid for replication.
  */
-export function findEntryFault(
-  pure: Pure,
-  { genesis, parameters, decided }: NodeConfig,
-  wallUs: number,
-  document: LedgerDocument,
-  records: Omit<Records, 'uses'>,
-): string | null {
+export function findEntryFault(node: Node, wallUs: number, document: LedgerDocument): string | null {
+  const { pure } = node;
+  const { genesis, parameters, decided } = node.config;
   const now = [termAt(genesis, wallUs)];
   const fault = findDocumentFault(pure, genesis, decided?.tariffs ?? null, document, now);
   if (fault !== null) return fault;
   const { tariff, payment, spending, reversal } = document;
-  const { tariffs, payments, spendings } = records;
-  if (reversal) return findReversalFault(reversal, records, decided?.tariffs ?? null, wallUs);
+  if (reversal) return findReversalFault(reversal, recordsOf(node), decided?.tariffs ?? null, wallUs);
   if (tariff !== null) {
+    const tariffs = tariffsOf(node);
     const isLate = wallUs > announcedUntil(tariff, tariffs.length === 0);
     return isLate ? 'it should have been announced before' : findTariffFault(tariff, tariffs, parameters);
   }
-  const others = payment !== null ? payments : spending !== null ? spendings : [];
-  const sum = others.reduce((all, { micros }) => all + micros, (payment ?? spending)?.micros ?? 0);
+  const entry = payment ?? spending;
+  if (entry === null) return null;
+  const sum = totalOf(node, payment !== null ? 'paidMicros' : 'spentMicros') + entry.micros;
   return isExact(sum) ? null : 'the sum would be more than can be counted exactly';
 }
 

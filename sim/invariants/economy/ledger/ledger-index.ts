@@ -1,5 +1,6 @@
 import type { LedgerDocument, Subscription, Tariff } from '../../../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
+import { append } from '../../../../core/kernel/lists.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 
@@ -10,6 +11,12 @@ export interface LedgerIndex {
   readonly subscriptions: Map<Peer, Subscription[]>;
   /** Document names, keyed by `signatureOf`. */
   readonly names: Map<string | undefined, string>;
+  /** The names of the documents about each subscriber. */
+  readonly bySubscriber: Map<Peer, string[]>;
+  /** All document names, by `bucketOf`. */
+  readonly buckets: Map<number, string[]>;
+  /** The names of the entries that reversals refer to. */
+  readonly reversed: Set<string>;
 }
 
 interface Reading extends LedgerIndex {
@@ -31,6 +38,9 @@ export function indexOfLedger({ node }: Machine): LedgerIndex | null {
       tariffs: new Map(),
       subscriptions: new Map(),
       names: new Map(),
+      bySubscriber: new Map(),
+      buckets: new Map(),
+      reversed: new Set(),
       read: new Set(),
       unread: documents.entries(),
     };
@@ -46,11 +56,15 @@ export function indexOfLedger({ node }: Machine): LedgerIndex | null {
 }
 
 function addDocument(
-  { tariffs, subscriptions, names }: LedgerIndex,
+  { tariffs, subscriptions, names, bySubscriber, buckets, reversed }: LedgerIndex,
   document: LedgerDocument,
   name: string,
 ): void {
-  const { tariff, subscription } = document;
+  const { tariff, subscription, payment, spending, reversal } = document;
+  const subscriber = (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
+  if (subscriber !== null) append(bySubscriber, subscriber, name);
+  if (reversal) reversed.add(reversal.entry);
+  append(buckets, bucketOf(name), name);
   names.set(signatureOf(document), name);
   if (tariff !== null) tariffs.set(name, tariff);
   if (subscription === null) return;
@@ -59,6 +73,28 @@ function addDocument(
     subscription.subscriber,
     all.sort((left, right) => left.fromWallUs - right.fromWallUs),
   );
+}
+
+const LAST_BUCKET = 0xff;
+
+/** Returns the value of a name's first two hexadecimal digits, or 0 for the empty name. */
+function bucketOf(name: string): number {
+  return parseInt(name.slice(0, 2), 16) || 0;
+}
+
+/** Counts the documents after the name `after`, up to and including `last`. If `last` is null, it counts to the end. */
+export function countDocuments({ buckets }: LedgerIndex, after: string, last: string | null): number {
+  let count = 0;
+  for (let at = bucketOf(after); at <= (last === null ? LAST_BUCKET : bucketOf(last)); at++)
+    count += countNames(buckets.get(at) ?? [], after, last);
+  return count;
+}
+
+/** Like `countDocuments`, for the given names only. */
+export function countNames(names: Iterable<string>, after: string, last: string | null): number {
+  let count = 0;
+  for (const name of names) if (name > after && (last === null || name <= last)) count++;
+  return count;
 }
 
 export function signatureOf({

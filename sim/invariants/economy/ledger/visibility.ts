@@ -1,5 +1,4 @@
 import type { LedgerDocument } from '../../../../core/economy/ledger/documents.ts';
-import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { LedgerQuery, Page } from '../../../../core/economy/ledger/ledger.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
@@ -7,6 +6,7 @@ import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { Guarantee } from '../../invariant.ts';
+import { countDocuments, countNames, indexOfLedger } from './ledger-index.ts';
 
 const [LEDGER_ASKED, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
 
@@ -38,9 +38,12 @@ export class LedgerVisibilityCheck extends Guarantee {
     const [after, reader] = [this.after.get(from)!, ownPeerOf(world, machine, to)];
     // The right to read follows the decisions that this node knows, so a removed operator loses it.
     const isOperator = machine.node.config.genesis.operators.includes(reader);
-    let due = 0;
-    for (const [id, document] of (machine.node.features['ledger'] as Ledger | null)?.documents ?? [])
-      if (id > after && (next === null || id <= next) && (isOperator || isOpenTo(document, reader))) due++;
+    const index = indexOfLedger(machine);
+    if (index === null) return;
+    const due = isOperator
+      ? countDocuments(index, after, next)
+      : countNames(index.tariffs.keys(), after, next) +
+        countNames(index.bySubscriber.get(reader) ?? [], after, next);
     if (documents.length < due)
       this.violate(world, `${name} omits ${due - documents.length} documents from a ledger page`);
   }

@@ -33,7 +33,8 @@ export class BillAmountsCheck extends Guarantee {
     'users are billed exactly what their tariff charges for their usage, and gateways report every receipt to the operators';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
-  private readonly judged = new Map<Account, Account['bill']>();
+  /** The last checked bill of each account, by cluster and account index. */
+  private readonly judged: Account['bill'][][] = [];
   /** The members' tariff lists at the last tick, by cluster. */
   private readonly views = new Map<number, readonly (readonly EffectiveTariff[])[]>();
   /** The tariff lists that running gateways last had, by cluster. */
@@ -51,13 +52,16 @@ export class BillAmountsCheck extends Guarantee {
   override onTick(world: World): void {
     const { billingDayUs, billingMonthUs } = world.scenario.parameters;
     if (billingDayUs === 0 || billingMonthUs === 0) return;
-    for (const treasurer of world.treasurers.list)
-      for (const account of treasurer.billing.accounts) {
-        const { bill } = account;
-        if (bill === null || bill === this.judged.get(account)) continue;
-        this.judged.set(account, bill);
-        this.check(world, treasurer, account, bill);
+    for (const treasurer of world.treasurers.list) {
+      const { accounts } = treasurer.billing;
+      const judged = (this.judged[treasurer.cluster] ??= accounts.map(() => null));
+      for (let i = 0; i < accounts.length; i++) {
+        const { bill } = accounts[i];
+        if (bill === null || bill === judged[i]) continue;
+        judged[i] = bill;
+        this.check(world, treasurer, accounts[i], bill);
       }
+    }
     for (const { cluster } of world.treasurers.list) {
       const members = world.machines.filter((one) => one.cluster === cluster);
       const views = this.viewsOf(members);
@@ -133,6 +137,7 @@ export class BillAmountsCheck extends Guarantee {
     // Operators do not reread older months, so they miss records that were cancelled later.
     const lately = uses.filter((use) => tokensOf(use) > 0 && use.wallUs >= sinceWallUs);
     const billed = new Set(lately.map(({ id }) => id));
+    if (billed.size === 0) return;
     const refused = world.users.requests.find(
       (request) =>
         request.user === user &&

@@ -9,7 +9,8 @@ import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from './charges.ts';
-import { ownPeerOf } from '../../support/node-conditions.ts';
+import { indexOfLedger } from '../ledger/ledger-index.ts';
+import { ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
 import { INDEFINITE, InternalCheck, labelOf, OK } from '../../invariant.ts';
 import {
   ARREARS,
@@ -45,6 +46,17 @@ interface Known {
   readonly strangers: string;
 }
 
+/** The time of a gateway's last arrears review of an account, and a summary of the data that the gateway had. */
+interface Observation {
+  readonly judgedWallUs: number;
+  readonly lives: number;
+  readonly documents: number;
+  readonly tariffs: number;
+  readonly uses: number;
+  /** Cancelling a usage record changes the token total but not the record count. */
+  readonly tokens: number;
+}
+
 /** Start of the error detail when a gateway sheds a request because an earlier one just found no capacity. */
 const SHED = 'others that are more protected';
 
@@ -63,8 +75,10 @@ export class PriorityAssignmentCheck extends InternalCheck {
   private readonly byDay = new Map<string, Set<UserRequest>>();
   /** Requests whose priority has been checked. */
   private readonly passedOn = new WeakSet<Known>();
-  /** For each gateway and account: the time of its last arrears review, and a summary of what it knew. */
-  private readonly looked = new Map<string, { readonly wallUs: number; readonly known: string }>();
+  /** The previous tick's observation of each account, by node index and subscriber. */
+  private readonly observed: Map<Peer, Observation>[] = [];
+  /** The subscribers of each cluster. */
+  private readonly subscribers: ReadonlySet<Peer>[] = [];
 
   override onHandled(world: World, envelope: Envelope): void {
     if (world.treasurers.list.length === 0) return;
@@ -209,34 +223,57 @@ export class PriorityAssignmentCheck extends InternalCheck {
     if (billingDayUs === 0 || billingMonthUs === 0) return;
     for (const { cluster, billing } of world.treasurers.list) {
       if (world.client.countGateways(cluster) > ALL_KEEP) continue;
+      const subscribers = (this.subscribers[cluster] ??= new Set(
+        billing.accounts.map(({ payer }) => payer.user),
+      ));
       for (const machine of world.own) {
         if (machine.cluster !== cluster || !machine.isUp || machine.adversary !== null) continue;
         // A leaving node no longer keeps accounts.
         if ((machine.node.affiliation?.leaving ?? null) !== null) continue;
-        for (const { payer } of billing.accounts) this.checkArrears(world, machine, payer.user);
+        this.checkAccounts(world, machine, subscribers);
       }
     }
   }
 
-  /** Checks a gateway's arrears review, provided that its data has not changed since the last tick. */
-  private checkArrears(world: World, machine: Machine, user: Peer): void {
-    const account = accountOf(world, machine, user);
-    const ledger = machine.node.features['ledger'] as Ledger | null;
-    if (account === undefined || ledger === null || account.months.size === 0) return;
-    const key = `${machine.index} ${user}`;
-    const before = this.looked.get(key);
-    const uses = usesOf(account);
-    this.checkCount(world, machine, account, uses);
-    const tariffs = this.accounts.tariffsOf(machine).length;
-    // Cancelling a usage record changes the token total but not the record count.
-    const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
-    const known = `${machine.lives} ${ledger.documents.size} ${uses.length} ${tokens} ${tariffs}`;
-    this.looked.set(key, { wallUs: account.judgedWallUs, known });
-    // Only gateways keep accounts and assign priorities, although an adversary can make an agent host load an account.
-    if (machine.node.gateway === null) return;
-    if (before?.known !== known || before.wallUs === account.judgedWallUs) return;
+  /** Checks the accounts that have usage records. Only gateways are checked, since other nodes forward their records. */
+  private checkAccounts(world: World, machine: Machine, subscribers: ReadonlySet<Peer>): void {
+    const { features, gateway } = machine.node;
+    const [ledger, usage] = [features['ledger'] as Ledger | null, features['usage'] as Usage | null];
+    if (gateway === null || ledger === null || usage === null) return;
+    const { clusters, orders = [] } = world.scenario;
+    const isCountExact =
+      clusters[machine.cluster].governance === undefined && !orders.some(({ kind }) => kind === 'leave');
+    const observed = (this.observed[machine.index] ??= new Map());
+    const { lives } = machine;
+    const [documents, tariffs] = [ledger.documents.size, this.accounts.tariffsOf(machine).length];
+    for (const [peer, account] of usage.accounts) {
+      const user = worldPeerOf(world, machine, peer);
+      if (account.months.size === 0 || !subscribers.has(user)) continue;
+      let [uses, tokens, usesOfDay] = [0, 0, 0];
+      for (const month of account.months.values())
+        for (const use of month.values()) {
+          uses++;
+          tokens += tokensOf(use);
+          if (tokensOf(use) > 0 && dayOf(world, use.wallUs) === account.day) usesOfDay++;
+        }
+      if (isCountExact && account.requests > usesOfDay)
+        this.violate(
+          world,
+          `${machine.spec.name} counts ${account.requests} requests for a day but has ${usesOfDay} usage records`,
+        );
+      const before = observed.get(user);
+      const now = { judgedWallUs: account.judgedWallUs, lives, documents, tariffs, uses, tokens };
+      observed.set(user, now);
+      // A review can be checked only if the gateway's data has not changed since the last tick.
+      if (before !== undefined && before.judgedWallUs !== now.judgedWallUs && hasSameData(before, now))
+        this.checkArrears(world, machine, user, account);
+    }
+  }
+
+  private checkArrears(world: World, machine: Machine, user: Peer, account: Account): void {
     this.checked++;
-    const owes = this.isOwing(world, machine, ownPeerOf(world, machine, user), uses, account.judgedWallUs);
+    const peer = ownPeerOf(world, machine, user);
+    const owes = this.isOwing(world, machine, peer, usesOf(account), account.judgedWallUs);
     if (owes === account.isInArrears) return;
     const who = world.identities.names[user];
     this.violate(
@@ -245,24 +282,6 @@ export class PriorityAssignmentCheck extends InternalCheck {
         ? `${machine.spec.name} does not detect that ${who} is in arrears`
         : `${machine.spec.name} marks ${who} as in arrears although all due bills are paid`,
     );
-  }
-
-  /** Checks the daily request count against the stored records. Only gateways are checked, since other nodes forward theirs. */
-  private checkCount(
-    world: World,
-    { spec, cluster, node }: Machine,
-    account: Account,
-    uses: readonly Use[],
-  ): void {
-    const { clusters, orders = [] } = world.scenario;
-    if (node.gateway === null) return;
-    if (clusters[cluster].governance !== undefined || orders.some(({ kind }) => kind === 'leave')) return;
-    const ofDay = uses.filter((use) => tokensOf(use) > 0 && dayOf(world, use.wallUs) === account.day);
-    if (account.requests > ofDay.length)
-      this.violate(
-        world,
-        `${spec.name} counts ${account.requests} requests for a day but has ${ofDay.length} usage records`,
-      );
   }
 
   private isOwing(
@@ -275,8 +294,10 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const { parameters } = machine.node.config;
     const ledger = machine.node.features['ledger'] as Ledger;
     const untilWallUs = atWallUs - parameters.arrearsNoticeUs;
-    const reversed = new Set([...ledger.documents.values()].map(({ reversal }) => reversal?.entry));
-    const documents = [...ledger.documents].flatMap(([name, one]) => (reversed.has(name) ? [] : [one]));
+    const { bySubscriber, reversed } = indexOfLedger(machine)!;
+    const documents = (bySubscriber.get(user) ?? [])
+      .filter((name) => !reversed.has(name))
+      .map((name) => ledger.documents.get(name)!);
     const subscriptions = documents
       .flatMap(({ subscription }) => (subscription?.subscriber === user ? [subscription] : []))
       .sort((left, right) => left.fromWallUs - right.fromWallUs);
@@ -289,6 +310,12 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const coin = world.payers.coinOf(world.scenario.clusters[machine.cluster].economy!.currency);
     return charges.reduce((sum, charge) => sum + microsOf(charge), 0) - paid >= coin;
   }
+}
+
+function hasSameData(left: Observation, right: Observation): boolean {
+  return (['lives', 'documents', 'tariffs', 'uses', 'tokens'] as const).every(
+    (key) => left[key] === right[key],
+  );
 }
 
 /** Counts the user's other requests that day that the gateway has metered or is still processing. */
