@@ -3,6 +3,7 @@ import {
   EXCEL_HELP,
   JOBS_HELP,
   REDIS_HELP,
+  checksOption,
   positiveNumber,
   repeatable,
   type CliCommand,
@@ -48,6 +49,7 @@ export function addExperimentCommands(program: CliCommand): void {
           'print only metrics whose names contain one of these words, e.g. served,pay',
         ),
       )
+      .addOption(checksOption())
       .option('--redis <url>', REDIS_HELP)
       .option('--out <dir>', 'output folder (default: runs/study-<scenario>-<hash>)')
       .option('--excel', EXCEL_HELP)

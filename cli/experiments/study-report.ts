@@ -1,6 +1,7 @@
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
+import { checksOf } from '../../sim/checks/suspensions.ts';
 import type { RunResult } from '../../sim/study/part.ts';
 import { measuresOf, valueOf, type Metric } from '../../sim/study/metric.ts';
 import { estimate, estimateDifference, isSignificant, type Estimate } from '../../sim/study/statistics.ts';
@@ -59,9 +60,10 @@ export function describeStudy(
     seeds,
     done,
     total,
-    variants: variants.map(({ name, settings }, i) => ({
+    variants: variants.map(({ name, settings, scenario }, i) => ({
       name,
       settings,
+      checks: checksOf(scenario),
       runs: parts[i].flatMap((part) =>
         part === null ? [] : [{ run: part.run, seed: part.seed, digest: part.digest, verdict: part.verdict }],
       ),
@@ -110,6 +112,8 @@ export function printStudy(
   for (const line of new Set(variants.flatMap(({ scenario }) => describePartialMonth(scenario))))
     printLine(line);
   printVerdicts(variants, parts);
+  if (variants[0].scenario.expectations.checks === 'guarantees')
+    printLine('checks   guarantees only; the internal checks were skipped');
 }
 
 type Rows = string[][];

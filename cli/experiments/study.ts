@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
+import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import type { Choice, Setting } from '../../sim/scenario/settings.ts';
@@ -31,6 +32,7 @@ export interface StudyOptions extends TableOptions {
   /** Overrides, each written `PATH=VALUE`. `sweep` accepts several values per path. */
   readonly set?: readonly string[];
   readonly jobs?: number;
+  readonly checks?: Checks;
   /** URL of the job queue. Without it, the runs are local. */
   readonly redis?: string;
   readonly out?: string;
@@ -92,7 +94,7 @@ function* combine(
 }
 
 /** Loads the variants, or prints why they cannot be studied and returns null. */
-function loadVariants(requests: Iterable<Request>, seeds: Seeds): Variant[] | null {
+function loadVariants(requests: Iterable<Request>, seeds: Seeds, checks: Checks): Variant[] | null {
   const variants: Variant[] = [];
   for (const { file, settings, name } of requests) {
     if (settings.some(({ path }) => path === 'seed')) {
@@ -104,7 +106,7 @@ function loadVariants(requests: Iterable<Request>, seeds: Seeds): Variant[] | nu
     variants.push({
       name: name ?? scenario.name,
       settings: Object.fromEntries(settings.map(({ path, text }) => [path, text])),
-      ...seedable(scenario, file, settings),
+      ...seedable(withChecks(scenario, checks), file, settings),
     });
   }
   const equal = findEqualVariants(variants, seeds.from);
@@ -124,7 +126,11 @@ function seedable(
 ): Pick<Variant, 'scenario' | 'under'> {
   return scenario.swarm === undefined
     ? { scenario }
-    : { scenario, under: (seed) => loadScenario(file, { seed, settings }) };
+    : {
+        scenario,
+        under: (seed) =>
+          withChecks(loadScenario(file, { seed, settings }), scenario.expectations.checks ?? 'all'),
+      };
 }
 
 async function study(count: number, requests: Iterable<Request>, options: StudyOptions): Promise<number> {
@@ -139,7 +145,7 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
     );
     return USAGE;
   }
-  const variants = loadVariants(requests, seeds);
+  const variants = loadVariants(requests, seeds, options.checks ?? 'all');
   if (variants === null) return USAGE;
   const exchange = parseQueueOption(options);
   if (typeof exchange === 'number') return exchange;

@@ -49,6 +49,7 @@ export function printSummary(
     `verdict  ${summary.verdict}${isUnasked ? '   (no expectations for requests are set; see `expect`)' : ''}`,
   );
   say(`checks   ${describeInvariants(summary)}`);
+  if (summary.checks === 'guarantees') say('         guarantees only; the internal checks were skipped');
   for (const line of listViolated(summary)) say(`         ${line}`);
   for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
     wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));

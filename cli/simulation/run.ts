@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RunFolder } from '../../sim/record/files.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
+import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { parseDuration } from '../../sim/scenario/units.ts';
@@ -28,12 +29,13 @@ export interface RunOptions {
   readonly json?: boolean;
   readonly quiet?: boolean;
   readonly set?: readonly string[];
+  readonly checks?: Checks;
 }
 
 /** Loads the scenario and parses `--until`. If either is invalid, prints the problem and returns null. */
 export function readRun(
   file: string,
-  { set, seed, until, storm }: RunOptions,
+  { set, seed, until, storm, checks = 'all' }: RunOptions,
 ): { readonly scenario: ResolvedScenario; readonly untilUs: number | undefined } | null {
   const settings = settingsOf(set);
   const seeded = settings === null ? null : loadToRun(file, seed, settings);
@@ -43,7 +45,8 @@ export function readRun(
     printError(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
     return null;
   }
-  return { scenario: storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded, untilUs };
+  const scenario = storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded;
+  return { scenario: withChecks(scenario, checks), untilUs };
 }
 
 /** `watershed run`. Returns the exit code of the verdict. */
@@ -106,9 +109,13 @@ async function record(
   return summary;
 }
 
-/** A run with --until or random faults gets its own folder, so that it does not displace the plain run. */
-function nameRun({ name, seed }: ResolvedScenario, { storm, until }: RunOptions): string {
-  const special = [storm === true ? '-storm' : '', until === undefined ? '' : `-until-${until}`];
+/** A run with --until, random faults or fewer checks gets its own folder, so that it does not displace the plain run. */
+function nameRun({ name, seed }: ResolvedScenario, { storm, until, checks }: RunOptions): string {
+  const special = [
+    storm === true ? '-storm' : '',
+    until === undefined ? '' : `-until-${until}`,
+    checks === 'guarantees' ? '-guarantees' : '',
+  ];
   return `${name}-${seed}${special.join('')}`;
 }
 

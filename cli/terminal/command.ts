@@ -106,6 +106,14 @@ export const FORCE_HELP = 'overwrite the output file if it exists';
 export const EXCEL_HELP = 'write CSV with a byte order mark, semicolons and decimal commas';
 export const SEED_HELP = "random seed (default: the scenario's)";
 export const JOBS_HELP = 'number of parallel runs (default: one per core)';
+/** `--checks`, for the commands that run scenarios. */
+export function checksOption(): Option {
+  return new Option(
+    '--checks <which>',
+    'invariants to check (default: all); "guarantees" skips the internal checks, which is faster and gives the same metrics',
+  ).choices(['all', 'guarantees']);
+}
+
 export const REDIS_HELP = 'send the runs to `watershed worker` processes through this Redis server';
 
 export function wholeNumber(text: string): number {

@@ -1,4 +1,5 @@
 import { USAGE } from './usage.ts';
+import { withChecks } from '../../sim/checks/suspensions.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
@@ -25,8 +26,10 @@ export function loadToRun(
   settings: readonly Setting[] = [],
 ): ResolvedScenario | null {
   const scenario = loadForCli(file, seed, settings);
-  const want = scenario === null ? null : findMemoryShortage(scenario);
-  if (want === null) return scenario;
+  if (scenario === null) return null;
+  const want = findMemoryShortage(scenario);
+  // A saved scenario.json records the `--checks` of its run, which must not weaken a later command.
+  if (want === null) return withChecks(scenario, 'all');
   printError(`${file}: ${want}`);
   return null;
 }

@@ -15,6 +15,7 @@ import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } fr
 import { GoalWatch } from './goals.ts';
 import { createInvariants } from '../invariants/all.ts';
 import type { Violation, Invariant, Tier } from '../invariants/invariant.ts';
+import { sampleHealth } from '../invariants/support/node-conditions.ts';
 import { Lineage } from './lineage.ts';
 import { RestartConsistency } from './restart-determinism.ts';
 import type { Machine } from '../world/machine.ts';
@@ -145,6 +146,7 @@ export class Checker implements Watcher {
 
   /** Runs the periodic checks. Call it once per simulated second. */
   onTick(world: World): void {
+    sampleHealth(world);
     this.dispatch.tick(this.judges, world);
     this.goals.onTick(world);
     this.calm.onTick(world);

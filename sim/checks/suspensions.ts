@@ -1,14 +1,31 @@
 import type { Invariant } from '../invariants/invariant.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
+/** Which invariants a run checks: all of them, or only the guarantees that users rely on. */
+export type Checks = 'all' | 'guarantees';
+
 /**
- * Returns true if a run skips an invariant. A run with demotions checks only guarantees, because the internal checks
+ * Returns a copy of the scenario that checks the given invariants. The choice is part of the scenario's hash, so a run
+ * that checked only guarantees is never reused as a fully checked one.
+ */
+export function withChecks(scenario: ResolvedScenario, checks: Checks): ResolvedScenario {
+  const expectations = { ...scenario.expectations };
+  if (checks === 'all') delete expectations.checks;
+  else if (checks === 'guarantees') expectations.checks = checks;
+  else throw new RangeError(`checks must be 'all' or 'guarantees', not ${JSON.stringify(checks)}`);
+  return { ...scenario, expectations };
+}
+
+/**
+ * Returns which invariants a run checks. A run with demotions checks only guarantees, because the internal checks
  * predict each node's behaviour from the trust levels in the scenario.
  */
-export function isSuspended(
-  { expectations, orders = [] }: ResolvedScenario,
-  { name, tier }: Invariant,
-): boolean {
-  if (expectations.suspends?.some((one) => one === name) === true) return true;
-  return tier === 'internal' && orders.some(({ kind }) => kind === 'demote');
+export function checksOf({ expectations, orders = [] }: ResolvedScenario): Checks {
+  return expectations.checks ?? (orders.some(({ kind }) => kind === 'demote') ? 'guarantees' : 'all');
+}
+
+/** Returns true if a run skips an invariant. */
+export function isSuspended(scenario: ResolvedScenario, { name, tier }: Invariant): boolean {
+  if (scenario.expectations.suspends?.some((one) => one === name) === true) return true;
+  return tier === 'internal' && checksOf(scenario) === 'guarantees';
 }

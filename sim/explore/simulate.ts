@@ -1,6 +1,7 @@
 import { planRecoveryPhase } from './generators/recovery-phase.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
 import { CheckerFirst } from '../checks/checker-first.ts';
+import { withChecks, type Checks } from '../checks/suspensions.ts';
 import { summarize, type Summary } from '../record/summary.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -18,6 +19,8 @@ export interface SimulationOptions {
   readonly reel?: Reel;
   /** Enables the simulator's own consistency checks (see `World`). The run is slower and has the same digest. */
   readonly isChecking?: boolean;
+  /** `guarantees` skips the internal checks. The run is faster and has the same digest and metrics. Default: `all`. */
+  readonly checks?: Checks;
   /** Additional watchers, such as a trace. */
   readonly watchers?: readonly Watcher[];
   /** The run throws `BudgetExceeded` after this many events. Default: no limit. */
@@ -41,7 +44,9 @@ export class Simulation {
     this.untilUs = Math.min(options.untilUs ?? scenario.durationUs, scenario.durationUs);
     this.latestUs = this.untilUs + (options.untilUs === undefined ? MAX_OVERRUN_US : 0);
     this.recorder = options.reel === undefined ? null : new Recorder(scenario, options.reel);
-    const settled = planRecoveryPhase(scenario);
+    const settled = planRecoveryPhase(
+      options.checks === undefined ? scenario : withChecks(scenario, options.checks),
+    );
     this.checker = new Checker(settled, options.isChecking === true);
     const watchers: Watcher[] = [...(options.watchers ?? [])];
     if (this.recorder !== null) watchers.push(this.recorder);

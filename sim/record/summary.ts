@@ -2,6 +2,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
+import { checksOf, type Checks } from '../checks/suspensions.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
 import { reportDecisions, type DecisionReport } from '../checks/decisions.ts';
@@ -49,6 +50,8 @@ export interface Summary {
   readonly verdict: Verdict;
   /** Why the verdict is not `pass`. */
   readonly reasons: readonly string[];
+  /** Which invariants were checked: `all`, or only the `guarantees`. Absent in runs recorded by earlier releases. */
+  readonly checks?: Checks;
   /** Number of simulation events processed. */
   readonly events: number;
   /** Simulated time reached. */
@@ -184,6 +187,7 @@ export function summarize(
     digest: world.digest(),
     verdict,
     reasons,
+    ...(checker === null ? {} : { checks: checksOf(scenario) }),
     events: world.events,
     simulatedUs: world.nowUs,
     wallMs: Math.round(wallMs),

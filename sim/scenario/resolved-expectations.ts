@@ -54,6 +54,8 @@ export interface ResolvedExpectations {
   readonly always?: readonly InvariantName[];
   /** Invariants that are not checked, because the scenario breaks their assumptions. */
   readonly suspends?: readonly InvariantName[];
+  /** Set by `--checks guarantees`, which skips the internal checks. It does not affect the simulation. */
+  readonly checks?: 'guarantees';
   readonly eventually?: readonly ResolvedGoal[];
   readonly levels?: readonly ResolvedLevel[];
 }

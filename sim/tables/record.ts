@@ -1,6 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { INFERRED, TESTIMONY } from '../../core/schema/kinds.ts';
-import { nameOfKind } from '../../core/node/protocol.ts';
+import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import type { TestimonyMessage } from '../../core/schema/standing-documents.ts';
 import type { Decisions } from '../record/decisions.ts';
 import type { Fact, Frame, RequestStory } from '../record/frame.ts';
@@ -23,6 +23,19 @@ export interface Traffic {
   count: number;
   bytes: number;
 }
+
+const FATE_NUMBERS: Readonly<Record<Traffic['fate'], number>> = {
+  delivered: 0,
+  cut: 1,
+  lost: 2,
+  'queue full': 3,
+  down: 4,
+  'inbox full': 5,
+  'other version': 6,
+  forged: 7,
+  withheld: 8,
+};
+const FATE_COUNT = Object.keys(FATE_NUMBERS).length;
 
 export interface VouchRecord {
   readonly voucher: number;
@@ -57,7 +70,7 @@ export class RunRecord implements Reel, Watcher {
   readonly loads: { readonly timeUs: number; readonly loads: readonly number[] }[] = [];
   /** Completed accelerator jobs. */
   readonly work: { readonly node: number; readonly untilUs: number; readonly tookUs: number }[] = [];
-  readonly traffic = new Map<string, Traffic>();
+  readonly traffic = new Map<number, Traffic>();
   readonly words = new Map<string, VouchRecord>();
 
   /** Runs the scenario to its end, or until `untilUs`. `hash` is the scenario's hash. */
@@ -117,7 +130,10 @@ export class RunRecord implements Reel, Watcher {
     if (from === undefined || to === undefined || from === to || world.nowUs < 0) return;
     const fromUs = world.nowUs - (world.nowUs % SPAN_US);
     const { kind, sizeBytes } = envelope;
-    const key = `${fromUs} ${from.cluster} ${to.cluster} ${kind} ${fate}`;
+    const clusters = world.scenario.clusters.length;
+    const link = ((fromUs / SPAN_US) * clusters + from.cluster) * clusters + to.cluster;
+    // A numeric key avoids building a string for every envelope.
+    const key = (link * KINDS.length + kind) * FATE_COUNT + FATE_NUMBERS[fate];
     let traffic = this.traffic.get(key);
     if (traffic === undefined) {
       const [left, right] = [from.spec.cluster, to.spec.cluster];

@@ -1,4 +1,5 @@
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { checksOf } from '../checks/suspensions.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
 import { count, flag, text, type Table } from './table.ts';
@@ -57,6 +58,7 @@ export const RUNS: Table<null> = {
       'nothing was answered',
     ),
     count('events', 'Number of simulation events', (_, { summary }) => summary.events),
+    text('checks', 'Invariants checked: all, or only guarantees', (_, { world }) => checksOf(world.scenario)),
   ],
 };
 

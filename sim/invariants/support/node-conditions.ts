@@ -78,12 +78,15 @@ const NO_SEARCHERS: readonly Searcher[] = [];
 const eased = new WeakMap<World, { atUs: number; readonly sinceUs: Float64Array }>();
 
 /**
- * Returns how long a node has been healthy: up, honest, free of faults and without a backlog.
- *
- * All invariants share one sample per tick, so some invariant must call this every tick; `alarms-kept` does.
- * Disturbances between two samples go unnoticed, except for restarts.
+ * Returns how long a node has been healthy: up, honest, free of faults and without a backlog. Disturbances between two
+ * samples go unnoticed, except for restarts.
  */
 export function healthyForUs(world: World, machine: Machine): number {
+  return world.nowUs - sampleHealth(world)[machine.index];
+}
+
+/** Samples the health of all nodes, and returns since when each has been healthy. The checker calls this on every tick. */
+export function sampleHealth(world: World): Float64Array {
   const { machines, nowUs } = world;
   let ease = eased.get(world);
   if (ease === undefined) eased.set(world, (ease = { atUs: -1, sinceUs: new Float64Array(machines.length) }));
@@ -91,7 +94,7 @@ export function healthyForUs(world: World, machine: Machine): number {
     ease.atUs = nowUs;
     for (let i = 0; i < machines.length; i++) if (!isHealthy(machines[i], nowUs)) ease.sinceUs[i] = nowUs;
   }
-  return nowUs - ease.sinceUs[machine.index];
+  return ease.sinceUs;
 }
 
 function isHealthy(

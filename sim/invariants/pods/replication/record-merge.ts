@@ -20,7 +20,7 @@ import {
 } from './record-order.ts';
 import { findEligibleHosts } from './replica-counts.ts';
 import { nameOf } from '../policy/data-residency.ts';
-import { endOf, isErasedEarly } from '../policy/retention-period.ts';
+import { endOf } from '../policy/retention-period.ts';
 
 const COPY = 'pod/';
 const POLICIES = 'pod-law/';
@@ -267,14 +267,8 @@ export class RecordMergeCheck extends InternalCheck {
     const others = podHostsOf(world, machine.cluster).filter((other) => other !== machine);
     if (hadRecentDiskFault(world, others)) return;
     const policy = policies?.policy ?? null;
-    if (policy !== null && world.stepper.clockOf(machine).wallUs >= endOf(policy)) {
-      if (isErasedEarly(world, machine, pod, policy) && !hadRecentDiskFault(world, [machine]))
-        this.violate(
-          world,
-          `${nameOf(pod)}: ${machine.spec.name} erases it although a later policy extends its retention`,
-        );
-      return;
-    }
+    // `writes-survive` checks erasure under an outdated policy.
+    if (policy !== null && world.stepper.clockOf(machine).wallUs >= endOf(policy)) return;
     // The pod is being deleted, and this host has not learned of that yet.
     if (others.some((other) => (policiesOn(other, pod.id)?.deletion ?? null) !== null)) return;
     const holders = before.versions.map(

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_DELETE } from '../../../../core/schema/kinds.ts';
+import { POD_DELETE, STORE, type Store } from '../../../../core/schema/kinds.ts';
 import type { PodDelete } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
@@ -8,10 +8,12 @@ import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
 import { losesSyncedWrites, Guarantee, OK } from '../../invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from './replica-counts.ts';
-import { copyOn, policiesOn } from './record-order.ts';
+import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from './record-order.ts';
 import { canRead, isReadable } from '../policy/stored-data.ts';
 import { allows, nameOf, applicablePolicies } from '../policy/data-residency.ts';
-import { mayBeExpired } from '../policy/retention-period.ts';
+import { endOf, isErasedEarly, mayBeExpired } from '../policy/retention-period.ts';
+
+const COPY = 'pod/';
 
 /** The hosts on which a write was last seen replicated, or the single host that it was handed to. */
 interface Kept {
@@ -29,7 +31,7 @@ export class WriteDurabilityCheck extends Guarantee {
   override readonly subject = 'pods';
   readonly promise =
     'a write acknowledged as safe stays on a disk, with its key, until the owner overwrites or deletes it, and replicas on a lost disk are soon replaced';
-  readonly watches = { handled: [POD_DELETE], ticks: true } as const;
+  readonly watches = { handled: [POD_DELETE], sent: [STORE], ticks: true } as const;
   private readonly losses = new DiskLosses();
   private readonly kept = new Map<OwnedPod, Kept>();
   /** The pod hosts that are cluster members. */
@@ -48,12 +50,37 @@ export class WriteDurabilityCheck extends Guarantee {
     if (deletion === null && policy?.terms.policy.retention.legalHold !== true) this.unguarded.add(pod);
   }
 
+  override onSent(world: World, { from, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine === undefined || machine.adversary !== null || machine.spec.podStorage === null) return;
+    const { writes } = body as Store;
+    for (const { key, record } of writes)
+      if (key.startsWith(COPY) && (record?.pod ?? null) === null && !machine.platter.isRotten(key))
+        this.checkErasure(world, machine, key.slice(COPY.length), writes);
+  }
+
+  /** Checks that a host does not erase a replica as expired while a later policy extends its retention. */
+  private checkErasure(world: World, machine: Machine, id: string, writes: Store['writes']): void {
+    const pod = world.podOwners.podOf(id);
+    if (pod === undefined || copyOn(machine, id) === null) return;
+    const written = writes.find(({ key }) => key === `pod-law/${id}`)?.record?.podLaw;
+    const { policy = null, deletion = null } = written ?? policiesOn(machine, id) ?? {};
+    if (deletion !== null || policy === null || world.stepper.clockOf(machine).wallUs < endOf(policy)) return;
+    if (hadRecentDiskFault(world, podHostsOf(world, machine.cluster))) return;
+    this.checked++;
+    if (isErasedEarly(world, machine, pod, policy))
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${machine.spec.name} erases it although a later policy extends its retention`,
+      );
+  }
+
   override onTick(world: World): void {
     if (world.podOwners.pods.length === 0) return;
     this.losses.onTick(world);
     this.noteHosts(world);
     for (const pod of world.podOwners.pods) {
-      // `pods-kept` checks erasure under an outdated policy.
+      // `checkErasure` covers erasure under an outdated policy.
       if (mayBeExpired(world, pod)) continue;
       const isDeleted =
         this.unguarded.has(pod) &&
