@@ -5,6 +5,7 @@ import {
   FORCE_HELP,
   REDIS_HELP,
   SEED_HELP,
+  checksOption,
   positiveNumber,
   repeatable,
   wholeNumber,
@@ -28,6 +29,7 @@ export function addSimulationCommands(program: CliCommand): void {
       '--storm',
       new Option('--random-faults', 'inject the random faults that `fuzz` generates for this seed'),
     )
+    .addOption(checksOption())
     .option('--trace', 'write every message to trace.jsonl')
     .option('--json', 'print only the summary, as JSON')
     .option('--quiet', 'print only the verdict and the digest')
@@ -134,6 +136,8 @@ async function run(file: string, options: StudyOptions): Promise<number> {
 /** Returns an error message if options for a single run are mixed with options for many seeds. */
 function findConflict(options: StudyOptions): string | null {
   if (options.seeds === undefined) {
+    if ('checks' in options && (options.jobs ?? 1) > 1)
+      return '--checks cannot be combined with --jobs, because a run that is split across cores checks no invariants';
     if ('redis' in options) return '--redis requires --seeds; a single run is always local';
     return 'excel' in options
       ? '--excel requires --seeds; for a single run, use `watershed tables RUN --excel`'
