@@ -1,7 +1,7 @@
-import { NO_COST, roundUp, type Cost } from '../../core/economy/billing/amounts.ts';
+import { roundUp } from '../../core/economy/billing/amounts.ts';
 import { dayOf, monthOf, type Billing } from '../../core/economy/billing/calendar.ts';
 import type { Tariff } from '../../core/economy/ledger/documents.ts';
-import { chargeTokens } from '../../core/economy/billing/tariffs.ts';
+import { addTokens, createMeter, totalOf } from '../../core/economy/billing/meter.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 
 export type Habit = 'in time' | 'late' | 'never';
@@ -17,9 +17,7 @@ export class Payer {
   private day = 0;
   private freeRequests = 0;
   private month = 0;
-  private prepaid = 0;
-  private metered = 0;
-  private cost: Cost = NO_COST;
+  private meter = createMeter();
 
   constructor(who: Pick<Payer, 'user' | 'incomeMicros' | 'budgetMicros' | 'habit'>, prepaidTokens: number) {
     this.user = who.user;
@@ -32,13 +30,14 @@ export class Payer {
   priceOf(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): number {
     this.rollOver(billing, wallUs);
     if (this.freeRequests < tariff.lifelineRequests) return 0;
-    const metered = Math.max(0, this.prepaid + tokens - this.prepaidTokens);
-    return roundUp(chargeTokens(this.cost, tariff, this.metered, metered)) - roundUp(this.cost);
+    const after = { ...this.meter };
+    addTokens(after, tariff, this.prepaidTokens, tokens);
+    return roundUp(after.cost) - roundUp(this.meter.cost);
   }
 
   /** Returns true if the budget covers `micros` on top of the fixed fee and this month's usage. */
   canSpend(micros: number, { fixedMicros }: Tariff): boolean {
-    return fixedMicros + roundUp(this.cost) + micros <= this.budgetMicros;
+    return totalOf(this.meter, fixedMicros).micros + micros <= this.budgetMicros;
   }
 
   note(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): void {
@@ -47,10 +46,7 @@ export class Payer {
       this.freeRequests++;
       return;
     }
-    const prepaid = Math.min(tokens, this.prepaidTokens - this.prepaid);
-    this.cost = chargeTokens(this.cost, tariff, this.metered, tokens - prepaid);
-    this.prepaid += prepaid;
-    this.metered += tokens - prepaid;
+    addTokens(this.meter, tariff, this.prepaidTokens, tokens);
   }
 
   private rollOver(billing: Billing, wallUs: number): void {
@@ -58,6 +54,6 @@ export class Payer {
     if (day > this.day) [this.day, this.freeRequests] = [day, 0];
     if (month <= this.month) return;
     this.month = month;
-    [this.prepaid, this.metered, this.cost] = [0, 0, NO_COST];
+    this.meter = createMeter();
   }
 }

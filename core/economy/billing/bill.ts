@@ -1,9 +1,10 @@
 import type { Peer } from '../../kernel/peers.ts';
-import { addCost, isExact, NO_COST, roundUp } from './amounts.ts';
+import { addCost, isExact, roundUp } from './amounts.ts';
 import { dayOf, monthOf, startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Tariff, type Use } from '../ledger/documents.ts';
 import { isEnding, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
-import { chargeTokens, findTariff } from './tariffs.ts';
+import { addTokens, createMeter, totalOf, type BillTotal } from './meter.ts';
+import { findTariff } from './tariffs.ts';
 
 /** The charge for one usage record. Storage records have no tokens. */
 export interface BillLine {
@@ -16,7 +17,7 @@ export interface BillLine {
 }
 
 /** A subscriber's monthly bill (R2-8). It is a pure function of the records, so anyone can verify it. */
-export interface Bill {
+export interface Bill extends BillTotal {
   readonly subscriber: Peer;
   readonly month: number;
   /** The tariff when the subscriber's month began, or null if the subscriber had no account. */
@@ -24,9 +25,6 @@ export interface Bill {
   readonly fixedMicros: number;
   /** Sorted by date, then id. */
   readonly lines: readonly BillLine[];
-  readonly micros: number;
-  /** The part of the total that results from rounding up (R2-6). */
-  readonly roundingMicros: number;
 }
 
 /** Returns the bill for one month, or null if a sum exceeds the safe integer range. */
@@ -46,17 +44,18 @@ function chargeMonth(
 ): Bill | null {
   const tariff = findFirstTariff(records, billing, subscriber, month);
   const fixedMicros = tariff?.fixedMicros ?? 0;
-  let [day, lifelines, prepaid, metered, cost] = [-1, 0, 0, 0, NO_COST];
+  const meter = createMeter();
+  let [day, lifelines] = [-1, 0];
   const lines = uses.map((use): BillLine => {
     const tokens = tokensOf(use);
     const current = findTariff(records.tariffs, use.wallUs);
     const subscription = subscriptionAt(records, subscriber, use.wallUs);
     const free = { use, freeTokens: tokens, prepaidTokens: 0, meteredTokens: 0, micros: 0 };
     if (current === null || subscription === null) return free;
-    const before = roundUp(cost);
+    const before = roundUp(meter.cost);
     if (use.mibHours !== null) {
-      cost = addCost(cost, use.mibHours, current.storageMicros ?? 0);
-      return { ...free, micros: roundUp(cost) - before };
+      meter.cost = addCost(meter.cost, use.mibHours, current.storageMicros ?? 0);
+      return { ...free, micros: roundUp(meter.cost) - before };
     }
     if (tokens === 0) return free;
     if (day !== dayOf(billing, use.wallUs)) [day, lifelines] = [dayOf(billing, use.wallUs), 0];
@@ -64,17 +63,15 @@ function chargeMonth(
       lifelines++;
       return free;
     }
-    const prepaidTokens = Math.min(tokens, Math.max(0, subscription.prepaidTokens - prepaid));
+    const prepaidBefore = meter.prepaidTokens;
+    addTokens(meter, current, subscription.prepaidTokens, tokens);
+    const prepaidTokens = meter.prepaidTokens - prepaidBefore;
     const meteredTokens = tokens - prepaidTokens;
-    cost = chargeTokens(cost, current, metered, meteredTokens);
-    prepaid += prepaidTokens;
-    metered += meteredTokens;
-    return { use, freeTokens: 0, prepaidTokens, meteredTokens, micros: roundUp(cost) - before };
+    return { use, freeTokens: 0, prepaidTokens, meteredTokens, micros: roundUp(meter.cost) - before };
   });
-  const micros = fixedMicros + roundUp(cost);
+  const { micros, roundingMicros } = totalOf(meter, fixedMicros);
   const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
   if (!isExact(micros) || !isExact(tokens)) return null;
-  const roundingMicros = roundUp(cost) - cost.micros;
   return { subscriber, month, tariff, fixedMicros, lines, micros, roundingMicros };
 }
 
@@ -137,5 +134,10 @@ export function balanceOf(
     (one) => one.subscriber === subscriber && one.wallUs <= paidUntilWallUs,
   );
   const [paid, charged] = [credits, bills].map((all) => all.reduce((sum, { micros }) => sum + micros, 0));
-  return isExact(paid) && isExact(charged) ? paid - charged : null;
+  return isExact(paid) && isExact(charged) ? closingBalance(0, paid, charged) : null;
+}
+
+/** Returns an account's balance at the end of a period. It is negative if the subscriber owes money. */
+export function closingBalance(openingMicros: number, creditedMicros: number, chargedMicros: number): number {
+  return openingMicros + creditedMicros - chargedMicros;
 }

@@ -4,6 +4,8 @@ import { billsOf, type Bill } from './bill.ts';
 import { startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Payment, type Spending } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
+import type { BillTotal } from './meter.ts';
+import type { TariffTerms } from './tariffs.ts';
 import type { Records } from '../ledger/records.ts';
 
 /** A posting to an account. As in plain-text accounting, liabilities and income are negative. */
@@ -106,18 +108,25 @@ function accountsOf(pure: Pure, { purpose, subscriber, isImport }: Spending): [f
   return ['cash', isImport ? 'imports' : account];
 }
 
+/** The amounts that a bill credits to each account. They sum to the bill's total. */
+export type BillShares = Readonly<Record<'income' | 'renewal' | 'jobs' | 'levy' | 'rounding', number>>;
+
 /** Splits a bill into income, the tariff's reserved shares and the rounding remainder (R2-3, R2-6). */
-function entriesOf({ micros, roundingMicros, tariff }: Bill, id: string): Entry[] {
-  if (tariff === null || micros === 0) return [];
+export function splitBill({ micros, roundingMicros }: BillTotal, tariff: TariffTerms): BillShares {
   const { renewalPpm, jobsPpm, levyPpm } = tariff;
   const earned = micros - roundingMicros;
-  const shares = [
-    { account: 'income', micros: shareOf(earned, 1_000_000 - renewalPpm - jobsPpm - levyPpm) },
-    { account: 'renewal', micros: shareOf(earned, renewalPpm) },
-    { account: 'jobs', micros: shareOf(earned, jobsPpm) },
-    { account: 'levy', micros: shareOf(earned, levyPpm) },
-  ];
-  const rounding = micros - shares.reduce((sum, share) => sum + share.micros, 0);
+  const income = shareOf(earned, 1_000_000 - renewalPpm - jobsPpm - levyPpm);
+  const renewal = shareOf(earned, renewalPpm);
+  const jobs = shareOf(earned, jobsPpm);
+  const levy = shareOf(earned, levyPpm);
+  return { income, renewal, jobs, levy, rounding: micros - income - renewal - jobs - levy };
+}
+
+function entriesOf(bill: Bill, id: string): Entry[] {
+  const { micros, tariff } = bill;
+  if (tariff === null || micros === 0) return [];
+  const { rounding, ...earned } = splitBill(bill, tariff);
+  const shares = Object.entries(earned).map(([account, share]) => ({ account, micros: share }));
   const given = [...shares, { account: 'rounding', micros: rounding }].filter((one) => one.micros > 0);
   return [{ account: `subscriber ${id}`, micros }, ...given.map((one) => ({ ...one, micros: -one.micros }))];
 }

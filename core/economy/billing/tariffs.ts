@@ -3,6 +3,12 @@ import type { Parameters } from '../../schema/parameters.ts';
 import { addCost, shareOf, type Cost } from './amounts.ts';
 import type { Tariff } from '../ledger/documents.ts';
 
+/** The fields of a tariff that determine a month's bill and how it is booked. */
+export type TariffTerms = Pick<
+  Tariff,
+  'fixedMicros' | 'lifelineRequests' | 'blocks' | 'renewalPpm' | 'jobsPpm' | 'levyPpm'
+>;
+
 /** A tariff and its effective start time. It applies until a later tariff starts. */
 export interface TariffInForce {
   readonly name: string;
@@ -16,9 +22,11 @@ export function findTariff(tariffs: readonly TariffInForce[], wallUs: number): T
 }
 
 /** Adds the tiered price of `tokens` to `cost`, given that `after` tokens were already metered this month (R2-8). */
-export function chargeTokens(cost: Cost, { blocks }: Tariff, after: number, tokens: number): Cost {
-  let [sum, from] = [cost, after];
-  for (const [i, { upToTokens, microsPerThousand }] of blocks.entries()) {
+export function chargeTokens(cost: Cost, { blocks }: TariffTerms, after: number, tokens: number): Cost {
+  let sum = cost;
+  let from = after;
+  for (let i = 0; i < blocks.length; i++) {
+    const { upToTokens, microsPerThousand } = blocks[i];
     const end = i === blocks.length - 1 ? after + tokens : Math.min(upToTokens, after + tokens);
     if (end <= from) continue;
     sum = addCost(sum, end - from, microsPerThousand);
@@ -34,11 +42,15 @@ function priceAfter({ blocks }: Tariff, tokens: number): number {
 
 type Limits = Pick<Parameters, 'tariffNoticeUs' | 'tariffRisePpm' | 'lifelineRequests' | 'billingMonthUs'>;
 
-/** Validates a tariff against the limits and the earlier tariffs. Returns the error, or null. */
+/**
+ * Validates a tariff against the limits and the earlier tariffs. Returns the error, or null. Only aggregate simulations
+ * set `mayFall`, which allows a block to cost less than the one before.
+ */
 export function findTariffFault(
   tariff: Tariff,
   before: readonly TariffInForce[],
   limits: Limits,
+  mayFall = false,
 ): string | null {
   const { blocks, renewalPpm, jobsPpm, levyPpm, lifelineRequests, fromWallUs, noticeUs, currency } = tariff;
   if (lifelineRequests < limits.lifelineRequests)
@@ -47,7 +59,7 @@ export function findTariffFault(
     if (i === 0) return true;
     const last = blocks[i - 1];
     const isLonger = i === blocks.length - 1 || upToTokens > last.upToTokens;
-    return isLonger && microsPerThousand >= last.microsPerThousand;
+    return isLonger && (mayFall || microsPerThousand >= last.microsPerThousand);
   });
   if (!isRising) return 'each block must end later than the one before, and cost no less';
   if (renewalPpm + jobsPpm + levyPpm > 1_000_000) return 'more would be set aside than comes in';

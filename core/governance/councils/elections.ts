@@ -7,7 +7,7 @@ import { lotOf } from '../log/lottery.ts';
 import type { Effect, Rules } from '../rules/rules.ts';
 import { controllerOfSeat, regionsOf, SEATS_OF_REGION } from '../rules/scopes.ts';
 import { SITS, STANDS, WITHDRAWN, type Candidate } from './seats.ts';
-import { listedIn, type CountedBallots } from '../voting/tally.ts';
+import { hasQuorum, listedIn, type CountedBallots } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
 import { weighBallots, type WeightedBallot } from '../voting/delegation.ts';
 
@@ -48,16 +48,16 @@ export function readElection(
 }
 
 export function countElection(
-  { electorate }: Chain,
+  electorate: number,
   track: Track,
-  { papers, stands }: ElectionBallots,
+  { papers, stands }: Pick<ElectionBallots, 'papers' | 'stands'>,
 ): Count {
   const sumOf = (some: readonly WeightedBallot[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
   const yes = sumOf(papers.filter(({ choice }) => choice.length > 0));
   const abstained = sumOf(papers) - yes;
-  const isQuorum = (yes + abstained) * 1_000_000 >= track.quorumPpm * electorate.length;
+  const isQuorum = hasQuorum(track, yes + abstained, electorate);
   const outcome = yes > 0 && stands.includes(true) ? PASSED : REJECTED;
-  return { outcome: isQuorum ? outcome : NO_QUORUM, yes, no: 0, abstained, electorate: electorate.length };
+  return { outcome: isQuorum ? outcome : NO_QUORUM, yes, no: 0, abstained, electorate };
 }
 
 /** Returns the holder of each of a region's seats, or undefined for a vacant seat. */

@@ -90,7 +90,7 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
   const count = isDeclaration(chain, proposal)
     ? countDeclaration(pure, chain, proposal, wallUs)
     : isElection(proposal)
-      ? countElection(chain, track, readElection(chain, proposal, polls, contrary))
+      ? countElection(operators.length, track, readElection(chain, proposal, polls, contrary))
       : countPolls(track, operators, polls, earlyWallUs === null, voters, contrary);
   return {
     chain: chain.id,

@@ -17,31 +17,38 @@ const CONFLICTING = -2;
 
 /**
  * Weights each ballot with the votes of non-voters that delegate to its operator (R8.2-2, R8.2-8). An operator that
- * contradicts itself loses its vote and the votes delegated to it.
+ * contradicts itself loses its vote and the votes delegated to it. Only aggregate simulations pass `weights`, which
+ * gives each operator's number of votes; the delegation limit counts operators, not votes.
  */
 export function weighBallots(
   electorate: readonly Peer[],
   ballots: readonly ListedBallot[],
   delegations: readonly ListedDelegation[],
+  weights?: readonly number[],
 ): WeightedBallot[] {
   const places = new Map<Peer, number>();
   for (let i = 0; i < electorate.length; i++) places.set(electorate[i], i);
   const said = findBallots(places, ballots);
   const votes = new Array<number>(electorate.length).fill(1);
+  const weighted = weights?.slice();
+  const carry = (from: number, to: number): void => {
+    votes[to]++;
+    if (weighted !== undefined) weighted[to] += weighted[from];
+  };
   if (delegations.length > 0) {
     const delegates = findDelegates(places, delegations);
     followChains(said, delegates);
     const most = 1 + delegateLimit(electorate.length);
-    // It does not matter which delegators exceed the limit, because they would all cast the same vote.
+    // Without weights, it does not matter which delegators exceed the limit, because they would all cast the same vote.
     for (let i = 0; i < votes.length; i++) {
       const delegate = delegates[i];
-      if (said[i] === undefined && delegate >= 0 && votes[delegate] < most) votes[delegate]++;
+      if (said[i] === undefined && delegate >= 0 && votes[delegate] < most) carry(i, delegate);
     }
   }
   const papers: WeightedBallot[] = [];
   for (let i = 0; i < votes.length; i++) {
     const ballot = said[i];
-    if (ballot) papers.push({ choice: ballot.choice, votes: votes[i] });
+    if (ballot) papers.push({ choice: ballot.choice, votes: (weighted ?? votes)[i] });
   }
   return papers;
 }

@@ -10,7 +10,13 @@ import {
   type Poll,
 } from '../documents/documents.ts';
 import type { Track } from '../rules/tracks.ts';
-import { isSameChoice, weighBallots, type ListedBallot, type ListedDelegation } from './delegation.ts';
+import {
+  isSameChoice,
+  weighBallots,
+  type ListedBallot,
+  type ListedDelegation,
+  type WeightedBallot,
+} from './delegation.ts';
 
 /** Shares are compared as products of integers, which are exact for up to 90,000 voters. */
 const MILLION = 1_000_000;
@@ -82,20 +88,29 @@ export function countBallots(
   ballots: readonly ListedBallot[],
   delegations: readonly ListedDelegation[],
 ): Count {
+  return countVotes(track, electorate.length, weighBallots(electorate, ballots, delegations));
+}
+
+/** Counts weighted ballots. `electorate` is the total weight of all eligible operators. */
+export function countVotes(track: Track, electorate: number, papers: readonly WeightedBallot[]): Count {
   let yes = 0;
   let no = 0;
   let abstained = 0;
-  for (const { choice, votes } of weighBallots(electorate, ballots, delegations)) {
+  for (const { choice, votes } of papers) {
     if (choice.length === 1 && choice[0] === YES) yes += votes;
     else if (choice.length === 1 && choice[0] === NO) no += votes;
     else abstained += votes;
   }
-  const count = { outcome: NO_QUORUM, yes, no, abstained, electorate: electorate.length };
-  if ((yes + no + abstained) * MILLION >= track.quorumPpm * electorate.length) {
-    const isEnough = yes * MILLION >= track.yesPpm * electorate.length;
+  const count = { outcome: NO_QUORUM, yes, no, abstained, electorate };
+  if (hasQuorum(track, yes + no + abstained, electorate)) {
+    const isEnough = yes * MILLION >= track.yesPpm * electorate;
     count.outcome = isEnough && isCarried(track, count, count) ? PASSED : REJECTED;
   }
   return count;
+}
+
+export function hasQuorum({ quorumPpm }: Track, turnout: number, electorate: number): boolean {
+  return turnout * MILLION >= quorumPpm * electorate;
 }
 
 /** Returns the turnout and the number of yes votes that this count needs to pass. */
