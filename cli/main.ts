@@ -16,6 +16,7 @@ import { CliCommand } from './terminal/command.ts';
 import { fit } from './terminal/lines.ts';
 import { addTestingCommands } from './testing/commands.ts';
 import { addTrustCommands } from './trust/commands.ts';
+import { addExtensionOption } from './terminal/extensions.ts';
 
 export function createProgram(): CliCommand {
   const root = new CliCommand('watershed')
@@ -39,6 +40,7 @@ export function createProgram(): CliCommand {
   addTrustCommands(root);
   addGovernanceCommands(root.commandsGroup('Governance:'));
   addBillingCommands(root.commandsGroup('Billing:'));
+  addExtensionOption(root);
   return root.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");
 }
 

@@ -4,6 +4,7 @@ import { CommanderError } from 'commander';
 import { printError, guardConsole } from './terminal/lines.ts';
 import { program } from './main.ts';
 import { isSystemError, USAGE } from './terminal/usage.ts';
+import { isExtensionError } from '../sim/extensions/extension-error.ts';
 
 /** Commands that run until they are stopped. */
 const SERVERS = ['live', 'view', 'worker'];
@@ -21,7 +22,7 @@ try {
   await program.parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : USAGE;
-  else if (isSystemError(error)) {
+  else if (isSystemError(error) || isExtensionError(error)) {
     printError(error.message);
     process.exitCode = USAGE;
   } else throw error;

@@ -11,6 +11,7 @@ import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
 import { readSummary } from '../simulation/run-folder.ts';
 import { isFreeForTables, reportFailure } from '../experiments/study.ts';
+import { extensionsOf } from '../../sim/extensions/registry.ts';
 
 export interface TablesOptions extends TableOptions {
   readonly out?: string;
@@ -31,6 +32,8 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
     const isFolder = existsSync(name) && statSync(name).isDirectory();
     const scenario = loadForCli(isFolder ? join(name, 'scenario.json') : name);
     if (scenario === null) return USAGE;
+    // Fail before anything is written if an extension is missing.
+    extensionsOf(scenario);
     const summary = isFolder ? readSummary(name) : null;
     const hash = hashScenario(scenario);
     const run = nameRun(scenario, hash, summary?.simulatedUs);

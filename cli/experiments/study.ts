@@ -25,6 +25,7 @@ import { parseQueueOption, reportQueueError } from './redis.ts';
 import { choicesOf, settingsOf, type TypedSetting } from '../simulation/overrides.ts';
 import { describeStudy, printStudy, showProgress } from './study-report.ts';
 import { isSystemError } from '../terminal/usage.ts';
+import { cliExtensions } from '../terminal/extensions.ts';
 
 export interface StudyOptions extends TableOptions {
   /** A range such as `1..20`. */
@@ -129,7 +130,10 @@ function seedable(
     : {
         scenario,
         under: (seed) =>
-          withChecks(loadScenario(file, { seed, settings }), scenario.expectations.checks ?? 'all'),
+          withChecks(
+            loadScenario(file, { seed, settings, extensions: cliExtensions() }),
+            scenario.expectations.checks ?? 'all',
+          ),
       };
 }
 

@@ -16,6 +16,7 @@ import { printError, counted, printLine } from '../terminal/lines.ts';
 import { prepareLiveModels } from './live-models.ts';
 import { sayCommand } from './models/hints.ts';
 import { UsageError, USAGE } from '../terminal/usage.ts';
+import { refuseExtensions } from '../terminal/refuse-extensions.ts';
 
 export interface RunLiveOptions {
   /** Dashboard port. Defaults to 4173, or to a free port if that is in use. */
@@ -45,7 +46,7 @@ const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** `watershed live`: runs a scenario's nodes as processes until Ctrl-C. Returns the exit code. */
 export async function runLive(file: string, options: RunLiveOptions): Promise<number> {
-  const scenario = loadForCli(file);
+  const scenario = refuseExtensions(file, 'live') ? null : loadForCli(file);
   if (scenario === null) return USAGE;
   const provider = options.provider ?? 'cpu';
   if (!PROVIDERS.includes(provider)) {

@@ -7,6 +7,7 @@ import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lin
 import { printMoney } from './money-report.ts';
 import { printFinalState, type FinalState } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
+import { printMetrics } from './metrics-report.ts';
 
 export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */
@@ -37,6 +38,7 @@ export function printSummary(
   printMoney(summary, say);
   if (summary.standing !== undefined) printFinalState(summary.standing, say);
   if (hasRequests) printLatencies(summary, say);
+  printMetrics(summary, say);
   printFaults(summary, say);
   printMembership(summary, say);
   printDiscovery(summary, say);

@@ -19,6 +19,7 @@ import { RunDestination } from './run-folder.ts';
 import { finalStateOf } from './outcomes.ts';
 import { settingsOf } from './overrides.ts';
 import { isSystemError } from '../terminal/usage.ts';
+import { isExtensionError } from '../../sim/extensions/extension-error.ts';
 
 export interface RunOptions {
   readonly seed?: number;
@@ -67,7 +68,7 @@ export async function runScenario(file: string, options: RunOptions): Promise<nu
     return EXIT_CODES[summary.verdict];
   } catch (error) {
     const before = place.giveUp();
-    if (!isSystemError(error)) throw error;
+    if (!isSystemError(error) && !isExtensionError(error)) throw error;
     printError(`${error.message}: the results in ${place.path} are incomplete${before}`);
     return USAGE;
   } finally {

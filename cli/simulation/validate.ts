@@ -6,12 +6,13 @@ import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';
 import { counted } from '../terminal/lines.ts';
 import { reportProblems, USAGE } from '../terminal/load-scenario.ts';
 import { findMemoryShortage } from '../terminal/memory-check.ts';
+import { cliExtensions } from '../terminal/extensions.ts';
 
 /** `watershed validate`: prints a summary or the problems of each file. Returns 0 if all are valid, and 64 otherwise. */
 export function validateFiles(files: string[]): Promise<number> {
   let wrong = 0;
   for (const file of files) {
-    const scenario = reportProblems(file, () => loadScenarioOrLibrary(file));
+    const scenario = reportProblems(file, () => loadScenarioOrLibrary(file, { extensions: cliExtensions() }));
     if (scenario === undefined) wrong++;
     else if (scenario === null) console.log(`${file}: well-formed (for scenarios to include)`);
     else {

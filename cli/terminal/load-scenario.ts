@@ -6,6 +6,8 @@ import type { Setting } from '../../sim/scenario/settings.ts';
 import { formatProblems, ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import { printError } from './lines.ts';
 import { findMemoryShortage } from './memory-check.ts';
+import { cliExtensions } from './extensions.ts';
+import { extensionsOf } from '../../sim/extensions/registry.ts';
 
 export { USAGE };
 
@@ -16,7 +18,7 @@ export function loadForCli(
   settings: readonly Setting[] = [],
 ): ResolvedScenario | null {
   const options = seed === undefined ? { settings } : { settings, seed };
-  return reportProblems(file, () => loadScenario(file, options)) ?? null;
+  return reportProblems(file, () => loadScenario(file, { ...options, extensions: cliExtensions() })) ?? null;
 }
 
 /** Like `loadForCli`, but also returns null if this machine has too little memory to simulate the scenario. */
@@ -27,6 +29,8 @@ export function loadToRun(
 ): ResolvedScenario | null {
   const scenario = loadForCli(file, seed, settings);
   if (scenario === null) return null;
+  // A resolved scenario may list extensions that this command line does not name.
+  if (scenario !== null) extensionsOf(scenario);
   const want = findMemoryShortage(scenario);
   // A saved scenario.json records the `--checks` of its run, which must not weaken a later command.
   if (want === null) return withChecks(scenario, 'all');

@@ -2,6 +2,7 @@ import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { compareRuns } from '../../sim/record/compare.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { printLine } from '../terminal/lines.ts';
+import { compareObservers } from '../../sim/explore/compare-observers.ts';
 
 /** `watershed check`: returns 0 if two runs are identical, and 5 if not. */
 export async function checkScenario(
@@ -10,7 +11,9 @@ export async function checkScenario(
 ): Promise<number> {
   const scenario = loadToRun(file, options.seed);
   if (scenario === null) return USAGE;
-  const finding = compareRuns(scenario);
+  const compared = compareRuns(scenario);
+  const parting = compared.parting ?? compareObservers(scenario);
+  const finding = { ...compared, isEqual: parting === null, parting };
   if (options.json === true) console.log(JSON.stringify(finding));
   else if (finding.isEqual) {
     printLine(`equal: two runs of ${scenario.name}, seed ${scenario.seed}, ${finding.events} events each`);
@@ -19,6 +22,8 @@ export async function checkScenario(
     printLine(`not equal: two runs of ${scenario.name}, seed ${scenario.seed}`);
     printLine(`digests ${finding.digests.join(' and ')}`);
     printLine(`first difference at ${finding.parting}`);
+    if (scenario.extensions !== undefined)
+      printLine('Check the extensions for Math.random, Date and variables that outlive a call.');
   }
   return finding.isEqual ? 0 : EXIT_CODES.nondeterministic;
 }

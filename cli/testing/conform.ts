@@ -15,6 +15,7 @@ import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
 import { isSystemError } from '../terminal/usage.ts';
+import { refuseExtensions } from '../terminal/refuse-extensions.ts';
 
 export interface ConformOptions {
   readonly node?: string;
@@ -122,7 +123,7 @@ function showSuite(requirement: string): void {
 
 /** Adds a tester to a simulated scenario. It tests the named node, or else the node with the most roles. */
 function openSimulated(file: string, name: string | undefined): Wire | null {
-  const scenario = loadForCli(file);
+  const scenario = refuseExtensions(file, 'conform') ? null : loadForCli(file);
   if (scenario === null) return null;
   const names = scenario.nodes.map((node) => node.name);
   const [busiest] = scenario.nodes.toSorted((left, right) => right.types.length - left.types.length);

@@ -14,6 +14,7 @@ import { parseQueueOption, reportQueueError } from '../experiments/redis.ts';
 import { parseSeeds } from '../experiments/seed-range.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from './baseline-file.ts';
+import { extensionFlags } from '../terminal/extensions.ts';
 
 export interface FuzzOptions {
   /** A range such as `1..1000`. */
@@ -206,7 +207,9 @@ function printFinding({ file, failure, seed, count, reasons }: Finding, seeds: n
   printLine(`    ${count} of ${seeds} seeds; first, seed ${seed}: ${reasons[0]}`);
   const verb = failure.startsWith(UNUSUAL) ? 'run' : 'shrink';
   // Commands are not wrapped, so that they can be pasted.
-  console.log(`    npx watershed ${verb} ${file} --seed ${seed}${verb === 'run' ? ' --random-faults' : ''}`);
+  console.log(
+    `    npx watershed ${verb} ${file} --seed ${seed}${verb === 'run' ? ' --random-faults' : ''}${extensionFlags()}`,
+  );
 }
 
 function printShares(what: string, counts: Readonly<Record<string, number>>, seeds: number): void {

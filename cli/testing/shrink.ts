@@ -15,6 +15,7 @@ import { shrinkStorm, shrinkWhile } from '../../sim/explore/shrinking/shrink-sto
 import { loadToRun } from '../terminal/load-scenario.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import { cliExtensions, extensionFlags } from '../terminal/extensions.ts';
 
 export interface ShrinkFindingOptions {
   /** Use the random faults that `fuzz` generates for this seed. Without it, the scenario's own faults are used. */
@@ -34,7 +35,7 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
   const what = `${isStormy || seed !== undefined ? `seed ${seeded.seed} of ` : ''}${file}`;
   if (isStormy && (await isStopped(scenario, seed))) {
     printLine(`${what} exceeds the time or memory limit, so it cannot be shrunk. To see how it starts:`);
-    console.log(`  npx watershed run ${file} --seed ${seed} --random-faults --until 10s`);
+    console.log(`  npx watershed run ${file} --seed ${seed} --random-faults --until 10s${extensionFlags()}`);
     return EXIT_CODES.violated;
   }
   const usual = join('runs', `found-${scenario.name}-${seeded.seed}`);
@@ -43,7 +44,10 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
     const story = isStormy
       ? writeUnderStorm(written, seeded, drawStorm(scenario, seed))
       : withOwnFaults(written, seeded);
-    const smallest = shrinkScenario(story, file, { onRun: showProgress });
+    const smallest = shrinkScenario(story, file, {
+      onRun: showProgress,
+      load: { extensions: cliExtensions() },
+    });
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
     if (smallest !== null) {
       // Scripts written for the first release read the resolved JSON at the default path.
@@ -57,7 +61,8 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
     printLine(
       `${what} does not fail${isStormy ? ' with the random faults from `fuzz`. To try its own faults:' : ''}`,
     );
-    if (isStormy) console.log(`  npx watershed shrink ${file} --seed ${seed} --no-random-faults`);
+    if (isStormy)
+      console.log(`  npx watershed shrink ${file} --seed ${seed} --no-random-faults${extensionFlags()}`);
     return 0;
   }
   return reportResolved(found, options.out ?? `${usual}.json`);
@@ -117,10 +122,11 @@ function reportYaml(
     .reduce((sum, count) => sum + count, 0);
   const story = {
     ...rebaseIncludes(written, file, path),
+    ...requireViolated(written, scenario, reasons[0]),
     scenario: `found-${scenario.name}`.slice(0, 64),
     about: `${reasons[0]}. Found in ${basename(file)}.`,
   };
-  const text = formatScenarioYaml(story, `npx watershed run ${path} --trace`);
+  const text = formatScenarioYaml(story, `npx watershed run ${path} --trace${extensionFlags()}`);
   makeFolder(dirname(path));
   if (path.endsWith('.json')) writeResolved(scenario, path);
   else writeFileSync(path, text);
@@ -132,6 +138,18 @@ function reportYaml(
   );
   printNextSteps(reasons, path);
   return EXIT_CODES.violated;
+}
+
+/** Names the violated invariant if an extension defines it. Without --extension, the file then fails to load instead of passing. */
+function requireViolated(
+  written: RawScenario,
+  { invariants }: ResolvedScenario,
+  reason: string,
+): RawScenario {
+  const violated = invariants?.find(({ name }) => reason.startsWith(`${name}: `))?.name;
+  const listed = (written['invariants'] ?? []) as (string | { readonly name: string })[];
+  const isListed = listed.some((use) => (typeof use === 'string' ? use : use.name) === violated);
+  return violated === undefined || isListed ? {} : { invariants: [...listed, violated] };
 }
 
 function reportResolved({ scenario, failure, reasons }: Found, path: string): number {
@@ -158,7 +176,7 @@ function printNextSteps(reasons: readonly string[], path: string): void {
   for (const reason of reasons.slice(0, 3)) printLine(`  → ${reason}`);
   // Commands are not wrapped, so that they can be pasted.
   console.log(`written ${path}`);
-  console.log(`run it  npx watershed run ${path} --trace`);
+  console.log(`run it  npx watershed run ${path} --trace${extensionFlags()}`);
 }
 
 function showProgress({ runs, scenario }: SmallestScenario): void {

@@ -4,6 +4,7 @@ import { MAX_REJECTED, type Candidate, type RejectedCandidate } from '../schema/
 import type { Parameters } from '../schema/parameters.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { findEjected, type Targets } from './breaker.ts';
+import type { Router } from './router.ts';
 import {
   CLUSTER_UNREACHABLE,
   NO_CAPABLE_NODE,
@@ -60,13 +61,17 @@ export interface CallerState {
   readonly priority?: Priority | null;
 }
 
-/** Chooses a node: hard filters first, then power-of-two-choices on the expected wait (R3-4). It reads only its arguments. */
+/**
+ * Chooses a node: hard filters first, then power-of-two-choices on the expected wait (R3-4), unless a simulation
+ * supplies `route`. It reads only its arguments.
+ */
 export function decide(
   spec: RequestSpec,
   requiredMemoryBytes: number,
   candidates: readonly Candidate[],
   asker: CallerState,
   random: RandomState,
+  route?: Router,
 ): Decision {
   const { cluster, tried, targets, monoUs, parameters, priority = null } = asker;
   const struck: RejectedCandidate[] = [];
@@ -86,6 +91,8 @@ export function decide(
     for (const { peer } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
   if (eligible.length === 0) return { chosen: null, eligible, struck };
+  if (route !== undefined)
+    return { chosen: eligible[route(spec, eligible, asker, random)], eligible, struck };
   const first = eligible[drawBelow(random, eligible.length)];
   const second = eligible[drawBelow(random, eligible.length)];
   return { chosen: waitAt(asker, second) < waitAt(asker, first) ? second : first, eligible, struck };

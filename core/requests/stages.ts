@@ -47,6 +47,7 @@ import {
   type Search,
   type Searcher,
 } from './search-state.ts';
+import type { RoutingPure } from './router.ts';
 import { chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
@@ -124,7 +125,8 @@ function askOneOf(
   const asker = callerStateOf(node, searcher, search, now);
   const allowed = applyDecisions(node, search.want.model, candidates);
   const able = search.plan === null ? allowed : ableFor(search, allowed, asker.cluster);
-  const decision = decide(search.want, required, able, asker, node.random);
+  const { route }: RoutingPure = node.pure;
+  const decision = decide(search.want, required, able, asker, node.random, route);
   reject(search, decision.struck);
   const chosen = chooseOrSpill(node, searcher, search, decision);
   if (chosen === null) return false;

@@ -79,6 +79,8 @@ export async function startFederation(
   scenario: ResolvedScenario,
   options: FederationOptions,
 ): Promise<Federation> {
+  if (scenario.extensions !== undefined)
+    throw new Error('extensions run only in simulations; load the scenario without them');
   try {
     return await startIn(scenario, options);
   } catch (error) {

@@ -26,6 +26,7 @@ import { askedIn, endedOf, missesOf, nameOf, percent, shareOk } from './service-
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
+import { createExtensionInvariants } from './extension-invariants.ts';
 
 /**
  * The result of a run:
@@ -99,6 +100,7 @@ export class Checker implements Watcher {
   constructor(scenario: ResolvedScenario, isChecking = false) {
     const invariants = createInvariants(this.lineage, isChecking);
     if (scenario.calm !== undefined) invariants.push(new RestartConsistency(this.lineage));
+    invariants.push(...createExtensionInvariants(scenario, this.lineage));
     this.invariants = invariants.filter((one) => !isSuspended(scenario, one));
     this.calm = new RecoveryWatch(scenario);
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);

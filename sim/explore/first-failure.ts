@@ -1,5 +1,5 @@
-import { BudgetExceeded, eventBudgetOf } from '../base/run-limits.ts';
-import { ENDLESS, failureOf, normalizeWitness } from './fuzz.ts';
+import { eventBudgetOf } from '../base/run-limits.ts';
+import { failureOf, failureOfError } from './fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Simulation } from './simulate.ts';
 
@@ -19,7 +19,7 @@ export function findFailure(scenario: ResolvedScenario): Failure | null {
     while (!simulation.isDone && !simulation.checker.isBreached) simulation.advance();
   } catch (error) {
     const { message } = error as Error;
-    const failure = error instanceof BudgetExceeded ? ENDLESS : `assertion: ${normalizeWitness(message)}`;
+    const failure = failureOfError(error as Error);
     const shownUs = Math.ceil((simulation?.world.nowUs ?? 0) / 1_000_000 + 1) * 1_000_000;
     return { failure, reasons: [message], shownUs };
   }

@@ -11,6 +11,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { simulate } from './simulate.ts';
 import { MetricsRecorder, type Deviation, type Baseline } from './baseline.ts';
 import type { Watcher } from '../world/watcher.ts';
+import { isExtensionError } from '../extensions/extension-error.ts';
 
 /** The result of one seed. It is plain data, because it is sent between threads. */
 export interface SeedResult {
@@ -54,10 +55,7 @@ export function runUnder(
     const stormy = underStorm(scenario, storm);
     simulation = simulate(stormy, { mostEvents: eventBudgetOf(stormy), watchers });
   } catch (error) {
-    const { message } = error as Error;
-    if (error instanceof BudgetExceeded) return abortedResult(seed, ENDLESS, message);
-    // An internal assertion failed, so the run has no verdict.
-    return abortedResult(seed, `assertion: ${normalizeWitness(message)}`, message);
+    return abortedResult(seed, failureOfError(error as Error), (error as Error).message);
   }
   const { world } = simulation;
   const { verdict, reasons } = simulation.verdict();
@@ -81,6 +79,13 @@ export function runUnder(
 export function failureOf(verdict: Verdict, reasons: readonly string[]): string | null {
   const isFailure = verdict !== 'pass' && verdict !== 'vacuous';
   return isFailure ? `${verdict}: ${normalizeWitness(reasons[0] ?? '')}` : null;
+}
+
+/** Like `failureOf`, for a run that threw and so has no verdict. */
+export function failureOfError(error: Error): string {
+  if (error instanceof BudgetExceeded) return ENDLESS;
+  const what = normalizeWitness(error.message);
+  return isExtensionError(error) ? what : `assertion: ${what}`;
 }
 
 /** The failure reported for a run that exceeded its event or CPU budget. */

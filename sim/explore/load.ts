@@ -26,16 +26,20 @@ export function loadScenarioText(text: string, path: string, options: LoadOption
 }
 
 /** Like `loadScenario`, but returns null for a valid library, which is a file for scenarios to include. */
-export function loadScenarioOrLibrary(path: string): ResolvedScenario | null {
+export function loadScenarioOrLibrary(path: string, options: LoadOptions = {}): ResolvedScenario | null {
   const text = readScenarioFile(path);
-  return checkIfLibrary(text, path) ? null : loadScenarioText(text, path);
+  return checkIfLibrary(text, path) ? null : loadScenarioText(text, path, options);
 }
 
 /** Resolves parsed YAML, or returns null if it is invalid. Included files are relative to `path`. */
-export function resolveWritten(written: RawScenario, path: string): ResolvedScenario | null {
+export function resolveWritten(
+  written: RawScenario,
+  path: string,
+  options: LoadOptions = {},
+): ResolvedScenario | null {
   try {
     // JSON is valid YAML.
-    return loadScenarioText(JSON.stringify(written), path);
+    return loadScenarioText(JSON.stringify(written), path, options);
   } catch (error) {
     if (error instanceof ScenarioError) return null;
     throw error;

@@ -5,6 +5,9 @@ import { leastLatencyUs, sumsOf, type Crossing } from '../world/partition.ts';
 import { WINDOW_US, World } from '../world/world.ts';
 import type { PartResult, PartTask } from './part-threads.ts';
 import { TurnBarrier } from './part-turns.ts';
+import { inheritExtensions } from './extensions/evaluate.ts';
+
+await inheritExtensions();
 
 /** Runs one partition of a world in a worker thread. */
 export default function work({ scenario, partOf, own, untilUs, shared, ports }: PartTask): PartResult {

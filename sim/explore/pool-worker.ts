@@ -2,6 +2,9 @@ import { Piscina } from 'piscina';
 import { runSeed, type SeedResult } from './fuzz.ts';
 import type { SeedTask } from './pool.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { inheritExtensions } from './extensions/evaluate.ts';
+
+await inheritExtensions();
 
 /** The default scenario, for tasks that do not bring their own. */
 const usual = Piscina.workerData as ResolvedScenario;

@@ -3,6 +3,10 @@ import { DRAWN_KINDS, stormsOver, underStorm, type FaultKind, type Storm } from 
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { shrinkWhile } from './shrinking/shrink-storm.ts';
 import { simulate, type Simulation } from './simulate.ts';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { extensionsOf } from '../extensions/registry.ts';
+import { wrapResolved } from '../scenario/resolved-file.ts';
 
 const MOST_SHRINKING_RUNS = 400;
 
@@ -21,27 +25,33 @@ export interface CheckOptions {
   readonly seed?: number;
   /** Kinds of fault to inject. Default: all. */
   readonly kinds?: readonly FaultKind[];
+  /** A JSON file to which the smallest failing scenario is written, for `watershed run`. Default: none. */
+  readonly out?: string;
 }
 
 /**
  * Runs a scenario under many seeds and fault schedules, and checks a property after each run. If the property fails,
- * searches for the smallest fault schedule under which it still fails.
+ * searches for the smallest fault schedule under which it still fails. A violation of an extension's invariant also
+ * counts as a failure.
  * @param property returns false or throws if the run is wrong
  * @throws Error with the seed, the cause and the smallest fault schedule
  */
 export function checkProperty(
   scenario: ResolvedScenario,
-  property: (simulation: Simulation) => boolean | void,
-  { runs = 100, seed = 1, kinds }: CheckOptions = {},
+  property: (simulation: Simulation) => boolean | void = () => true,
+  { runs = 100, seed = 1, kinds, out }: CheckOptions = {},
 ): void {
   if (!(runs >= 1)) throw new RangeError(`runs must be at least 1, but is ${runs}`);
   const unknown = kinds?.find((kind) => !DRAWN_KINDS.includes(kind));
   if (unknown !== undefined)
     throw new RangeError(`unknown fault kind ${unknown}; use one of ${DRAWN_KINDS.join(', ')}`);
+  const flags = extensionsOf(scenario).map(({ name }) => ` --extension ${name}`);
   const storms = arbitraries.storms(scenario, kinds);
   let isAsync = false;
   const check = (runSeed: number, storm: Storm): void => {
-    const holds: unknown = property(simulate(underStorm({ ...scenario, seed: runSeed }, storm)));
+    const simulation = simulate(underStorm({ ...scenario, seed: runSeed }, storm));
+    checkExtensionInvariants(simulation);
+    const holds: unknown = property(simulation);
     isAsync = holds instanceof Promise;
     if (holds === false || isAsync) throw new Error('the property is false');
   };
@@ -66,10 +76,23 @@ export function checkProperty(
     }
   });
   const why = cause instanceof Error ? cause.message : String(cause);
+  if (out !== undefined) writeScenario(underStorm({ ...scenario, seed: runSeed }, storm), out);
   throw new Error(
     `${scenario.name} fails under seed ${runSeed}: ${why}\n` +
       `smallest storm (fault schedule) after ${steps} shrinking steps, as resolved faults and adversaries:\n` +
-      [...storm.faults, ...storm.malice].map((harm) => `  ${JSON.stringify(harm)}`).join('\n'),
+      [...storm.faults, ...storm.malice].map((harm) => `  ${JSON.stringify(harm)}`).join('\n') +
+      (out === undefined ? '' : `\nrun it: npx watershed run ${out}${flags.join('')}`),
     { cause },
   );
+}
+
+function checkExtensionInvariants({ checker, world }: Simulation): void {
+  for (const { name, breaches } of checker.invariants)
+    if (breaches.length > 0 && world.scenario.invariants?.some((use) => use.name === name) === true)
+      throw new Error(`${name}: ${breaches[0].what}`);
+}
+
+function writeScenario(scenario: ResolvedScenario, path: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
 }

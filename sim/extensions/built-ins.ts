@@ -1,7 +1,13 @@
 import type { Definitions, Kind } from './kinds.ts';
 import { VOTER_BEHAVIOURS } from '../people/voter-behaviours.ts';
+import { DEFAULT_DEMAND, SAMPLED } from './demand-model.ts';
+import { DEFAULT_ROUTING, TWO_CHOICES } from './routing-policy.ts';
 
 /** The definitions that need no extension. An extension may not reuse their names. */
 export const BUILT_INS: { readonly [K in Kind]: Readonly<Record<string, Definitions[K]>> } = {
   voterBehaviours: VOTER_BEHAVIOURS,
+  demandModels: { [DEFAULT_DEMAND]: SAMPLED },
+  routingPolicies: { [DEFAULT_ROUTING]: TWO_CHOICES },
+  metrics: {},
+  invariants: {},
 };

@@ -1,12 +1,20 @@
 /**
  * Extensions add named definitions to the simulator. This file defines the module format. `registry.ts` finds the
- * definitions that a scenario names, `guard.ts` calls them, and `sim/explore/load-extension.ts` loads modules.
+ * definitions that a scenario names, `guard.ts` calls them, and `sim/explore/extensions/` loads modules.
  */
 import type { VoterBehaviour } from './voter-behaviour.ts';
+import type { DemandModel } from './demand-model.ts';
+import type { InvariantDefinition } from './invariant.ts';
+import type { MetricDefinition } from './metric.ts';
+import type { RoutingPolicy } from './routing-policy.ts';
 
 /** The type of definition for each key of an extension. */
 export interface Definitions {
   readonly voterBehaviours: VoterBehaviour;
+  readonly demandModels: DemandModel;
+  readonly routingPolicies: RoutingPolicy;
+  readonly metrics: MetricDefinition;
+  readonly invariants: InvariantDefinition;
 }
 
 export type Kind = keyof Definitions;
@@ -26,6 +34,15 @@ interface KindRules {
 
 export const KINDS: Readonly<Record<Kind, KindRules>> = {
   voterBehaviours: { label: 'voter behaviour', required: ['vote'], optional: ['takesPart'] },
+  demandModels: { label: 'demand model', required: [], optional: ['gap', 'size'] },
+  routingPolicies: { label: 'routing policy', required: ['choose'], optional: [] },
+  metrics: { label: 'metric', required: ['measure'], optional: [], fields: ['meaning', 'unit'] },
+  invariants: {
+    label: 'invariant',
+    required: [],
+    optional: ['onRequest', 'onSecond'],
+    fields: ['statement'],
+  },
 };
 
 /** Returns its argument. Use it for the default export of an extension, so that editors know the types. */

@@ -1,3 +1,4 @@
+import { drawWord, type RandomState } from '../../core/kernel/rng.ts';
 import { EXPONENTIAL_PPM } from '../engine/exponential.ts';
 import { createRoots, drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 
@@ -17,18 +18,9 @@ export interface Random {
   pick<T>(items: readonly T[]): T;
 }
 
-/** The stream for one subject, such as a voter and a proposal. Streams with different keys are independent. */
-export class KeyedRandom implements Random {
-  private readonly root: number;
-  private readonly first: number;
-  private readonly second: number;
-  private count = 0;
-
-  constructor(root: number, first: number, second = 0) {
-    this.root = root;
-    this.first = first;
-    this.second = second;
-  }
+abstract class WordStream implements Random {
+  /** Returns the next unsigned 32-bit word. */
+  protected abstract word(): number;
 
   next(): number {
     return this.word() / 4294967296;
@@ -56,9 +48,38 @@ export class KeyedRandom implements Random {
     if (items.length === 0) throw new RangeError('random.pick needs a list that is not empty');
     return items[this.below(items.length)];
   }
+}
 
-  private word(): number {
+/** The stream for one subject, such as a voter and a proposal. Streams with different keys are independent. */
+export class KeyedRandom extends WordStream {
+  private readonly root: number;
+  private readonly first: number;
+  private readonly second: number;
+  private count = 0;
+
+  constructor(root: number, first: number, second = 0) {
+    super();
+    this.root = root;
+    this.first = first;
+    this.second = second;
+  }
+
+  protected word(): number {
     return drawKeyed(this.root, this.first, this.second, this.count++);
+  }
+}
+
+/** Samples from a node's own generator, which is part of the node's state. */
+export class NodeRandom extends WordStream {
+  private readonly state: RandomState;
+
+  constructor(state: RandomState) {
+    super();
+    this.state = state;
+  }
+
+  protected word(): number {
+    return drawWord(this.state);
   }
 }
 

@@ -42,14 +42,18 @@ export function identifyExtensions(extensions: readonly ExtensionId[]): Extensio
 /** Returns a scenario's extensions. Throws ExtensionError if one has not been loaded. */
 export function extensionsOf({ extensions = [] }: UsesExtensions): LoadedExtension[] {
   return extensions.map((id) => {
-    const extension = loaded.get(id.hash);
-    if (extension !== undefined) return extension;
-    const other = [...loaded.values()].find(({ name }) => name === id.name);
+    const other = findLoaded(id);
+    if (other?.hash === id.hash) return other;
     const found = other === undefined ? 'it is not loaded' : `the loaded one has hash ${shortHash(other)}`;
     throw new ExtensionError(
       `the scenario needs the extension ${describeExtension(id)}, but ${found}; pass that version with --extension`,
     );
   });
+}
+
+/** Returns the loaded extension with this hash, or else one with the same name. */
+export function findLoaded(id: ExtensionId): LoadedExtension | undefined {
+  return loaded.get(id.hash) ?? [...loaded.values()].find(({ name }) => name === id.name);
 }
 
 function shortHash({ hash }: ExtensionId): string {

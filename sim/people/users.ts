@@ -21,6 +21,7 @@ import type { RequestId } from '../base/names.ts';
 import type { ResolvedAsk, ResolvedWorkload } from '../scenario/resolved.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
+import { Demand } from './demand.ts';
 
 export interface UserRequest {
   /** Index in `requests`, in sending order. */
@@ -107,7 +108,16 @@ export class Users implements Population {
       const region = world.regionOf(world.scenario.clusters[cluster].region);
       const totalWeight = workload.asks.reduce((sum, { weight }) => sum + weight, 0);
       const root = drawKeyed(world.roots.users, keyOfName(workload.cluster), i);
-      return { workload, users, cluster, region, totalWeight, root, asked: 0 };
+      return {
+        workload,
+        users,
+        cluster,
+        region,
+        totalWeight,
+        root,
+        demand: new Demand(world, workload, root),
+        asked: 0,
+      };
     });
   }
 
@@ -184,7 +194,7 @@ export class Users implements Population {
     const draw = (what: number): number => drawKeyed(group.root, n, what);
     const user = group.users[Math.floor((draw(WHO) * group.users.length) / 4294967296)];
     const earlier = this.ofUser[user - this.firstPeer];
-    const { want, podsAsked } = this.wantOf(group, draw);
+    const { want, podsAsked } = this.wantOf(group, n, draw);
     if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
       this.scheduleArrival(group, i, n + 1, this.world.nowUs);
       return;
@@ -248,16 +258,19 @@ export class Users implements Population {
     return found;
   }
 
-  private wantOf({ workload, totalWeight }: Group, draw: (what: number) => number) {
+  private wantOf({ workload, totalWeight, demand }: Group, n: number, draw: (what: number) => number) {
     const ask = askAt(workload, (draw(WHAT) * totalWeight) / 4294967296);
-    const contextTokens = valueAtQuantile(workload.contextTokens, draw(CONTEXT));
+    const { contextTokens, generatedTokens } = demand.sizeOf(n, {
+      contextTokens: valueAtQuantile(workload.contextTokens, draw(CONTEXT)),
+      generatedTokens: valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
+    });
     const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
     const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
     const want: RequestSpec = {
       model: ask.model,
       prompt: { hash, sizeBytes: contextTokens * workload.bytesPerToken, keyId: 0 },
       contextTokens,
-      maxTokens: valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
+      maxTokens: generatedTokens,
       minTrust: ask.minTrust,
       allowedRegions: ask.allowedRegions as string[],
       pods: [],
@@ -326,7 +339,8 @@ export class Users implements Population {
   private scheduleArrival(group: Group, i: number, n: number, afterUs: number): void {
     const { workload } = group;
     const gapPpm = valueAtQuantile(workload.gapQuantiles, drawKeyed(group.root, n, GAP));
-    const atUs = afterUs + Math.floor((gapPpm * workload.meanGapUs) / 1_000_000);
+    const atUs =
+      afterUs + group.demand.gapUs(n, afterUs, Math.floor((gapPpm * workload.meanGapUs) / 1_000_000));
     if (atUs < workload.untilUs) this.world.schedulePlan(this, atUs, group.users[0], 2 * i);
   }
 
@@ -343,6 +357,7 @@ interface Group {
   readonly region: number;
   readonly totalWeight: number;
   readonly root: number;
+  readonly demand: Demand;
   asked: number;
 }
 

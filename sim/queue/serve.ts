@@ -14,6 +14,7 @@ import { submitterKey, refreshExpiry, nameQueue, PREFIX, sendAnswer, unpack, typ
 import { loadPackages, type Job, type JobData } from './packages.ts';
 import { connect, explain, isDenied, isOutage } from './redis.ts';
 import { nameWorker } from './workers.ts';
+import { findRefusal } from './extensions.ts';
 
 /** A run is reassigned if its worker sends no heartbeat for this long. */
 const LEASE_MS = 10_000;
@@ -65,6 +66,7 @@ export async function serveRuns(
     }, POLL_MS);
     try {
       const answer = await threads.run(job.data, AbortSignal.any([stop, gone.signal]));
+      if (answer.fault !== undefined) tell(`seed ${job.data.seed} failed: ${answer.fault}`);
       await sendAnswer(redis, asker, { ...answer, at, by: name });
       done++;
     } catch (error) {
@@ -136,6 +138,8 @@ class Threads {
     signal: AbortSignal,
   ): Promise<Omit<Answer, 'at' | 'by'>> {
     const scenario = unpack(packed) as ResolvedScenario;
+    const refusal = findRefusal(scenario);
+    if (refusal !== null) return { digest: '', result: null, fault: refusal };
     if (kind === 'storm') {
       this.storms ??= openSeedPool(this.jobs);
       const result = await runOne(this.storms, { seed, scenario }, this.jobs, undefined, signal);

@@ -23,6 +23,8 @@ import { findSinglePoints } from '../base/topology.ts';
 import type { UserRequest, Users } from '../people/users.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { World } from '../world/world.ts';
+import { measureExtensions } from '../extensions/measure.ts';
+import type { MetricValue } from '../extensions/metric.ts';
 
 /** Latency percentiles of successful requests, in ms. They are null if no request succeeded. */
 export interface Latencies {
@@ -109,6 +111,8 @@ export interface Summary {
   readonly tariffs?: readonly TariffReport[];
   /** Service of lifeline (free allowance) and other requests, by cluster and day. Absent if no cluster has billing. */
   readonly lifelines?: readonly LifelineReport[];
+  /** The metrics that extensions define. Absent if there are none. */
+  readonly metrics?: readonly MetricValue[];
   /** End-to-end latency of successful requests. */
   readonly latencyMs: Latencies;
   /** Time to first token of successful streamed requests. Absent if no request was streamed. */
@@ -241,7 +245,8 @@ export function summarize(
     singlePointsOfFailure: findSinglePoints(scenario),
   } satisfies Omit<Summary, CheckerField> & Record<CheckerField, unknown>;
   if (checker === null) for (const field of CHECKER_FIELDS) markUnrecorded(summary, field);
-  return summary as Summary;
+  if (scenario.metrics === undefined) return summary as Summary;
+  return Object.assign(summary as Summary, { metrics: measureExtensions(world, summary as Summary) });
 }
 
 const CHECKER_FIELDS = ['invariants', 'breaches', 'witnesses', 'membership', 'discovery'] as const;

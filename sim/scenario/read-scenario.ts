@@ -58,6 +58,13 @@ export function resolveScenarioText(
       problemOfFile(path, 'values cannot be overridden in a resolved scenario', expected),
     ]);
   }
+  const foreign = extensions.find(
+    ({ name, hash }) => !before?.extensions?.some((own) => own.name === name || own.hash === hash),
+  );
+  if (before !== null && foreign !== undefined) {
+    const found = `the extension ${foreign.name} cannot be added to a resolved scenario`;
+    throw new ScenarioError([problemOfFile(path, found, 'the original YAML scenario')]);
+  }
   if (before !== null) return seed === undefined ? before : { ...before, seed };
   const parsed = parseSource(path, text);
   const { source } = parsed;

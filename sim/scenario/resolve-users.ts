@@ -7,6 +7,7 @@ import { MAX_DURATION_US, type Cluster, type Demand, type Model, type Region, ty
 import type { Item, Items } from './sections.ts';
 import type { SourcePath } from './source.ts';
 import { formatDuration } from './units.ts';
+import { resolveUse } from './extension-use.ts';
 
 const FROM_US = 10_000_000;
 const DEADLINE_US = 30_000_000;
@@ -66,6 +67,9 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     deadlineUs,
     asks: value.asks.map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town)),
     ...resolveStreaming(value),
+    ...(value.demandModel === undefined
+      ? {}
+      : { demandModel: resolveUse('demandModels', value.demandModel, place.at('demandModel'), problems) }),
   }));
 }
 

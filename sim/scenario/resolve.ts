@@ -60,6 +60,8 @@ import {
 import { SectionReader, type Items } from './sections.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from './source.ts';
+import { resolveUse } from './extension-use.ts';
+import { resolveObservers } from './resolve-observers.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
 
@@ -126,6 +128,8 @@ export function resolveSections(
   const prospect = { durationUs, clusters, faults, swarm, problems };
   const expectations = resolveExpect(reader.single('expect', expectSchema), prospect);
   const calm = resolveCalm(reader.single('calm', calmSchema), prospect);
+  const observers = resolveObservers(reader, problems);
+  const routings = resolveRoutings(clusters, problems);
   if (problems.list.length > 0) return null;
   return {
     format: 1,
@@ -142,6 +146,7 @@ export function resolveSections(
     ),
     clusters: [...clusters.values()].map(({ name, value }) => ({
       ...resolveCluster(name, value!),
+      ...routings.get(name),
       ...(governance.clusters.has(name) ? { governance: governance.clusters.get(name)! } : {}),
       ...(economies.has(name) ? { economy: economies.get(name)! } : {}),
     })),
@@ -162,6 +167,7 @@ export function resolveSections(
     ...(swarm === null ? {} : { swarm }),
     expectations,
     ...(calm === null ? {} : { calm }),
+    ...observers,
   };
 }
 
@@ -266,6 +272,16 @@ function checkOperators(
       '"renewed: false" has no effect without a term',
       'a term under operators',
     );
+}
+
+function resolveRoutings(clusters: Items<Cluster>, problems: Problems) {
+  const routings = new Map<string, Pick<ResolvedCluster, 'routing'>>();
+  for (const { name, place, value } of clusters.values())
+    if (value?.routing !== undefined)
+      routings.set(name, {
+        routing: resolveUse('routingPolicies', value.routing, place.at('routing'), problems),
+      });
+  return routings;
 }
 
 /** By default, operators renew an admission when a quarter of its term remains. */

@@ -1,7 +1,7 @@
 import type { ResolvedProfile } from './profile-schema.ts';
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import type { ExtensionId } from '../extensions/definition.ts';
+import type { ExtensionId, ResolvedUse } from '../extensions/definition.ts';
 import type { ResolvedAudit } from './trust/resolved-audits.ts';
 import type { ResolvedVouch } from './trust/resolved-vouches.ts';
 import type { ResolvedAgents } from './agents/resolved-agents.ts';
@@ -48,6 +48,10 @@ export interface ResolvedScenario {
   readonly start?: StartKind;
   /** The extensions that the run needs, sorted by name. Reading a scenario never loads them. */
   readonly extensions?: readonly ExtensionId[];
+  /** All metrics that the extensions define, with their parameters. */
+  readonly metrics?: readonly ResolvedUse[];
+  /** All invariants that the extensions define, with their parameters. */
+  readonly invariants?: readonly ResolvedUse[];
   /** The protocol parameters, with defaults applied. */
   readonly parameters: Parameters;
   /** The regions that contain a cluster or node. */
@@ -185,6 +189,8 @@ export interface ResolvedCluster {
   readonly auditors?: readonly string[];
   /** The failure detector. Defaults to `swim`. */
   readonly detector?: DetectorName;
+  /** The routing policy of the cluster's gateways and bridges. Defaults to `two-choices`. */
+  readonly routing?: ResolvedUse;
 }
 
 /** An agreement signed by two clusters. Models are exported only under a peering (R5.2-4). */
@@ -299,6 +305,8 @@ export interface ResolvedWorkload {
   readonly bytesPerToken: number;
   readonly deadlineUs: number;
   readonly asks: readonly ResolvedAsk[];
+  /** An extension's model that changes the sampled gaps and sizes. */
+  readonly demandModel?: ResolvedUse;
   /** Absent if no request is streamed, cancelled or invalid. */
   readonly streaming?: ResolvedStreaming;
 }

@@ -45,6 +45,8 @@ import { rolloutSchema } from './rollout-schema.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
 import { modelName, regionPath, regionsField, TRUST_LEVELS, trustLevel } from './word-fields.ts';
 import { parametersSchema } from './parameters-schema.ts';
+import { useField } from './extension-use.ts';
+import { observerSchema } from './resolve-observers.ts';
 
 /** The zod schemas of the scenario language. They validate single fields, and `resolve.ts` checks the rest. */
 
@@ -238,6 +240,9 @@ export const clusterSchema = mapField('A cluster.', {
     'The failure detector: swim (members probe each other) or heartbeat (members report to index nodes, for very large clusters). Default swim.',
     DETECTORS,
   ).optional(),
+  routing: useField(
+    'The routing policy of gateways and bridges: two-choices (default), or one from an extension.',
+  ).optional(),
   nodes: namedField(
     'Node groups by name. Each value is a number of nodes from the template of that name, or a map of fields.',
     NAME,
@@ -285,6 +290,9 @@ export const usersSchema = mapField('A group of users who send inference request
     'Time of the last requests. Default: early enough for all requests to finish.',
   ).optional(),
   demand: wordField('The distributions of request gaps and request lengths.', NAME, EXACT_NAME),
+  demandModel: useField(
+    'A demand model from an extension, which changes the gaps between requests and their sizes.',
+  ).optional(),
   deadline: durationField(
     'The request deadline. Default 30s.',
     1,
@@ -374,6 +382,14 @@ export const scenarioSchema = mapField(
     swarm: swarmSchema.optional(),
     expect: expectSchema.optional(),
     calm: calmSchema.optional(),
+    metrics: listField(
+      'Metrics that an extension must provide, and their parameters.',
+      observerSchema,
+    ).optional(),
+    invariants: listField(
+      'Invariants that an extension must provide, and their parameters.',
+      observerSchema,
+    ).optional(),
     parameters: parametersSchema.optional(),
   },
 );

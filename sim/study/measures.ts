@@ -5,6 +5,7 @@ import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import { NOT_COUNTED, type ProposalFate } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
 import { count, mean, measuresOf, proportion, scoped, type Measurement, type Measures } from './metric.ts';
+import type { MetricValue } from '../extensions/metric.ts';
 
 /** Returns the values of `measureRun` by name. */
 export function measure(summary: Summary): Measures {
@@ -26,7 +27,14 @@ export function measureRun(summary: Summary): Measurement[] {
       : [count('pods: deletions certified', pods.certified, { meaning: 'Deletions with a certificate' })]),
     count('messages', total(messages), { meaning: 'Messages sent' }),
     count('messages that did not arrive', total(dropped), { meaning: 'Messages that were dropped' }),
+    ...(summary.metrics ?? []).map(fromExtension),
   ];
+}
+
+function fromExtension({ name, value, ...details }: MetricValue): Measurement {
+  const { unit, meaning, numerator = 0, denominator = 0 } = details;
+  if (unit === '%') return proportion(`${name}, %`, numerator, denominator, { meaning });
+  return mean(unit === '' ? name : `${name}, ${unit}`, value, details);
 }
 
 function total(counts: Readonly<Record<string, number>>): number {

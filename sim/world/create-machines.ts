@@ -8,6 +8,8 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { renumberConfig, Wire } from '../base/wire.ts';
 import { auditorNames, configureNodes, operatorNames } from '../base/configure.ts';
+import type { RunPosition } from '../extensions/guard.ts';
+import { withRouting } from '../extensions/router.ts';
 
 /** Creates the scenario's machines in order, without booting their nodes. */
 export function createMachines(
@@ -16,6 +18,7 @@ export function createMachines(
   addPeer: (name: string) => Peer,
   rows: Rows,
   isChecking: boolean,
+  run: RunPosition,
 ): Machine[] {
   const nodes = scenario.nodes.map(({ name }) => addPeer(name));
   const attestors = new Map(scenario.clusters.map(({ name }) => [name, addPeer(`attestor of ${name}`)]));
@@ -38,7 +41,10 @@ export function createMachines(
     // Any mask works, provided that it usually differs between nodes.
     const mask = isChecking ? (key & 0xfffff) | 1 : 0;
     const wire = isChecking ? new Wire(identities, mask) : null;
-    const node = createNode(nodes[i] ^ mask, renumberConfig(configs[i], mask), wire?.view ?? identities);
+    const { routing } = scenario.clusters[cluster];
+    const usual = wire?.view ?? identities;
+    const pure = routing === undefined ? usual : withRouting(usual, spec, routing, identities, run);
+    const node = createNode(nodes[i] ^ mask, renumberConfig(configs[i], mask), pure);
     return new Machine(i, rows, wire, spec, cluster, region, key, node);
   });
 }

@@ -166,7 +166,7 @@ export class World extends DeprecatedWorldMembers {
     this.network = new Network(scenario.network, scenario.clusters.length, this.roots.network);
     this.rows = new Rows(scenario.nodes.length);
     const addPeer = (name: string): Peer => this.addPeer(name);
-    this.machines = createMachines(scenario, this.identities, addPeer, this.rows, isChecking);
+    this.machines = createMachines(scenario, this.identities, addPeer, this.rows, isChecking, this);
     this.own = this.machines.filter((machine) => this.owns(machine));
     this.scopes = createScopes(scenario, this.identities);
     this.settlements = new DecidedSettings(scenario, this.scopes, this.machines);

@@ -1,6 +1,6 @@
 import { hashScenario } from '../../scenario/hash.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { resolveWritten } from '../load.ts';
+import { resolveWritten, type LoadOptions } from '../load.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { findFailure, type Failure } from '../first-failure.ts';
 import { SMALLER, withoutPath, keyPathsOf } from './smaller-scenarios.ts';
@@ -17,6 +17,8 @@ export interface SmallestScenario {
 export interface ShrinkOptions {
   /** Maximum number of runs, after which the search returns its best result. Default 600. */
   readonly mostRuns?: number;
+  /** The options with which each candidate is loaded, such as its extensions. */
+  readonly load?: LoadOptions;
   readonly onRun?: (smallest: SmallestScenario) => void;
 }
 
@@ -30,7 +32,7 @@ export function shrinkScenario(
   path: string,
   options: ShrinkOptions = {},
 ): SmallestScenario | null {
-  const scenario = resolveWritten(written, path);
+  const scenario = resolveWritten(written, path, options.load);
   const failure = scenario === null ? null : findFailure(scenario);
   if (scenario === null || failure === null) return null;
   const search = new Search({ written, scenario, failure, runs: 1 }, path, options);
@@ -41,15 +43,17 @@ export function shrinkScenario(
 class Search {
   smallest: SmallestScenario;
   private readonly path: string;
+  private readonly load: LoadOptions;
   private readonly mostRuns: number;
   private readonly onRun: (smallest: SmallestScenario) => void;
   private readonly triedTexts = new Set<string>();
   private readonly triedRuns = new Set<string>();
   private runs = 1;
 
-  constructor(first: SmallestScenario, path: string, { mostRuns = 600, onRun }: ShrinkOptions) {
+  constructor(first: SmallestScenario, path: string, { mostRuns = 600, load = {}, onRun }: ShrinkOptions) {
     this.smallest = first;
     this.path = path;
+    this.load = load;
     this.mostRuns = mostRuns;
     this.onRun = onRun ?? (() => undefined);
   }
@@ -70,7 +74,7 @@ class Search {
       ([section]) => section in written,
     );
     const named = { ...written, ...Object.fromEntries(harm) };
-    const resolved = resolveWritten(named, this.path);
+    const resolved = resolveWritten(named, this.path, this.load);
     if (resolved !== null && runOf(resolved) === runOf(scenario))
       this.smallest = { written: named, scenario: resolved, failure, runs: this.runs };
   }
@@ -85,7 +89,7 @@ class Search {
     const text = JSON.stringify(written);
     if (this.triedTexts.has(text)) return false;
     this.triedTexts.add(text);
-    const scenario = resolveWritten(written, this.path);
+    const scenario = resolveWritten(written, this.path, this.load);
     if (scenario === null) return false;
     const run = runOf(scenario);
     // The candidate resolves to the same scenario, so it needs no run.

@@ -50,6 +50,8 @@ export class LoadBalancingCheck extends InternalCheck {
       if (search === undefined || search.asked !== to || search.candidates === null) continue;
       const isFirst = search.tried.length === 1;
       this.checkWait(world, machine, search, searcher === gateway?.searcher);
+      // An extension's policy may prefer any eligible node.
+      if ((world.scenario.clusters[machine.cluster].routing?.name ?? 'two-choices') !== 'two-choices') return;
       // A high-priority request may displace queued requests (R2-5).
       const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
       const waits = waitsIn(

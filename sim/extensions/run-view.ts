@@ -1,0 +1,114 @@
+import { READY } from '../../core/node/node-state.ts';
+import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import type { UserRequest } from '../people/users.ts';
+import type { World } from '../world/world.ts';
+
+/** An inference request, as its user saw it. Times are in seconds. */
+export interface RequestView {
+  /** The id that `watershed why` accepts, e.g. `r12`. */
+  readonly id: string;
+  /** The user's name, cluster and region. */
+  readonly user: string;
+  readonly cluster: string;
+  readonly region: string;
+  readonly model: string;
+  readonly contextTokens: number;
+  readonly maxTokens: number;
+  readonly sentAt: number;
+  /** `OK`, an error code such as `OVERLOADED`, or `open` if the request has not ended. */
+  readonly outcome: string;
+  /** The time until the request ended, or null while it is open. */
+  readonly latency: number | null;
+  /** The node that computed the answer, or null if there is no answer. */
+  readonly servedBy: { readonly node: string; readonly cluster: string; readonly region: string } | null;
+}
+
+/** The true state of a node. */
+export interface NodeView {
+  readonly name: string;
+  readonly cluster: string;
+  readonly region: string;
+  /** The node's roles, e.g. `gateway` and `compute`. */
+  readonly types: readonly string[];
+  /** Whether the process is running. */
+  readonly isUp: boolean;
+  /** Whether it is running and has finished starting. */
+  readonly isReady: boolean;
+  /** The number of times that it has started. */
+  readonly boots: number;
+}
+
+/** A message-level run at one moment. Its lists are copies. */
+export interface RunView {
+  /** The simulated time, in seconds. */
+  readonly time: number;
+  readonly nodes: readonly NodeView[];
+  /** All requests so far, in the order in which they were sent. */
+  readonly requests: readonly RequestView[];
+}
+
+/** Builds the views of one run. It caches those of ended requests, because an invariant may read them every second. */
+export class RunViews {
+  private readonly ended: (RequestView | undefined)[] = [];
+
+  run(world: World): RunView {
+    const requests = lazily(() => world.users.requests.map((request) => this.request(world, request)));
+    const nodes = lazily(() => viewNodes(world));
+    return {
+      time: world.nowUs / 1e6,
+      get nodes() {
+        return nodes();
+      },
+      get requests() {
+        return requests();
+      },
+    };
+  }
+
+  request(world: World, request: UserRequest): RequestView {
+    if (request.code < 0) return viewRequest(world, request);
+    return (this.ended[request.index] ??= viewRequest(world, request));
+  }
+}
+
+function lazily<T>(make: () => T): () => T {
+  let made: T | undefined;
+  return () => (made ??= make());
+}
+
+function viewRequest({ scenario, identities }: World, request: UserRequest): RequestView {
+  const { index, user, want, askedUs, endedUs, code, answer } = request;
+  const { name: cluster, region } = scenario.clusters[request.cluster];
+  return Object.freeze({
+    id: `r${index + 1}`,
+    user: identities.names[user],
+    cluster,
+    region,
+    model: want.model,
+    contextTokens: want.contextTokens,
+    maxTokens: want.maxTokens,
+    sentAt: askedUs / 1e6,
+    outcome: code < 0 ? 'open' : ERROR_CODES[code],
+    latency: code < 0 ? null : (endedUs - askedUs) / 1e6,
+    servedBy:
+      answer === null
+        ? null
+        : Object.freeze({
+            node: identities.names[answer.servedBy],
+            cluster: answer.cluster,
+            region: answer.region,
+          }),
+  });
+}
+
+function viewNodes({ machines }: World): NodeView[] {
+  return machines.map(({ spec: { name, cluster, region, types }, isUp, node, lives }) => ({
+    name,
+    cluster,
+    region,
+    types: [...types],
+    isUp,
+    isReady: isUp && node.phase === READY,
+    boots: lives,
+  }));
+}
