@@ -91,6 +91,7 @@ describe('a story under a storm', () => {
     'newcomers',
     'captured-vouchers',
     'model-rollout',
+    'gpu-batching',
   ])
     it(`is written as it is: ${name}`, () => {
       const file = `scenarios/${name}.yaml`;
