@@ -9,8 +9,10 @@ import {
   spentTokensOf,
   type KeyStatus,
 } from '../../core/economy/api-keys/key-status.ts';
+import { horizonOfEpoch } from '../../core/economy/api-keys/state.ts';
+import { READY, type Node } from '../../core/node/node-state.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
-import { INVALID_REQUEST, UNKNOWN_OUTCOME, type ErrorCode } from '../../core/schema/outcomes.ts';
+import { INVALID_REQUEST, NOT_READY, UNKNOWN_OUTCOME, type ErrorCode } from '../../core/schema/outcomes.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
@@ -23,6 +25,7 @@ const BODY_LIMIT = 16 * 1024;
 const REPLY_MS = 2_000;
 const FIRST_POLL_MS = 20;
 const LAST_POLL_MS = 1_000;
+const MAX_HORIZON_WAIT_MS = 1_000;
 
 export interface KeysResponse {
   readonly cluster: string;
@@ -44,10 +47,13 @@ export function routeKeys(
   user: GatewayUser,
   authenticator: Authenticator,
 ): void {
-  app.get('/v1/keys', (request, response) => {
+  app.get('/v1/keys', async (request, response) => {
     const call = authenticator.admitPerson(request, response);
     if (call === null) return;
     const { node } = live.driver;
+    if (node.phase !== READY)
+      return sendRefused(live, response, NOT_READY, refusal(NOT_READY, 'the gateway is starting'), {});
+    await passHorizon(node);
     const { genesis, manifest } = node.config;
     const now = live.driver.readClocks();
     const keys = [...(apiKeysIn(node)?.entries ?? [])]
@@ -82,14 +88,23 @@ export function routeKeys(
   });
 }
 
+/**
+ * Waits until a key that is dated now is new enough. A gateway with new or restored data refuses keys that were issued
+ * before the end of its first second, because it may have lost their revocations. Clients date a key by `wallMs`.
+ */
+async function passHorizon(node: Node): Promise<void> {
+  const horizonMs = (apiKeysIn(node)?.horizonWallUs ?? horizonOfEpoch(node.epoch)) / 1_000;
+  // A more distant horizon means that the clock was set back, and the refusal of the key then says so.
+  while (Date.now() < horizonMs && horizonMs - Date.now() <= MAX_HORIZON_WAIT_MS)
+    await sleep(horizonMs - Date.now());
+}
+
+function refusal(code: ErrorCode, detail: string): Refused {
+  return { code, detail, retryAfterUs: 0, struck: [] };
+}
+
 /** Repeats the submission until a majority of key hosts has stored it. Returns null, or the reason why none has. */
 async function submit(user: GatewayUser, key: SignedKey, waitMs: number): Promise<Refused | null> {
-  const refusal = (code: ErrorCode, detail: string): Refused => ({
-    code,
-    detail,
-    retryAfterUs: 0,
-    struck: [],
-  });
   const endMs = performance.now() + waitMs;
   for (let pauseMs = FIRST_POLL_MS; ; pauseMs = Math.min(2 * pauseMs, LAST_POLL_MS)) {
     const id = { owner: key.grant.owner, ...numbersOf('', null) };
