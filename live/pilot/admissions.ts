@@ -1,5 +1,5 @@
-/** Signs the admissions of `watershed live` with the operator keys in the federation's folder. */
-import { readdirSync } from 'node:fs';
+/** Signs the documents of `watershed live` as `cluster sign` does, with the operator keys in the federation's folder. */
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findInForce } from '../../core/governance/effects.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
@@ -8,9 +8,11 @@ import { governanceRecordShape } from '../../core/governance/state.ts';
 import { readDocument } from '../../core/kernel/document-codec.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Certificate, Genesis } from '../../core/schema/admission-documents.ts';
-import { presentSinceWallUs, withOperatorTerms } from '../../core/trust/genesis.ts';
-import { certify } from '../../sim/base/configure.ts';
-import { hasIdentity, readIdentity, signHash, type LiveIds } from '../base/identity.ts';
+import { EXPERIMENTAL } from '../../core/trust/attestation.ts';
+import { genesisHash, presentSinceWallUs, withOperatorTerms } from '../../core/trust/genesis.ts';
+import { hasIdentity, readIdentity, type LiveIds } from '../base/identity.ts';
+import { endorse, grantsOf } from '../cluster/batches.ts';
+import type { Batch, BatchTerms } from '../cluster/shapes.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE, UnknownFormat } from '../devices/stored-format.ts';
 
@@ -18,7 +20,7 @@ export const DAY_MS = 24 * 3_600_000;
 /** Lifetime of an admission certificate. It is renewed when half of it has passed. */
 export const ADMISSION_MS = 365 * DAY_MS;
 
-/** Too few operators in office have their key in the federation's folder. */
+/** Too few operators have their key in the federation's folder. */
 export class MissingOperators extends Error {
   override readonly name = 'MissingOperators';
 }
@@ -39,26 +41,60 @@ export function signAdmission(
   subject: Peer,
   ids: LiveIds,
 ): Certificate {
-  const { cluster, operators, threshold } = authority;
-  const folder = join(federation, 'operators', cluster);
-  const found = readdirSync(folder).map((name) => join(folder, name));
-  const keys = new Map(
-    found
-      .filter(hasIdentity)
-      .map(readIdentity)
-      .map((key) => [ids.peerOf(key.id), key]),
-  );
-  const signers = operators.filter((operator) => keys.has(operator));
-  if (signers.length < threshold)
+  // The cluster's attestor sets the trust level, so the admission itself grants none.
+  const admissions = [{ subject, name: '', trust: EXPERIMENTAL, runBy: '' }];
+  const signers = { ...authority, need: 'an admission needs', role: 'operators in office' };
+  return grantsOf(signBatch(federation, authority, { admissions }, signers, ids))[0]!.certificate;
+}
+
+/**
+ * Signs a cluster record or peerings. The clusters of `watershed live` know only each other's founders, so founders
+ * sign, and those who are still in office come first. Throws MissingOperators.
+ */
+export function signAsFounders(
+  federation: string,
+  { founding, authority }: { readonly founding: Genesis; readonly authority: Genesis },
+  contents: Partial<Pick<BatchTerms, 'record' | 'peerings'>>,
+  ids: LiveIds,
+): Batch {
+  const isOut = (operator: Peer): number => Number(!authority.operators.includes(operator));
+  const operators = founding.operators.toSorted((left, right) => isOut(left) - isOut(right));
+  const need = `a new ${contents.record === undefined ? 'peering' : 'cluster record'} needs`;
+  return signBatch(federation, authority, contents, { ...founding, operators, need, role: 'founders' }, ids);
+}
+
+/** The first `threshold` operators whose keys are present sign. `need` and `role` are for the error message. */
+interface Signers extends Pick<Genesis, 'operators' | 'threshold'> {
+  readonly need: string;
+  readonly role: string;
+}
+
+function signBatch(
+  federation: string,
+  authority: Genesis,
+  contents: Partial<BatchTerms>,
+  { operators, threshold, need, role }: Signers,
+  ids: LiveIds,
+): Batch {
+  const folder = join(federation, 'operators', authority.cluster);
+  const found = existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : [];
+  const present = found.filter(hasIdentity).map(readIdentity);
+  const keys = operators.flatMap((operator) => present.find(({ id }) => id === ids.idOf(operator)) ?? []);
+  if (keys.length < threshold)
     throw new MissingOperators(
-      `an admission needs the keys of ${threshold} operators in office, but ${folder} has ${signers.length}; copy their key folders there`,
+      `${need} ${threshold} of the keys of the ${role}, but ${folder} has ${keys.length}; copy their key folders there`,
     );
   const nowUs = Date.now() * 1_000;
-  // The start is a day back in case the clock is corrected, but never before these operators took office.
-  const fromWallUs = Math.max(nowUs - DAY_MS * 1_000, presentSinceWallUs(authority));
-  const terms = { subject, fromWallUs, untilWallUs: nowUs + ADMISSION_MS * 1_000 };
-  const sign = (signer: Peer, hash: string): string => signHash(keys.get(signer)!, hash);
-  return certify(ids, authority, terms, sign, signers.slice(0, threshold));
+  const terms: BatchTerms = {
+    genesis: genesisHash(ids, authority),
+    // The start is a day back in case the clock is corrected, but never before these operators took office.
+    fromWallUs: Math.max(nowUs - DAY_MS * 1_000, presentSinceWallUs(authority)),
+    untilWallUs: nowUs + ADMISSION_MS * 1_000,
+    ...{ admissions: [], record: null, peerings: [], revocations: [] },
+    ...contents,
+  };
+  const endorsements = keys.slice(0, threshold).flatMap((key) => endorse(terms, key, ids).endorsements);
+  return { terms, endorsements, isComplete: true };
 }
 
 function readChain(folder: string, genesis: Genesis, ids: LiveIds): Chain | null {

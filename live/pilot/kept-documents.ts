@@ -5,16 +5,25 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { Certificate, Genesis } from '../../core/schema/admission-documents.ts';
-import type { ClusterRecord, Peering } from '../../core/schema/border-documents.ts';
+import type { Certificate } from '../../core/schema/admission-documents.ts';
+import type { ClusterRecord, Peering, PeeringSide } from '../../core/schema/border-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import type { Attestation } from '../../core/schema/manifest.ts';
 import { isAdmitted } from '../../core/trust/admission.ts';
+import { hashAttestation } from '../../core/trust/attestation.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
-import type { LiveIds } from '../base/identity.ts';
+import { readIdentity, signHash, type LiveIds, type RosterEntry } from '../base/identity.ts';
+import { offersOf, recordOf } from '../cluster/batches.ts';
 import { readDocuments, writeDocuments, type Documents } from '../host/documents.ts';
-import { CONFIG_FILE, readNodeConfig, type LiveConfig } from '../node/config.ts';
-import { ADMISSION_MS, MissingOperators, readAuthority, signAdmission } from './admissions.ts';
+import { CONFIG_FILE, readNodeConfig, readRoster, type LiveConfig } from '../node/config.ts';
+import {
+  ADMISSION_MS,
+  DAY_MS,
+  MissingOperators,
+  readAuthority,
+  signAdmission,
+  signAsFounders,
+} from './admissions.ts';
 
 type Signed = Pick<NodeConfig, 'certificate' | 'attestations' | 'record' | 'peerings'>;
 type Dated = Pick<Certificate, 'fromWallUs' | 'untilWallUs'>;
@@ -25,7 +34,11 @@ export interface FederationFolders {
   readonly nodes: readonly string[];
 }
 
-/** Reuses earlier starts' equivalent documents, and stores them. `warn` gets the nodes whose renewal cannot be signed. */
+/**
+ * Replaces the unsigned drafts in `configs` with the equivalent stored documents, signs the drafts that have none, and
+ * stores the result. `warn` gets the nodes whose admission cannot be renewed. Throws MissingOperators if a cluster
+ * record or a peering cannot be signed.
+ */
 export function keepDocuments(
   configs: readonly NodeConfig[],
   { federation, nodes }: FederationFolders,
@@ -37,15 +50,15 @@ export function keepDocuments(
   const records = stored.flatMap((one) => one?.record ?? []);
   records.sort((left, right) => right.version.epoch - left.version.epoch);
   const peerings = stored.flatMap((one) => one?.peerings ?? []).map(({ peering }) => peering);
-  const authorities = new Map<string, Genesis>();
-  const authorityOf = (genesis: Genesis): Genesis => {
-    const members = nodes.filter((_, i) => configs[i]!.genesis.cluster === genesis.cluster);
-    const authority = authorities.get(genesis.cluster) ?? readAuthority(members, genesis, ids);
-    authorities.set(genesis.cluster, authority);
-    return authority;
-  };
+  const foundings = new Map(configs.map(({ genesis }) => [genesis.cluster, genesis]));
+  const clusters = new Map(
+    [...foundings].map(([name, founding]) => {
+      const members = nodes.filter((_, i) => configs[i]!.genesis.cluster === name);
+      return [name, { founding, authority: readAuthority(members, founding, ids) }];
+    }),
+  );
   const admissionOf = ({ genesis, manifest: { id } }: NodeConfig, i: number): Certificate | null => {
-    const authority = authorityOf(genesis);
+    const { authority } = clusters.get(genesis.cluster)!;
     const old = stored[i]?.certificate ?? null;
     const now = { monoUs: 0, wallUs: Date.now() * 1_000 };
     if (isRemoved(authority, id) || (isAdmitted(ids, authority, old, id, now) && !isDue(old!))) return old;
@@ -57,34 +70,75 @@ export function keepDocuments(
       return old;
     }
   };
-  return configs.map((config, i) => {
-    const { record } = config;
-    const latest = records.find(({ genesis }) => isDeepStrictEqual(genesis, config.genesis));
-    const kept: NodeConfig = {
-      ...config,
-      certificate: config.certificate === null ? null : admissionOf(config, i),
-      attestations: config.attestations.map(
-        (fresh) => stored[i]?.attestations.find((old) => isSameAttestation(old, fresh)) ?? fresh,
-      ),
-      record: record !== null && latest !== undefined && isSameRecord(latest, record) ? latest : record,
-      peerings: config.peerings.map(({ peering, revocation }) => ({
-        peering: peerings.find((old) => isSamePeering(old, peering)) ?? peering,
-        revocation,
-      })),
+  const attestationOf = (draft: Attestation, i: number): Attestation => {
+    const old = stored[i]?.attestations.find((one) => isSameAttestation(one, draft));
+    if (old !== undefined) return old;
+    const attestor = readIdentity(attestorFolder(federation, configs[i]!.genesis.cluster));
+    const nowMs = Date.now();
+    const terms = {
+      ...draft,
+      fromWallUs: (nowMs - DAY_MS) * 1_000,
+      untilWallUs: (nowMs + ADMISSION_MS) * 1_000,
     };
-    writeDocuments(nodes[i]!, kept as unknown as Documents, ids);
-    return kept;
+    return { ...terms, signature: signHash(attestor, hashAttestation(ids, terms)) };
+  };
+  const keptRecord = (draft: ClusterRecord): ClusterRecord => {
+    const latest = records.find(({ genesis }) => isDeepStrictEqual(genesis, draft.genesis));
+    if (latest !== undefined && isSameRecord(latest, draft)) return latest;
+    const batch = signAsFounders(federation, clusters.get(draft.genesis.cluster)!, { record: draft }, ids);
+    records.unshift(recordOf(batch)!);
+    return records[0]!;
+  };
+  const signed = new Map<Peering, Peering>();
+  const keptPeering = (draft: Peering): Peering => {
+    const sign = (side: PeeringSide): PeeringSide => {
+      const batch = signAsFounders(federation, clusters.get(side.cluster)!, { peerings: [draft] }, ids);
+      return { ...side, signatures: offersOf(batch)[0]!.signatures };
+    };
+    const old = signed.get(draft) ?? peerings.find((one) => isSamePeering(one, draft));
+    signed.set(draft, old ?? { ...draft, left: sign(draft.left), right: sign(draft.right) });
+    return signed.get(draft)!;
+  };
+  const kept = configs.map((config, i): NodeConfig => ({
+    ...config,
+    certificate: config.certificate === null ? null : admissionOf(config, i),
+    attestations: config.attestations.map((draft) => attestationOf(draft, i)),
+    record: config.record === null ? null : keptRecord(config.record),
+    peerings: config.peerings.map(({ peering, revocation }) => ({
+      peering: keptPeering(peering),
+      revocation,
+    })),
+  }));
+  for (const [i, config] of kept.entries()) writeDocuments(nodes[i]!, config as unknown as Documents, ids);
+  return kept;
+}
+
+export function attestorFolder(federation: string, cluster: string): string {
+  return join(federation, 'attestors', cluster);
+}
+
+/** Returns the operators that the nodes' earlier configurations name. */
+export function readFounders(nodes: readonly string[]): RosterEntry[] {
+  return nodes.flatMap((folder) => {
+    try {
+      return readRoster(readConfig(folder).roster).filter(({ name }) => name.startsWith('operator '));
+    } catch {
+      // The node is new, or its configuration is damaged. The other nodes have the same roster.
+      return [];
+    }
   });
+}
+
+function readConfig(folder: string): LiveConfig {
+  return JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')) as LiveConfig;
 }
 
 function readSigned(folder: string, ids: LiveIds): Signed | null {
   try {
     // Releases up to 0.1.0 stored the documents only in config.json.
-    const legacy = (): LiveConfig =>
-      JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')) as LiveConfig;
-    return readDocuments(folder, ids) ?? readNodeConfig(legacy().node, ids);
+    return readDocuments(folder, ids) ?? readNodeConfig(readConfig(folder).node, ids);
   } catch {
-    // The federation's folder holds every key, so missing or damaged documents can be signed again.
+    // The keys in the federation's folder can sign missing or damaged documents again.
     return null;
   }
 }

@@ -1,9 +1,7 @@
 /** Prepares the folders, keys, documents and configurations of a scenario's nodes. */
 import { join } from 'node:path';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { Encoder } from '../../core/node/codec.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
-import { attestationBytes } from '../../core/trust/attestation.ts';
 import { configureNodes, operatorNames } from '../../sim/base/configure.ts';
 import { plainConfig } from '../../core/schema/config.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -12,6 +10,7 @@ import { CONFIG_FILE, writeNodeConfig, type LiveConfig } from '../node/config.ts
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import {
+  hasIdentity,
   idOfConsole,
   LiveIds,
   openIdentity,
@@ -23,8 +22,7 @@ import {
 import { JOURNAL_LIMITS, type JournalLimits } from '../devices/journal-ring.ts';
 import type { ModelLocation } from '../models/archive.ts';
 import type { UpstreamEntry } from '../upstream/config.ts';
-import { ADMISSION_MS, DAY_MS } from './admissions.ts';
-import { keepDocuments } from './kept-documents.ts';
+import { attestorFolder, keepDocuments, readFounders } from './kept-documents.ts';
 import { localModelsOf, upstreamsOf } from './model-locations.ts';
 import { HOST } from './ports.ts';
 import { withReserve } from '../devices/reserve.ts';
@@ -63,9 +61,6 @@ export interface PreparedNode {
 /** The model publisher's key folder, relative to the federation's folder. */
 export const PUBLISHER_FOLDER = join('publishers', '1');
 
-/** Lifetime of an attestation. Each start signs new ones, and `trust renew` extends them on running nodes. */
-const ATTESTATION_MS = ADMISSION_MS;
-
 export function foldersOf({ nodes }: ResolvedScenario, folder: string): string[] {
   return nodes.map(({ name }) => join(folder, 'nodes', name.replaceAll('/', '.')));
 }
@@ -80,13 +75,16 @@ export function layOut(
   const folders = foldersOf(scenario, folder);
   const keys = folders.map(openIdentity);
   const attestors = new Map(
-    scenario.clusters.map(({ name }) => [name, openIdentity(join(folder, 'attestors', name))]),
+    scenario.clusters.map(({ name }) => [name, openIdentity(attestorFolder(folder, name))]),
   );
-  const operators = new Map(
-    scenario.clusters.map((cluster) => [
-      cluster.name,
-      operatorNames(cluster).map((_, i) => openIdentity(join(folder, 'operators', cluster.name, `${i + 1}`))),
-    ]),
+  const founders = readFounders(folders);
+  const operators = scenario.clusters.flatMap((cluster) =>
+    operatorNames(cluster).map((name, i): RosterEntry => {
+      const own = join(folder, 'operators', cluster.name, `${i + 1}`);
+      // A founder's key may have been moved elsewhere. A new key in its place would found a different cluster.
+      const absent = hasIdentity(own) ? undefined : founders.find((one) => one.name === name);
+      return absent ?? entryOf(openIdentity(own), name, cluster.name);
+    }),
   );
   const publisher = openIdentity(join(folder, PUBLISHER_FOLDER));
   const roster = [
@@ -96,9 +94,7 @@ export function layOut(
     ),
     entryOf(publisher, 'publisher of models', ''),
     ...[...attestors].map(([cluster, key]) => entryOf(key, `attestor of ${cluster}`, cluster)),
-    ...[...operators].flatMap(([cluster, operatorKeys]) =>
-      operatorKeys.map((key, i) => entryOf(key, `operator ${i + 1} of ${cluster}`, cluster)),
-    ),
+    ...operators,
   ];
   const ids = new LiveIds(roster);
   const configs = keepDocuments(
@@ -131,13 +127,13 @@ export function layOut(
   });
 }
 
-/** Builds the configurations for a first start, with placeholder certificates that `keepDocuments` replaces. */
+/** Builds the configurations, with unsigned drafts of the documents that `keepDocuments` replaces. */
 function configureLive(
   scenario: ResolvedScenario,
   ids: LiveIds,
   keys: readonly Identity[],
   attestors: ReadonlyMap<string, Identity>,
-  operators: ReadonlyMap<string, readonly Identity[]>,
+  operators: readonly RosterEntry[],
   publisher: Identity,
   basePort?: number,
 ): NodeConfig[] {
@@ -145,27 +141,24 @@ function configureLive(
     nodes: keys.map(({ id }) => ids.peerOf(id)),
     attestors: new Map([...attestors].map(([cluster, { id }]) => [cluster, ids.peerOf(id)])),
     operators: new Map(
-      [...operators].map(([cluster, those]) => [cluster, those.map(({ id }) => ids.peerOf(id))]),
+      scenario.clusters.map(({ name }) => [
+        name,
+        operators.filter(({ cluster }) => cluster === name).map(({ id }) => ids.peerOf(id)),
+      ]),
     ),
     publishers: [ids.peerOf(publisher.id)],
   };
-  const encoder = new Encoder(ids);
-  const nowUs = Date.now() * 1_000;
-  const signers = new Map(
-    [...[...operators.values()].flat(), ...keys].map((identity) => [ids.peerOf(identity.id), identity]),
-  );
-  const fromWallUs = nowUs - DAY_MS * 1_000;
-  const attested = { fromWallUs, untilWallUs: nowUs + ATTESTATION_MS * 1_000 };
+  const vouchers = new Map(keys.map((identity) => [ids.peerOf(identity.id), identity]));
+  // Only the scenario's vouches are signed here, because their dates are relative to each start.
   const sign = (signer: Peer, hash: string): string => {
-    const key = signers.get(signer);
-    // Attestations are signed below, once they have their real dates.
+    const key = vouchers.get(signer);
     return key === undefined ? '' : signHash(key, hash);
   };
   // Unknown ports cannot be signed. The transport receives those addresses once all nodes listen.
   const addressOf = (node: ResolvedNode): string =>
     basePort === undefined ? '' : `http://${HOST}:${basePort + scenario.nodes.indexOf(node)}`;
-  const configs = configureNodes(scenario, cast, ids, sign, nowUs, addressOf);
-  return configs.map((config, i) => ({
+  const configs = configureNodes(scenario, cast, ids, sign, Date.now() * 1_000, addressOf);
+  return configs.map((config) => ({
     ...plainConfig(config),
     manifest: liveManifest(config.manifest),
     // The node fills in its address once it has a port.
@@ -174,11 +167,6 @@ function configureLive(
     seeds: config.seeds.map(({ peer }) => ({ peer, address: '' })),
     orderedBy: [ids.peerOf(idOfConsole(ids.idOf(config.manifest.id)))],
     obeysOperators: true,
-    attestations: config.attestations.map((claimed) => {
-      const attestation = { ...claimed, ...attested };
-      const key = attestors.get(scenario.nodes[i]!.cluster)!;
-      return { ...attestation, signature: signHash(key, ids.hash(attestationBytes(encoder, attestation))) };
-    }),
   }));
 }
 

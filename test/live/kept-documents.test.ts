@@ -34,6 +34,17 @@ describe('the folders of watershed live', function () {
     expect(documentsAfter(4)).to.deep.equal(first);
   });
 
+  it("need no operator's key once the documents are signed, and found no new cluster without one", () => {
+    const first = documentsAfter(0);
+    rmSync(join(folder, 'operators'), { recursive: true });
+    expect(documentsAfter(2)).to.deep.equal(first);
+    const moved = { ...PARIS, region: 'eu/fr/paris' };
+    expect(() => documentsAfter(3, [moved, KYOTO])).to.throw(
+      /record needs 1 of the keys of the founders, but \S+ has 0/,
+    );
+    expect(documentsAfter(4)).to.deep.equal(first);
+  });
+
   it('renew an admission after half its lifetime', () => {
     const [before] = documentsAfter(0);
     const [after] = documentsAfter(200);

@@ -83,15 +83,19 @@ describe('trust in a live cluster', function () {
     await expectLevel('experimental');
   });
 
-  it('promotes a node and revokes it, and the revocation survives a restart', async () => {
+  it('promotes a node and revokes it, and each change survives a restart', async () => {
     await expectAnswer('TRUST_TOO_LOW');
     expect(await type('trust attest gpu --level community')).to.contain('In force on 3 of 3 nodes');
+    await expectAnswer(undefined);
+    await federation.stop();
+    federation = await startFederation(scenario, { folder });
+    await expectLevel('community');
     await expectAnswer(undefined);
     await type('trust revoke france/gpu --key 2');
     await type('trust revoke index --key 2');
     expect((await ask(federation.nodes[0]!.url, PERSONAL)).body['code']).to.equal('TRUST_TOO_LOW');
     await federation.stop();
-    // This start signs new attestations for the index node, which must not undo its revocation.
+    // The scenario still attests the index node, which must not undo its revocation.
     federation = await startFederation(scenario, { folder });
     await expectAnswer('TRUST_TOO_LOW');
     expect(await type('trust show')).to.match(/france\/index +experimental/);
