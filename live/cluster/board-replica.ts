@@ -16,7 +16,7 @@ import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
 import { ClusterError, LEAVE_MS, wallUs, type CardTerms } from './shapes.ts';
 import { readState, writeState, type ClusterState } from './state-file.ts';
-import { displayNamesOf, suppliedDocumentsOf } from './supply.ts';
+import { departedOf, displayNamesOf, suppliedDocumentsOf } from './supply.ts';
 import { Sync } from './sync.ts';
 
 const TICK_MS = 500;
@@ -72,6 +72,7 @@ export class BoardReplica {
     this.sponsors = [...live.driver.node.given.seeds];
     this.partners = new PartnerExchange(live, this.board);
     this.sync = new Sync(this);
+    live.departed = departedOf(state.board);
     replicas.set(live, this);
   }
 
@@ -176,6 +177,7 @@ export class BoardReplica {
     const { node } = live.driver;
     board.prune();
     this.updateCard();
+    live.departed = departedOf(board.contents);
     const supplied = (this.supplied = suppliedDocumentsOf(board, node.given));
     // A node that has never been a member must join through a sponsor, which checks its address.
     const certificate = certificateOf(node) === null ? null : supplied.certificate;

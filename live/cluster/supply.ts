@@ -5,7 +5,7 @@ import type { Seed } from '../../core/schema/admission-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import type { Board } from './board.ts';
 import { isPeered, relationsOf } from './relations.ts';
-import type { Card } from './shapes.ts';
+import type { BoardContents, Card } from './shapes.ts';
 
 const SEEDS = 3;
 
@@ -16,6 +16,10 @@ export function hasAddress({ address }: Pick<Card, 'address'>): boolean {
 /** The cards of the admitted nodes that have not left. */
 export function memberCardsOf(board: Board): Card[] {
   return board.members.flatMap(({ card }) => card ?? []);
+}
+
+export function departedOf({ cards }: BoardContents): Set<Peer> {
+  return new Set(cards.filter(({ hasLeft }) => hasLeft).map(({ node }) => node));
 }
 
 /** `given` is the node's configuration at boot. Its seeds apply until the node is admitted. */

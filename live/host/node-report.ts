@@ -76,7 +76,7 @@ export function reportRunning(host: AdminHost): NodeReport {
   const table = membership?.table;
   if ((table?.liveCount ?? 1) === 1)
     for (const { peer, address } of [...config.seeds, ...node.known])
-      if (peer !== null && peer !== node.self && !isRemoved(config.genesis, peer))
+      if (peer !== null && peer !== node.self && !isRemoved(config.genesis, peer) && !live.departed.has(peer))
         add(peer, address, 'unknown');
   for (let row = 1; table !== undefined && row < table.count; row++)
     add(table.peerAt(row), table.addressAt(row), MEMBER_STATES[table.stateAt(row)]!, table.typesAt(row));

@@ -11,7 +11,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addressOf } from '../../core/membership/members.ts';
-import { ACCELERATOR, DISK, NETWORK } from '../../core/kernel/peers.ts';
+import { ACCELERATOR, DISK, NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { CONTENT_FALSE, DIALLED, NOTE_LIED, type Dialled, type Noted } from '../../core/schema/kinds.ts';
 import type { ContentFalse } from '../../core/schema/model-bodies.ts';
@@ -102,6 +102,8 @@ export class LiveNode {
   isDraining = false;
   /** True while the other members keep refusing this node's key, as they do after its removal. */
   isRefused = false;
+  /** The nodes that have announced their departure on the cluster's board. The core forgets departures at a restart. */
+  departed: ReadonlySet<Peer> = new Set();
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;

@@ -24,7 +24,9 @@ export interface Readiness {
 
 export function readinessOf(live: LiveNode): Readiness {
   const { node } = live.driver;
-  const unreached = [...findUnreached(node)].map(([peer, address]) => address || nameOf(live, peer));
+  const unreached = [...findUnreached(node)]
+    .filter(([peer]) => !live.departed.has(peer))
+    .map(([peer, address]) => address || nameOf(live, peer));
   const alive = node.membership?.table.liveCount ?? 1;
   const members = { alive, known: alive + unreached.length };
   const notReady = (phase: Readiness['phase'], reason: string): Readiness => {

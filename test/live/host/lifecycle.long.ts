@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { clientFetch } from '../../../live/base/client-fetch.ts';
 import type { NodeStatus } from '../../../live/host/status.ts';
-import { cli, eventually, Hosts, type Host } from '../hosts.ts';
+import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
 import { answer, ScriptedServer } from '../upstream/scripted-server.ts';
 
 describe('nodes that run from their own folders', function () {
@@ -127,5 +127,15 @@ describe('nodes that run from their own folders', function () {
     expect(found.problems[0]!.message).to.contain(reason);
     lyon.start();
     await eventually('paris is ready', async () => (await health()).status === 200);
+  });
+
+  it('stay ready after all the others have left, also after a restart', async () => {
+    await lyon.until(true);
+    await eventually('lyon reaches paris', async () => (await status(lyon)).state === 'ready');
+    await must('node', 'leave', lyon.folder);
+    for (const host of [lyon, paris]) await host.stop();
+    await paris.start().until(true);
+    expect(await status(paris)).to.deep.include({ state: 'ready', areas: [], members: [] });
+    expect((await health()).status).to.equal(200);
   });
 });
