@@ -73,9 +73,9 @@ export class PodAgents {
   /** Signs an order, and returns the plan with its texts. */
   async sign(order: unknown): Promise<SignedPlan> {
     const { ids, identity, peer } = this.owner;
-    const { region } = await this.all.first(LOOK_MS);
-    // A prompt is personal unless the order sets a level. Only the plain HTTP nodes of `watershed live` default to a test request.
-    const isLocal = this.gateways.every(({ url }) => !url.startsWith('https:'));
+    const { region, isGuarded } = await this.all.first(LOOK_MS);
+    // A prompt is personal unless the order sets a level. Only the anonymous nodes of `watershed live` default to a test request.
+    const isLocal = !isGuarded && this.gateways.every(({ url }) => !url.startsWith('https:'));
     const asked = readAgentRequest(order, region, isLocal ? EXPERIMENTAL : COMMUNITY);
     if ('detail' in asked) throw GatewayRefused.definitely(asked.code, asked.detail);
     const logs = new Map(

@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { GatewayCalls, type GatewayRefused } from '../../../live/client/gateway-calls.ts';
+import { PodAgents } from '../../../live/client/pod-agents.ts';
+import { PodOwner } from '../../../live/client/pod-owner.ts';
 import { admit, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 
 const MODEL = 'lifeos/local-v1';
@@ -34,6 +36,23 @@ describe('trust on separately configured nodes', function () {
       expect(outcome).to.equal(expected);
     });
 
+  /** Starts an agent as the cluster's operator, and returns `started` or the error. */
+  async function runAgent({ hosts: [gateway], keys: [key] }: Cluster, terms = {}): Promise<string> {
+    const steps = [{ model: MODEL, text: 'my diagnosis' }];
+    const agent = {
+      proposal: 'Reads my diagnosis.',
+      understood: true,
+      authorise: 'execute',
+      steps,
+      ...terms,
+    };
+    const urls = [gateway!.url];
+    return new PodAgents(new PodOwner(readIdentity(key!), urls), urls).begin(agent).then(
+      () => 'started',
+      (error: GatewayRefused) => error.code,
+    );
+  }
+
   it('promotes and revokes a node through a gateway, for its own and for a peered cluster', async () => {
     const front = (name: string): Promise<Host> =>
       hosts.init(name, 'gateway,index,bridge', '--model', `${MODEL}=remote`);
@@ -46,11 +65,15 @@ describe('trust on separately configured nodes', function () {
     const trust = (...words: string[]) =>
       must('trust', ...words, ...paris!.gateway, '--key', france.keys[0]!);
     await expectOutcome(france, 'TRUST_TOO_LOW');
+    // Over HTTPS, an agent needs the level community unless it asks for less.
+    expect(await runAgent(france)).to.equal('TRUST_TOO_LOW');
+    expect(await runAgent(france, { minTrust: 'peer' })).to.equal('started');
 
     expect((await trust('attest', 'gpu', '--level', 'community')).said).to.contain(
       'In force on 2 of 2 nodes',
     );
     for (const cluster of [france, spain]) await expectOutcome(cluster, 'answer');
+    expect(await runAgent(france)).to.equal('started');
     expect((await trust('show')).out).to.match(/france\/gpu +community +\d{4}-\d\d-\d\d +operator 1/);
 
     await gpu.stop('SIGKILL');
