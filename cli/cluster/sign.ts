@@ -4,7 +4,6 @@ import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import type { AdmissionChoices, Item } from '../../live/cluster/agenda.ts';
 import { batchHash, endorse } from '../../live/cluster/batches.ts';
-import { expiriesOn } from '../../live/cluster/expiries.ts';
 import { ClusterError, fingerprintOf } from '../../live/cluster/shapes.ts';
 import { checkOutput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
@@ -135,8 +134,8 @@ function select({ board, agenda }: BoardView, items: readonly Item[], options: S
 async function ask(view: BoardView, items: readonly Item[], options: SignOptions): Promise<Item[]> {
   const { board } = view;
   if (items.length === 0) {
-    const firstMs = Math.min(...expiriesOn(board).map(({ untilMs }) => untilMs));
-    const next = firstMs === Infinity ? '' : `\nThe first document expires on ${dateOf(firstMs * 1_000)}.`;
+    const { firstExpiryUs } = view.agenda;
+    const next = firstExpiryUs === null ? '' : `\nThe first document expires on ${dateOf(firstExpiryUs)}.`;
     printLine(`Nothing needs to be signed.${next}`);
     return [];
   }

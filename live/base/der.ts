@@ -1,4 +1,7 @@
-/** A minimal DER encoder for self-signed X.509 certificates (RFC 5280), which Node can read but not write. */
+/**
+ * A minimal DER encoder for self-signed X.509 certificates (RFC 5280), which Node can read but not write. It parses
+ * nothing. Every node needs it at each start, and `@peculiar/x509` 3.1 would add about 21 MB to the node's memory.
+ */
 
 /** Encodes one value of less than 64 KiB. */
 export function der(tag: number, ...parts: Uint8Array[]): Buffer {

@@ -9,7 +9,6 @@ import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
 import { compareVersions } from '../../core/schema/manifest.ts';
 import { batchHash } from './batches.ts';
 import type { Board } from './board.ts';
-import { isDue } from './expiries.ts';
 import { relationsOf, type Relation } from './relations.ts';
 import {
   ClusterError,
@@ -88,6 +87,17 @@ export class Agenda {
       return 'the operators have changed';
     const isOld = grants.some(({ certificate, attestations }) => [certificate, ...attestations].some(isDue));
     return isOld || this.duePeerings.length > 0 ? 'documents are past half their lifetime' : null;
+  }
+
+  /** The time at which the first of the cluster's documents expires, or null if it has none. */
+  get firstExpiryUs(): number | null {
+    const documents = [
+      ...this.board.members.flatMap(({ grant }) => [grant.certificate, ...grant.attestations]),
+      ...relationsOf(this.board).flatMap(({ peering, revocation }) =>
+        revocation === null ? (peering ?? []) : [],
+      ),
+    ];
+    return documents.length === 0 ? null : Math.min(...documents.map(({ untilWallUs }) => untilWallUs));
   }
 
   draftAdmission(card: Card, { trust, runBy }: AdmissionChoices): BatchTerms {
@@ -253,6 +263,11 @@ export class Agenda {
       ...parts,
     };
   }
+}
+
+/** A document is due for renewal from half its lifetime. */
+function isDue({ fromWallUs, untilWallUs }: Pick<BatchTerms, 'fromWallUs' | 'untilWallUs'>): boolean {
+  return wallUs() >= (fromWallUs + untilWallUs) / 2;
 }
 
 function isBridge(card: Card): boolean {

@@ -9,7 +9,8 @@ import { fromJson } from '../base/json-shape.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Board } from './board.ts';
-import { callPeer, type Contact } from './peer-calls.ts';
+import type { Contact } from '../net/peer-replies.ts';
+import { callPeer } from './peer-calls.ts';
 import { isPeered, relationsOf } from './relations.ts';
 import { mergeReport } from './reports.ts';
 import {

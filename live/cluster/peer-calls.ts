@@ -1,15 +1,11 @@
 /** JSON requests to another node's peer port, pinned to that node's key. */
 import type { Identity } from '../base/identity.ts';
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
+import { readReply, type Contact } from '../net/peer-replies.ts';
 import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
 import { ClusterError, MAX_BOARD_BYTES } from './shapes.ts';
 
 const CALL_MS = 15_000;
-
-export interface Contact {
-  readonly id: string;
-  readonly address: string;
-}
 
 /** The other node's route policy has refused this node's key. */
 export class KeyRefused extends ClusterError {}
@@ -30,13 +26,7 @@ export async function callPeer(
       body: JSON.stringify(body),
       signal: AbortSignal.timeout(CALL_MS),
     });
-    const pieces: Buffer[] = [];
-    let length = 0;
-    for await (const piece of response as AsyncIterable<Buffer>) {
-      if ((length += piece.length) > MAX_BOARD_BYTES) throw new Error('its answer is too large');
-      pieces.push(piece);
-    }
-    fields = fieldsOf(parseJson(Buffer.concat(pieces), 'its answer'), 'its answer');
+    fields = fieldsOf(parseJson(await readReply(response, MAX_BOARD_BYTES), 'its answer'), 'its answer');
     if (response.statusCode === 200) return fields;
     isForbidden = response.statusCode === 403;
   } catch (error) {

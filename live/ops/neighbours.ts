@@ -10,7 +10,7 @@ import { sideOf } from '../../core/peering/peering.ts';
 import { NODE_TYPES, type Load, type Manifest } from '../../core/schema/manifest.ts';
 import { ownTrust } from '../../core/trust/attestation.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { Target } from './peer-calls.ts';
+import type { Contact } from '../net/peer-replies.ts';
 
 export const idSchema = z.string().regex(/^[0-9a-f]{64}$/);
 export const textSchema = z.string().max(512);
@@ -60,7 +60,7 @@ export const descriptionSchema = z.object({
 });
 export type Description = z.output<typeof descriptionSchema>;
 
-export interface Neighbour extends Target {
+export interface Neighbour extends Contact {
   readonly isAlive: boolean;
   readonly types: Profile['types'];
   /** The smoothed round trip of the failure detector's probes, or 0 if unknown. */

@@ -4,18 +4,13 @@ import { get as getSecurely } from 'node:https';
 import type { ZodType } from 'zod';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { hrefOf } from '../net/link.ts';
+import { readReply, type Contact } from '../net/peer-replies.ts';
 import { PeerAgent, secured } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { median } from './statistics.ts';
 
 const TIMEOUT_MS = 5_000;
 const MAX_BYTES = 8 << 20;
-
-/** Another node and its announced address. */
-export interface Target {
-  readonly id: string;
-  readonly address: string;
-}
 
 export interface PeerReply {
   readonly status: number;
@@ -30,7 +25,7 @@ export class PeerCalls {
   private readonly isSecure: boolean;
   private readonly address: string;
 
-  constructor(live: LiveNode, { id, address }: Target) {
+  constructor(live: LiveNode, { id, address }: Contact) {
     this.isSecure = live.config.tls === true;
     this.address = address;
     const agent = this.isSecure ? new PeerAgent(live.identity, id) : new Agent();
@@ -47,11 +42,7 @@ export class PeerCalls {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         (this.isSecure ? getSecurely : get)(url, options, resolve).on('error', reject);
       });
-      let text = '';
-      for await (const chunk of response.setEncoding('utf8')) {
-        text += chunk as string;
-        if (text.length > MAX_BYTES) return null;
-      }
+      const text = (await readReply(response, MAX_BYTES)).toString('utf8');
       return { status: response.statusCode!, dateMs: Date.parse(response.headers.date ?? ''), text };
     } catch {
       return null;
@@ -79,7 +70,7 @@ export interface Probe {
 }
 
 /** Times `count` health checks on an open connection, and returns the medians. Null if the node does not respond. */
-export async function probe(live: LiveNode, target: Target, count: number): Promise<Probe | null> {
+export async function probe(live: LiveNode, target: Contact, count: number): Promise<Probe | null> {
   const calls = new PeerCalls(live, target);
   const probes: Probe[] = [];
   try {
