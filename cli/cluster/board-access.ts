@@ -3,9 +3,7 @@ import { list } from '../../core/kernel/shape.ts';
 import { genesisShape } from '../../core/schema/admission-documents.ts';
 import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../../live/base/json-shape.ts';
-import { memberIdIn } from '../../live/base/relay-path.ts';
-import { authorizeAt } from '../../live/base/signed-request.ts';
-import { CallFailed, fetchFrom, readCard } from '../../live/client/caller.ts';
+import { CallFailed, callSigned } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import { Agenda } from '../../live/cluster/agenda.ts';
 import { Board } from '../../live/cluster/board.ts';
@@ -39,15 +37,7 @@ export function accessOf({ gateway, folder, key }: AccessOptions): Call {
 }
 
 async function callGateway(url: string, key: Identity, path: string, body?: object): Promise<Fields> {
-  const id = memberIdIn(url) ?? (await readCard(url)).id;
-  const text = body === undefined ? '' : JSON.stringify(body);
-  const method = body === undefined ? 'GET' : 'POST';
-  const response = await fetchFrom(url, path, {
-    method,
-    headers: { authorization: authorizeAt(key, id, method, path, text), 'content-type': 'application/json' },
-    ...(body !== undefined && { body: text }),
-    signal: AbortSignal.timeout(CALL_MS),
-  });
+  const response = await callSigned(url, key, path, body, CALL_MS);
   const fields = fieldsOf(await response.json().catch(() => ({})), url);
   if (response.ok) return fields;
   if (fields['code'] === 'NOT_ADMITTED' && response.status === 403)

@@ -1,16 +1,8 @@
-/** `watershed cluster key`, and the text form of an operator's public key. */
-import {
-  hasIdentity,
-  hashBytes,
-  idOfPublicKey,
-  openIdentity,
-  readIdentity,
-} from '../../live/base/identity.ts';
-import type { Identity } from '../../live/base/identity.ts';
+/** `watershed cluster key`, and the options that name an operator's key. */
+import { hasIdentity, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
+import { formatKey, idOfKeyText } from '../../live/base/key-text.ts';
 import { printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-
-const PREFIX = 'watershed-operator:';
 
 export function showKey(folder: string): number {
   const isNew = !hasIdentity(folder);
@@ -21,16 +13,10 @@ export function showKey(folder: string): number {
   return 0;
 }
 
-/** Formats a key with a checksum, because a typo in a founder's key could never be corrected. */
-function formatKey(publicKey: string): string {
-  return PREFIX + publicKey + hashBytes(publicKey).slice(0, 6);
-}
-
 /** Returns the id of an operator, given a public key or a key folder. */
 export function readOperator(word: string): string {
-  const text = word.trim();
-  const publicKey = text.slice(PREFIX.length, PREFIX.length + 43);
-  if (publicKey.length === 43 && formatKey(publicKey) === text) return idOfPublicKey(publicKey);
+  const id = idOfKeyText(word.trim());
+  if (id !== null) return id;
   if (hasIdentity(word)) return readIdentity(word).id;
   throw new UsageError(
     `--operators ${word}: expected the whole line that \`watershed cluster key FOLDER\` prints, or a key folder`,

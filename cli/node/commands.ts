@@ -29,6 +29,7 @@ export function addNodeCommands(program: CliCommand): void {
       '--metrics <host:port>',
       'port for metrics and health checks, or "none" (default: 127.0.0.1:7490)',
     )
+    .option('--admin <key...>', 'public keys or key folders that may manage this node through a gateway')
     .option('--pod-storage <size>', 'space for pods (default: 10GB)')
     .option('--memory <size>', 'memory for models (default: 4GB)')
     .option(

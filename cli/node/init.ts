@@ -1,6 +1,8 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
+import { hasIdentity, readIdentity } from '../../live/base/identity.ts';
+import { formatKey } from '../../live/base/key-text.ts';
 import { initNode, type InitChoices } from '../../live/host/init.ts';
 import { isLoopback } from '../../live/host/node-config.ts';
 import {
@@ -25,6 +27,7 @@ export interface InitOptions {
   readonly listen?: string;
   readonly users?: string;
   readonly metrics?: string;
+  readonly admin?: readonly string[];
   readonly podStorage?: string;
   readonly memory?: string;
   readonly model?: readonly string[];
@@ -75,6 +78,9 @@ function choicesOf(options: InitOptions): InitChoices {
     listen: endpointOf('--listen', options.listen ?? 'none', PEER_PORT),
     users: endpointOf('--users', options.users ?? users, USERS_PORT),
     metrics: endpointOf('--metrics', options.metrics ?? local ?? '127.0.0.1', METRICS_PORT),
+    admins: (options.admin ?? []).map((word) =>
+      hasIdentity(word) ? formatKey(readIdentity(word).publicKey) : word.trim(),
+    ),
     podStorage: options.podStorage ?? '10GB',
     memory: options.memory ?? '4GB',
     models: Object.fromEntries((options.model ?? []).map((pair) => modelOf(pair, roles))),

@@ -60,15 +60,17 @@ export function addTrustCommands(program: CliCommand): void {
     .add(
       'vouch',
       'Make your node vouch for another node',
-      "Run this command on your node's machine. Your node must be running, and must have the attested level community or verified.",
+      'Your node must be running, and must have the attested level community or verified.',
     )
-    .argument('<dir>', 'folder of your node')
+    .argument('<voucher>', "your node's folder, or its name if you are one of its admins")
     .argument('<node>', NODE_HELP)
     .addOption(
       new Option('--level <level>', 'the level to vouch for').choices(['peer', 'community']).default('peer'),
     )
     .addOption(lifetimeOption())
     .addOption(new Option('--withdraw', 'withdraw the vouch').conflicts(['level', 'expires']))
+    .gatewayOptions()
+    .addOption(new Option('--key <dir>', 'folder of your admin key, with --gateway').env('WATERSHED_KEY'))
     .examples('trust vouch my-node gpu-1', 'trust vouch my-node gpu-1 --withdraw')
     .action(operatorAction('vouch'));
 }

@@ -84,7 +84,10 @@ export class Caller {
     return n;
   }
 
-  /** Sends a request and resolves to the reply's body. Rejects on refusal or timeout. */
+  /**
+   * Sends a request and resolves to the reply's body. Rejects on refusal or timeout. If `withinMs` exceeds a minute, the
+   * request must be idempotent, because it is repeated each time that an HTTP request times out.
+   */
   ask<T>(
     kind: number,
     body: unknown,
@@ -129,6 +132,18 @@ export class Caller {
     return readFrom(this.url, path, this.card.isGuarded ? this.identity : null, this.card.id);
   }
 
+  /** Like `ask`, for an order that only the node's owner or admins may give. */
+  async order<T>(kind: number, body: unknown, wanted: number, withinMs = ANSWER_MS): Promise<T> {
+    try {
+      return await this.ask<T>(kind, body, wanted, [], withinMs);
+    } catch (error) {
+      if (!this.card.isGuarded || !(error as Error).message.startsWith('NOT_ADMITTED')) throw error;
+      throw new CallFailed(
+        `this key may not manage ${this.card.name}; its owner can list the key under \`admins\` in node.yaml, or run this command with the node's folder`,
+      );
+    }
+  }
+
   /** Disconnects. Pending requests never settle. */
   close(): void {
     for (const timer of this.timers) clearTimeout(timer);
@@ -157,6 +172,8 @@ export class Caller {
     const headers = { authorization: authorizeAt(this.identity, this.card.id, 'POST', path, body) };
     const response = await fetchFrom(this.url, path, { method: 'POST', headers, body, signal });
     const answer = await jsonIn(response, this.url);
+    if (answer['code'] === 'UNKNOWN_OUTCOME' && withinMs > waitMs)
+      return this.post({ bytes, contents }, wanted, withinMs - waitMs);
     if (!response.ok) throw new CallFailed(`${this.card.name}: ${String(answer['detail'])}`);
     return answer;
   }
@@ -207,6 +224,25 @@ export async function readFrom(
     [401, 403, 502].includes(response.status) || (!response.ok && memberIdIn(address) !== null);
   if (isDenied && typeof detail === 'string') throw new CallFailed(detail);
   return answer;
+}
+
+/** Sends a signed request to a node: a POST of `body` as JSON, or a GET if there is no body. */
+export async function callSigned(
+  address: string,
+  key: Identity,
+  path: string,
+  body: object | undefined,
+  withinMs: number,
+): Promise<Response> {
+  const id = memberIdIn(address) ?? (await readCard(address)).id;
+  const text = body === undefined ? '' : JSON.stringify(body);
+  const method = body === undefined ? 'GET' : 'POST';
+  return fetchFrom(address, path, {
+    method,
+    headers: { authorization: authorizeAt(key, id, method, path, text), 'content-type': 'application/json' },
+    ...(body !== undefined && { body: text }),
+    signal: AbortSignal.timeout(withinMs),
+  });
 }
 
 async function jsonIn(response: Response, address: string): Promise<Record<string, unknown>> {

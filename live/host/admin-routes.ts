@@ -16,7 +16,7 @@ export function createAdminApp(host: AdminHost): Express {
   app.use(express.json({ limit: '4mb' }));
   app.get('/status', (_request, response) => void response.json(reportRunning(host)));
   app.post('/certificate', async ({ body }, response) => void response.json(await renew(host, body)));
-  app.post('/vouch', async ({ body }, response) => void response.json(await vouch(host, body)));
+  app.post('/vouch', async ({ body }, response) => void response.json(await vouch(runtimeOf(host), body)));
   routeClusterAdmin(app, host);
   routeOrders(app, host);
   app.use(({ method, path }) => {

@@ -15,6 +15,8 @@ export interface InitChoices {
   readonly listen: Endpoint | null;
   readonly users: Endpoint | null;
   readonly metrics: Endpoint | null;
+  /** Public keys, as `formatKey` writes them. */
+  readonly admins: readonly string[];
   /** Sizes with their units. They apply only to a node with the matching role. */
   readonly podStorage: string;
   readonly memory: string;
@@ -41,7 +43,7 @@ export function initNode(folder: string, choices: InitChoices): Identity {
 }
 
 function settingsText(choices: InitChoices): string {
-  const { name, roles, region, address, listen, users, metrics, podStorage, memory } = choices;
+  const { name, roles, region, address, listen, users, metrics, admins, podStorage, memory } = choices;
   const models = Object.entries(choices.models).map(
     ([model, source]) => `  ${yaml(model)}: ${yaml(source)}\n`,
   );
@@ -109,6 +111,10 @@ ${section(
   # keyFile: privkey.pem
   # proxy: [127.0.0.1] # instead, a reverse proxy that terminates TLS`,
 )}
+
+# The keys that may manage this node through a gateway, e.g. with
+# \`model pull\` or \`pod release\`. \`watershed cluster key\` prints a key.
+${admins.length > 0 ? ['admins:', ...admins.map(yaml)].join('\n  - ') : '# admins: []'}
 
 # The port for /metrics, /healthz and /readyz. It has no authentication.
 ${section(

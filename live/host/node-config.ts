@@ -40,7 +40,7 @@ export function liveConfigOf({ folder, identity, settings, documents, ids, model
     ...documents,
     manifest: manifestOf(settings, cluster, ids.peerOf(identity.id)),
     address: addressOf(settings),
-    orderedBy: [ids.peerOf(idOfConsole(identity.id))],
+    orderedBy: [idOfConsole(identity.id), ...settings.admins].map((id) => ids.peerOf(id)),
     vouches: [],
     audits: [],
     auditors: [],

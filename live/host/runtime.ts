@@ -28,6 +28,7 @@ import type { Expiring } from '../ops/host-metrics.ts';
 import { Operations } from '../ops/operations.ts';
 import { expiriesOfNode } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
+import { routeVouches } from './vouching.ts';
 
 const DRAIN_POLL_MS = 50;
 
@@ -124,6 +125,7 @@ export class NodeRuntime {
     live.handler = createHttp(live, this.user, this.visitors, onFault, [
       this.operations,
       { mount: (app) => routeCluster(app, live) },
+      { mount: (app, authenticator) => routeVouches(app, this, authenticator) },
     ]);
     log.info({ port: live.port, bootCount: live.bootCount, provider: live.config.provider }, 'listening');
     if (live.config.users === undefined) return;

@@ -15,6 +15,7 @@ import {
   wordField,
 } from '../../sim/scenario/fields.ts';
 import { regionPath } from '../../sim/scenario/word-fields.ts';
+import { idOfKeyText } from '../base/key-text.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { usersSchema } from '../node/users-config.ts';
 
@@ -27,6 +28,8 @@ export const BUILT_IN = 'built-in';
 export const PUBLISHED = 'published';
 export const REMOTE = 'remote';
 
+/** The core accepts orders from 16 keys, one of which is the admin socket's. */
+const MAX_ADMINS = 15;
 const NODE_NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/;
 const WILDCARDS = ['0.0.0.0', '::'];
 
@@ -53,7 +56,7 @@ export function formatEndpoint({ host, port }: Endpoint): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 }
 
-function endpointField<T>(expected: string, parse: (text: string) => T | undefined) {
+function parsedField<T>(expected: string, parse: (text: string) => T | undefined) {
   return z.string({ error: expected }).transform((text, context): T => {
     const value = parse(text);
     if (value !== undefined) return value;
@@ -62,13 +65,18 @@ function endpointField<T>(expected: string, parse: (text: string) => T | undefin
   });
 }
 
-const address = endpointField(
+const address = parsedField(
   'the HOST:PORT at which other nodes reach this one, e.g. a.example.org:7400, or none',
   (text) => {
     if (text.toLowerCase() === 'none') return null;
     const endpoint = parseEndpoint(text, PEER_PORT);
     return endpoint === null || WILDCARDS.includes(endpoint.host) ? undefined : endpoint;
   },
+);
+
+const admin = parsedField(
+  'the whole line that `watershed cluster key FOLDER` prints',
+  (text) => idOfKeyText(text) ?? undefined,
 );
 
 const model = z.preprocess(
@@ -86,7 +94,7 @@ export const settingsSchema = mapField('a node', {
   region: regionPath('where the machine is'),
   /** Null for a node that only makes outbound connections. */
   address,
-  listen: endpointField(
+  listen: parsedField(
     'HOST:PORT, e.g. 0.0.0.0:7400',
     (text) => parseEndpoint(text, PEER_PORT) ?? undefined,
   ).optional(),
@@ -118,6 +126,10 @@ export const settingsSchema = mapField('a node', {
     .default({}),
   upstreams: z.unknown().optional(),
   users: usersSchema.optional(),
+  /** The ids of the keys that may manage the node from other machines. */
+  admins: listField('the keys that may manage it', admin, 0, 'a list of public keys')
+    .max(MAX_ADMINS, { error: `at most ${MAX_ADMINS} keys` })
+    .default([]),
   metrics: mapField('the listener for metrics and health checks', {
     host: textField('its interface', 'an address such as 127.0.0.1').default('127.0.0.1'),
     port: countField('its port', 0, 65_535).default(METRICS_PORT),

@@ -1,4 +1,5 @@
-/** The admin route with which a node's owner makes it vouch for another node. */
+/** Makes a node vouch for another node, by order of its owner or of one of its admins. */
+import type { Express } from 'express';
 import { membersOf } from '../../core/membership/members.ts';
 import { TRUST_RESULT, VOUCH, type TrustResult } from '../../core/rulings/rulings.ts';
 import { integer, record, text, upTo, type Of } from '../../core/kernel/shape.ts';
@@ -7,8 +8,13 @@ import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import { signHash } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
 import { findNode } from '../base/node-names.ts';
-import { runtimeOf, type AdminHost } from './admin-host.ts';
+import { readDocument, sendRequestError, type Authenticator } from '../http/authenticator.ts';
+import { sendError } from '../http/http-replies.ts';
+import type { LiveConsole } from '../node/console.ts';
+import type { LiveNode } from '../node/live-node.ts';
 import { AdminError } from './admin-socket.ts';
+
+const BODY_LIMIT = 4_096;
 
 /** `subject` is a node's name or id. Level 0 withdraws the vouch. */
 const orderShape = record({ subject: text(256), level: upTo(3), lastsUs: integer });
@@ -21,8 +27,29 @@ export interface Vouched {
   readonly observationUs: number;
 }
 
-export async function vouch(host: AdminHost, json: unknown): Promise<Vouched> {
-  const { live, console } = runtimeOf(host);
+interface Voucher {
+  readonly live: LiveNode;
+  readonly console: LiveConsole;
+}
+
+/** `POST /v1/vouches`. The route policy admits only the node's admins. */
+export function routeVouches(app: Express, voucher: Voucher, authenticator: Authenticator): void {
+  // Without TLS the listener is anonymous, and the route policy does not apply.
+  if (voucher.live.config.tls !== true) return;
+  app.post('/v1/vouches', async (request, response) => {
+    const call = authenticator.admitPerson(request, response);
+    if (call === null) return;
+    try {
+      response.json(await vouch(voucher, await readDocument(request, call, BODY_LIMIT)));
+    } catch (error) {
+      if (error instanceof AdminError) sendError(response, 409, 'INVALID_REQUEST', error.message);
+      else sendRequestError(voucher.live, response, null, error);
+    }
+  });
+}
+
+/** Throws AdminError if the node cannot vouch, and JsonError if the order is malformed. */
+export async function vouch({ live, console }: Voucher, json: unknown): Promise<Vouched> {
   const { ids, identity } = live;
   const { self, config } = live.driver.node;
   const { subject: word, level, lastsUs } = fromJson(orderShape, json, ids, 'vouch');

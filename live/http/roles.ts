@@ -12,9 +12,19 @@ import { isRemoved } from '../../core/trust/genesis.ts';
  * - `operator`: is an operator in office.
  * - `publisher`: may publish models.
  * - `attestor`: may change trust levels.
+ * - `admin`: this node's owner has listed the key under `admins` in node.yaml.
  * - `member`, `bridge`: a node of this cluster, or a bridge of a peered cluster, on the peer port.
  */
-export type Role = 'user' | 'former' | 'key' | 'operator' | 'publisher' | 'attestor' | 'member' | 'bridge';
+export type Role =
+  | 'user'
+  | 'former'
+  | 'key'
+  | 'operator'
+  | 'publisher'
+  | 'attestor'
+  | 'admin'
+  | 'member'
+  | 'bridge';
 
 /** Returns the roles of a key that has signed a request, according to this node's ledger and decisions. */
 export function rolesOf(node: Node, peer: Peer): Role[] {
@@ -27,5 +37,6 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   if (isOperatorInOffice(node.config, peer)) roles.push('operator');
   if (isPublisher(node.config, peer)) roles.push('publisher');
   if (isAttestor(node.config, peer)) roles.push('attestor');
+  if (node.config.orderedBy.includes(peer)) roles.push('admin');
   return roles;
 }

@@ -17,7 +17,7 @@ const USERS: readonly Role[] = ['user', 'operator'];
 const INFERENCE: readonly Role[] = [...USERS, 'key'];
 /** The end of an account must not lock its owner out of bills and personal data. */
 const OWNERS: readonly Role[] = [...USERS, 'former'];
-const PEOPLE: readonly Role[] = [...OWNERS, 'publisher', 'attestor'];
+const PEOPLE: readonly Role[] = [...OWNERS, 'publisher', 'attestor', 'admin'];
 const CLUSTER_READERS: readonly Role[] = [...PEOPLE, 'member'];
 const POD = '/v1/pods/:owner/:number';
 
@@ -59,7 +59,9 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/members', allow: PEOPLE },
   // The member applies this table to the relayed request again.
   { method: 'all', path: '/v1/members/:id/*path', allow: PEOPLE },
-  { method: 'post', path: '/v1/envelopes', allow: [...USERS, 'publisher', 'attestor'] },
+  // The core accepts orders about the node's models and pods only from an admin.
+  { method: 'post', path: '/v1/envelopes', allow: [...USERS, 'publisher', 'attestor', 'admin'] },
+  { method: 'post', path: '/v1/vouches', allow: ['admin'] },
 
   { method: 'get', path: '/v1/decisions', allow: CLUSTER_READERS },
   { method: 'get', path: '/v1/models', allow: CLUSTER_READERS },

@@ -25,6 +25,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
   const dialled = new Set<number>();
   let [front, store, spare, nat]: Host[] = [];
   let [operator, ann] = ['', ''];
+  /** The admin of `store` and `spare`, who is no operator. */
+  const bo = hosts.key('bo');
+  const asBo = (...words: string[]) => must(...words, ...front.gateway, '--key', bo);
   const asOperator = (...words: string[]) => must(...words, ...front.gateway, '--key', operator);
   const asAnn = (...words: string[]) => must(...words, ...front.gateway, '--owner', ann);
   const metricOf = (host: Host, name: string) => readMetric(`http://127.0.0.1:${host.ports.metrics}`, name);
@@ -32,8 +35,14 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
   before(async () => {
     const published = ['--model', `${MODEL}=published`];
     front = await hosts.init('front', 'gateway,index');
-    store = await hosts.init('store', 'pod-host,bridge');
-    spare = await hosts.init('spare', 'pod-host,compute', ...published);
+    store = await hosts.init('store', 'pod-host,bridge', '--admin', bo);
+    spare = await hosts.init(
+      'spare',
+      'pod-host,compute',
+      ...published,
+      '--admin',
+      (await must('cluster', 'key', bo)).out,
+    );
     nat = await hosts.init('nat', 'compute', '--address', 'none', ...published);
     [operator] = (await hosts.form('france', [front, store, spare, nat])).keys;
     ann = hosts.key('ann');
@@ -100,24 +109,39 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
       'nat',
     ];
     expect((await asOperator(...words)).said).to.match(/is version 1, at \S*nat/);
-    for (const { folder } of [spare, nat])
-      expect((await must('model', 'pull', MODEL, '--node', folder)).said).to.include(
-        'runs version 1, loaded',
-      );
+    await asOperator('ledger', 'subscribe', readIdentity(bo).id);
+    const pulls = [
+      await eventually('a pull', () => asBo('model', 'pull', MODEL, '--node', 'spare')),
+      await must('model', 'pull', MODEL, '--node', nat.folder),
+    ];
+    for (const { said } of pulls) expect(said).to.include('runs version 1, loaded');
     expect((await asOperator('model', 'list')).said)
       .to.match(/nat\s+runs 1/)
       .and.match(/spare\s+runs 1/);
-    const refused = await cli(
-      'model',
-      'remove',
-      MODEL,
-      '--node',
-      'spare',
-      ...front.gateway,
-      '--key',
-      operator,
-    );
-    expect(refused.said).to.match(/only the owner of \S*spare may manage that node/);
+  });
+
+  it("takes orders from a node's admins, but not from operators, users or another node's admins", async () => {
+    const ordersFor = (node: string) => [
+      ['model', 'remove', MODEL, '--node', node],
+      ['trust', 'vouch', node, 'front'],
+    ];
+    const attempts = [
+      ...[operator, ann].flatMap((key) =>
+        [...ordersFor('spare'), ['pod', 'release', 'spare']].map((words) => [...words, '--key', key]),
+      ),
+      ...ordersFor('nat').map((words) => [...words, '--key', bo]),
+    ];
+    for (const words of attempts) {
+      const { code, said } = await cli(...words, ...front.gateway);
+      expect(said, words.join(' ')).to.include('under `admins` in');
+      expect(code).to.equal(1);
+    }
+    for (const verb of ['check', 'update'])
+      expect((await asBo('model', verb, MODEL, '--node', 'spare')).said).to.include('runs version 1');
+    expect((await asBo('pod', 'release', 'store')).said).to.include('it is not in quarantine');
+    expect((await asBo('pod', 'confirm-clock', 'store')).said).to.include('needs no confirmation');
+    expect((await asBo('trust', 'vouch', 'store', 'nat')).said).to.match(/store vouches for \S*nat/);
+    expect((await asBo('trust', 'vouch', 'store', 'nat', '--withdraw')).said).to.include('no longer');
   });
 
   it('lets the outbound-only node download large chunks', async () => {
@@ -125,7 +149,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     expect((await must('model', 'pull', MODEL, '--node', nat.folder)).said).to.include(
       'runs version 1, loaded',
     );
-    await must('model', 'remove', MODEL, '--node', spare.folder);
+    await asBo('model', 'remove', MODEL, '--node', 'spare');
   });
 
   it('answers on the outbound-only node, and bills the answer', async () => {
@@ -165,7 +189,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     await asOperator('charter', path('charter.json'), '--sign');
     await asOperator('propose', 'More retries', '--set', 'retries=5');
     await eventually('a vote', () => asOperator('vote', 'More retries', 'yes'));
-    expect((await asOperator('decisions', '--node', 'store')).said).to.include('More retries');
+    await eventually('store knows the proposal', async () =>
+      expect((await asOperator('decisions', '--node', 'store')).said).to.include('More retries'),
+    );
     expect((await asOperator('settings', 'nat', '--all')).said).to.include('retries');
   });
 

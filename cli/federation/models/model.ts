@@ -158,12 +158,12 @@ class ModelCommands {
   async order(verb: string, name: string): Promise<void> {
     const isLong = verb === 'pull' || verb === 'update';
     if (isLong) await this.awaitRelease(name);
-    await this.nodes.withOrders(async (caller, node, region) => {
+    await this.nodes.withOrders(async (order, node, region) => {
       const body: ModelOrder = {
         order: MODEL_ORDERS.indexOf(verb as (typeof MODEL_ORDERS)[number]),
         model: name,
       };
-      const asked = caller.ask<ModelState>(MODEL, body, MODEL_STATE, [], ORDER_MS);
+      const asked = order<ModelState>(MODEL, body, MODEL_STATE, ORDER_MS);
       const bar = new ProgressBar('pulling');
       const tell = (text: string): void => {
         bar.clear();
@@ -178,7 +178,7 @@ class ModelCommands {
       for (let waitedMs = 0; isLoading() && waitedMs < LOAD_MS; waitedMs += POLL_MS) {
         if (waitedMs === LOAD_NOTICE_MS) tell('loading the model');
         await sleep(POLL_MS);
-        state = await caller.ask<ModelState>(MODEL, check, MODEL_STATE);
+        state = await order<ModelState>(MODEL, check, MODEL_STATE);
       }
       const { installed, latest, isLoaded } = state;
       // A version can be on disk without being loaded, and then serves no requests.

@@ -1,7 +1,7 @@
 /** Finds the nodes and the key that a `model` subcommand uses: in a local federation, behind a gateway, or in a node's folder. */
 import { join } from 'node:path';
 import { readIdentity, type Identity } from '../../../live/base/identity.ts';
-import { Caller, CallFailed, readCard } from '../../../live/client/caller.ts';
+import { Caller, readCard } from '../../../live/client/caller.ts';
 import { listMembers } from '../../../live/client/members.ts';
 import { OwnNode } from '../../../live/client/own-node.ts';
 import { listModelsAt } from '../../../live/client/publisher.ts';
@@ -116,19 +116,14 @@ export class ModelNodes {
     }
   }
 
-  /** Lets `act` send orders to the target node, as the node's owner or, in a local federation, as an operator. */
+  /** Lets `act` send orders to the target node, as its owner, as one of its admins or, in a local federation, as an operator. */
   async withOrders(
-    act: (node: Pick<Caller, 'ask'>, name: string, region: string) => Promise<void>,
+    act: (order: Caller['order'], name: string, region: string) => Promise<void>,
   ): Promise<void> {
     const { own, name } = this.target();
-    if (own !== undefined) return act(own, name, (await own.describe()).manifest.region);
+    if (own !== undefined) return act(own.ask.bind(own), name, (await own.describe()).manifest.region);
     return this.withCaller('operator', (caller) =>
-      act(caller, caller.card.name, caller.card.region).catch((error: unknown) => {
-        if (!caller.card.isGuarded || !(error as Error).message.startsWith('NOT_ADMITTED')) throw error;
-        throw new CallFailed(
-          `only the owner of ${name} may manage that node; run this command on its machine, with --node and the node's folder`,
-        );
-      }),
+      act(caller.order.bind(caller), caller.card.name, caller.card.region),
     );
   }
 

@@ -112,9 +112,11 @@ async function signAndUpload(
     }
     if (earlier.length > 0)
       printLine('Nodes that run the model now try this version, starting with one node in each cluster.');
-    const who = target.card.isGuarded ? ', its owner runs on that machine' : '';
+    const who = target.card.isGuarded ? ", one of that node's admins runs" : '';
     printLine(`To run it on a compute node in ${regions.join(', ')}${who}:`);
-    const flags = target.card.isGuarded ? { node: 'NODE_FOLDER' } : { node: target.name, ...placeFlag(dir) };
+    const flags = target.card.isGuarded
+      ? { node: 'NODE', ...placeFlag(dir) }
+      : { node: target.name, ...placeFlag(dir) };
     sayCommand(['watershed model pull', name], flags);
   });
 }

@@ -251,18 +251,23 @@ function addHostCommands(pod: CliCommand): void {
   for (const [verb, summary, details] of [
     [
       'release',
-      "End a host's quarantine (operators only)",
+      "End a host's quarantine (its admins only)",
       'A deleted pod may reappear if not all hosts had confirmed its deletion.',
     ],
     [
       'confirm-clock',
-      "Confirm a host's clock after a jump (operators only)",
+      "Confirm a host's clock after a jump (its admins only)",
       'The host then erases expired pods.',
     ],
   ] as const)
     addHost(`${verb} <host...>`, summary, details)
-      .option('--key <dir>', "folder of the operator's key (default: the one in the federation folder)")
-      .examples(`pod ${verb} europe/lyon`)
+      .addOption(
+        new Option(
+          '--key <dir>',
+          "folder of your key (default: the operator's key in the federation folder)",
+        ).env('WATERSHED_KEY'),
+      )
+      .examples(`pod ${verb} europe/lyon`, `pod ${verb} /var/lib/watershed`)
       .action(async (hosts: string[], options: HostOptions) => {
         process.exitCode = await (await import('./hosts.ts')).overrideHosts(verb, hosts, options);
       });

@@ -12,7 +12,7 @@ import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
 import { printError, counted, printLine } from '../../terminal/lines.ts';
 import { gatewaysAt } from '../owner.ts';
-import { ADDRESS_PATTERN, isNodeFolder } from '../places.ts';
+import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../places.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
 export interface HostOptions {
@@ -65,11 +65,9 @@ export function showHosts({ at, key }: HostOptions): Promise<number> {
 function advise(text: string, verb: string, hosts: readonly Host[]): void {
   console.log('');
   printLine(text);
-  const isOwnersOrder = hosts.some(({ url }) => url.startsWith('https:'));
-  const words = isOwnersOrder
-    ? "NODE_FOLDER    # on the host's own machine"
-    : hosts.map(({ name }) => name).join(' ');
-  console.log(`  watershed pod ${verb} ${words}`);
+  console.log(`  watershed pod ${verb} ${hosts.map(({ name }) => name).join(' ')}`);
+  if (hosts.some(({ url }) => url.startsWith('https:')))
+    printLine("That needs the key of one of the host's admins, or the host's folder in place of its name.");
 }
 
 /** Returns a summary, followed by details. */
@@ -110,7 +108,9 @@ export function overrideHosts(
       : await findHosts(at, key === undefined ? null : readIdentity(key));
     const hosts = names.map((name) => {
       if (isNodeFolder(name)) return { name, url: null };
-      const host = known.find((one) => one.name.normalize() === name.normalize());
+      const host = known.find((one) =>
+        isAddress(at) ? isNamed(one, name) : one.name.normalize() === name.normalize(),
+      );
       if (host !== undefined) return host;
       throw new UsageError(
         `${name} is not a pod host; the hosts are ${known.map((one) => one.name).join(', ')}`,
@@ -121,7 +121,7 @@ export function overrideHosts(
       const done =
         url === null
           ? await new OwnNode(name).ask<PodOverride>(POD_OVERRIDE, order)
-          : await orderAsOperator(url, readIdentity(key ?? (await findOperatorKey(at, url))), order);
+          : await orderAt(url, readIdentity(key ?? (await findOperatorKey(at, url))), order);
       if (done.release) {
         printLine(`${name}: quarantine released`);
         printError(`Warning: ${RELEASE_WARNING}.`);
@@ -135,15 +135,10 @@ export function overrideHosts(
   });
 }
 
-async function orderAsOperator(url: string, key: Identity, order: PodOverride): Promise<PodOverride> {
+async function orderAt(url: string, key: Identity, order: PodOverride): Promise<PodOverride> {
   const caller = await Caller.open(url, key);
   try {
-    return await caller.ask<PodOverride>(POD_OVERRIDE, order, POD_OVERRIDDEN);
-  } catch (error) {
-    if (!caller.card.isGuarded || !(error as Error).message.startsWith('NOT_ADMITTED')) throw error;
-    throw new CallFailed(
-      `only the owner of ${caller.card.name} may manage that node; run this command on its machine, with the node's folder`,
-    );
+    return await caller.order<PodOverride>(POD_OVERRIDE, order, POD_OVERRIDDEN);
   } finally {
     caller.close();
   }
@@ -151,7 +146,7 @@ async function orderAsOperator(url: string, key: Identity, order: PodOverride): 
 
 async function findOperatorKey(at: string | undefined, url: string): Promise<string> {
   if (isAddress(at))
-    throw new UsageError("--key is required with a URL: name the folder of the operator's key");
+    throw new UsageError("--key is required with a URL: name the folder of an operator's or admin's key");
   return join(folderAt(at), 'operators', (await readCard(url)).cluster, '1');
 }
 

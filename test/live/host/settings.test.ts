@@ -51,6 +51,7 @@ describe('node init and node.yaml', function () {
     ['--region eu/fr --address none --roles gateway', 'only a compute node can have no address'],
     ['--region eu/fr --address a.org --roles gatway', 'did you mean "gateway"'],
     ['--region eu/fr --address a.org --pod-storage 10G', 'did you mean "10GB"'],
+    ['--region eu/fr --address a.org --admin watershed-operator:abc', 'the whole line that'],
   ])
     it(`refuses ${flags} and creates nothing`, async () => {
       const { code, said } = await runLine(`node init ~/bad ${flags}`, folder);
