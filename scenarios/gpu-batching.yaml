@@ -24,8 +24,8 @@ users:
   - in: eu
     people: 100
     rate: 2/s
-    from: 40s
-    until: 70s
+    from: 15s
+    until: 45s
     deadline: 60s
     demand: azure-conversation-2023
     asks: [{ model: meta/llama-2-70b }]

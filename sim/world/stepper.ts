@@ -12,7 +12,7 @@ import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
 import { readClock, restartClock, WALL_EPOCH_US, worldUsAt } from '../base/clocks.ts';
 import { BodySizes, measureEnvelope } from '../base/body-sizes.ts';
-import { BatchedAccelerators } from '../devices/batched-accelerators.ts';
+import { BatchedAccelerators } from './batched-accelerators.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower } from '../devices/disk.ts';
 import { keyOfJob, RunningJob } from '../devices/running-jobs.ts';

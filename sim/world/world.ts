@@ -25,7 +25,7 @@ import { BudgetExceeded } from '../base/run-limits.ts';
 import { Schedule } from '../engine/schedule.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { createRoots, drawKeyed, keyOfName, type Roots } from '../engine/seeds.ts';
-import { BATCH } from '../devices/batched-accelerators.ts';
+import { BATCH } from './batched-accelerators.ts';
 import { stockDisk } from '../devices/disk.ts';
 import { ALARM, SERVE, Stepper } from './stepper.ts';
 import { Operators } from '../people/operators.ts';

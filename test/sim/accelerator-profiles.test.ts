@@ -21,7 +21,12 @@ const ask = (atMs: number, fields = {}) => ({
 
 function scenarioOf(
   users: object[],
-  { gpu = {}, model = {}, tokens = 101, ...sections }: Record<string, any> = {},
+  {
+    gpu = {},
+    model = {},
+    tokens = 101,
+    ...sections
+  }: { gpu?: object; model?: object; [section: string]: unknown } = {},
 ) {
   const written = {
     scenario: 'profile',

@@ -22,7 +22,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'split-decision.yaml': { digest: '4c316ef95036c6fc', verdict: 'pass' },
   'few-machines.yaml': { digest: '309dc5a447cf061c', verdict: 'pass' },
   'flapping-link.yaml': { digest: '3535d41fd92f6ba9', verdict: 'pass' },
-  'gpu-batching.yaml': { digest: '12b0435e7faa8320', verdict: 'pass' },
+  'gpu-batching.yaml': { digest: '9eb8a3d6f93aff98', verdict: 'pass' },
   'gpu-shortage.yaml': { digest: 'f78f5c3b6c1f99f7', verdict: 'pass' },
   'index-lost.yaml': { digest: '998014c343a3bb00', verdict: 'pass' },
   'mixed-trust.yaml': { digest: 'b14706e3334573cc', verdict: 'pass' },

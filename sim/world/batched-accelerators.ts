@@ -4,12 +4,12 @@ import { INFERRED, PIECE, type Infer, type Inferred } from '../../core/schema/ki
 import { PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import type { Timings } from '../scenario/profile-schema.ts';
-import type { Machine } from '../world/machine.ts';
-import { ARRIVE } from '../world/transport.ts';
-import type { World } from '../world/world.ts';
-import { speedOf } from './accelerator.ts';
-import { Batch, Sequence } from './batch.ts';
-import { RunningJob } from './running-jobs.ts';
+import type { Machine } from './machine.ts';
+import { ARRIVE } from './transport.ts';
+import type { World } from './world.ts';
+import { speedOf } from '../devices/accelerator.ts';
+import { Batch, Sequence } from '../devices/batch.ts';
+import { RunningJob } from '../devices/running-jobs.ts';
 
 /** Event kind: a node's batch needs attention. */
 export const BATCH = 14;
