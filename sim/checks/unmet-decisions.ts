@@ -15,6 +15,7 @@ import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
+import { worldPeerOf } from '../invariants/support/node-conditions.ts';
 
 /** Checks that members have the same decisions and that closed ballots are counted (R8.2-5). */
 export function missingDecisions(world: World, members: readonly Machine[]): string[] {
@@ -134,13 +135,11 @@ function wasAppointedEarlier({ node }: Machine, { archive, closing, sinceBoot }:
 
 /** Returns true if the nodes in `own` form a quorum of the validator set known to the node `ahead`. */
 function hasValidatorQuorum(world: World, scope: Scope, ahead: Machine, own: readonly Machine[]): boolean {
-  const { identities } = world;
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
-  const { pure } = ahead.node;
-  const there = flatMap(
-    electorate,
-    ({ teller }) => own.find(({ peer }) => peer === identities.peerOf(pure.idOf(teller))) ?? [],
-  ).filter((machine) => !isSwamped(machine));
+  const there = flatMap(electorate, ({ teller }) => {
+    const validator = worldPeerOf(world, ahead, teller);
+    return own.find(({ peer }) => peer === validator) ?? [];
+  }).filter((machine) => !isSwamped(machine));
   if (electorate.length > 3) return 3 * there.length > 2 * electorate.length;
   // With up to three validators, a validator that may have lost state must first hear from all the others.
   const areAll = there.length === electorate.length;

@@ -1,4 +1,4 @@
-import type { Pure } from '../../kernel/peers.ts';
+import type { Peer, Pure } from '../../kernel/peers.ts';
 import { isExact, shareOf } from './amounts.ts';
 import { billsOf, type Bill } from './bill.ts';
 import { startOfMonth, type Billing } from './calendar.ts';
@@ -44,15 +44,17 @@ export function deriveBooks(
   untilWallUs: number,
   others: readonly Transaction[] = [],
 ): Books | null {
+  // Sharing one string per account saves hashing it again for every entry.
+  const names = new Map([...records.subscriptions.keys()].map((one) => [one, accountOf(pure, one)]));
   const transactions = [
     ...others,
-    ...records.payments.map((payment) => receive(pure, payment)),
+    ...records.payments.map((payment) => receive(pure, payment, names.get(payment.subscriber))),
     ...records.spendings.map((spending) => spend(pure, spending)),
   ];
-  for (const subscriber of records.subscriptions.keys()) {
+  for (const [subscriber, account] of names) {
     const bills = billsOf(records, billing, subscriber, untilWallUs);
     if (bills === null) return null;
-    transactions.push(...bills.map((bill) => charge(pure, billing, bill, untilWallUs)));
+    transactions.push(...bills.map((bill) => charge(pure, billing, bill, untilWallUs, account)));
   }
   const known = transactions
     .filter(({ wallUs, entries }) => wallUs <= untilWallUs && entries.length > 0)
@@ -61,15 +63,12 @@ export function deriveBooks(
   return balances === null ? null : { transactions: known, balances };
 }
 
-function receive(pure: Pure, payment: Payment): Transaction {
-  const { wallUs, micros, subscriber } = payment;
-  return move(
-    wallUs,
-    nameOf(pure, 'payment', payment),
-    micros,
-    `subscriber ${pure.idOf(subscriber)}`,
-    'cash',
-  );
+function accountOf(pure: Pure, subscriber: Peer): string {
+  return `subscriber ${pure.idOf(subscriber)}`;
+}
+
+function receive(pure: Pure, payment: Payment, account = accountOf(pure, payment.subscriber)): Transaction {
+  return move(payment.wallUs, nameOf(pure, 'payment', payment), payment.micros, account, 'cash');
 }
 
 function spend(pure: Pure, spending: Spending): Transaction {
@@ -88,10 +87,16 @@ export function reversedTransactions(pure: Pure, { reversed }: Records): Transac
 }
 
 /** Converts a bill to a transaction, dated at the end of its month or at `untilWallUs` if that is earlier. */
-export function charge(pure: Pure, billing: Billing, bill: Bill, untilWallUs: number): Transaction {
+export function charge(
+  pure: Pure,
+  billing: Billing,
+  bill: Bill,
+  untilWallUs: number,
+  account = accountOf(pure, bill.subscriber),
+): Transaction {
   const id = pure.idOf(bill.subscriber);
   const wallUs = Math.min(untilWallUs, startOfMonth(billing, bill.month + 1) - 1);
-  return { wallUs, about: `bill ${id} ${bill.month}`, entries: entriesOf(bill, id) };
+  return { wallUs, about: `bill ${id} ${bill.month}`, entries: entriesOf(bill, account) };
 }
 
 function move(wallUs: number, about: string, micros: number, from: string, to: string): Transaction {
@@ -104,7 +109,7 @@ function move(wallUs: number, about: string, micros: number, from: string, to: s
 
 function accountsOf(pure: Pure, { purpose, subscriber, isImport }: Spending): [from: string, to: string] {
   const account = PURPOSES[purpose];
-  if (account === 'rebate') return [`subscriber ${pure.idOf(subscriber!)}`, account];
+  if (account === 'rebate') return [accountOf(pure, subscriber!), account];
   return ['cash', isImport ? 'imports' : account];
 }
 
@@ -122,26 +127,34 @@ export function splitBill({ micros, roundingMicros }: BillTotal, tariff: TariffT
   return { income, renewal, jobs, levy, rounding: micros - income - renewal - jobs - levy };
 }
 
-function entriesOf(bill: Bill, id: string): Entry[] {
+function entriesOf(bill: Bill, debtor: string): Entry[] {
   const { micros, tariff } = bill;
   if (tariff === null || micros === 0) return [];
-  const { rounding, ...earned } = splitBill(bill, tariff);
-  const shares = Object.entries(earned).map(([account, share]) => ({ account, micros: share }));
+  const { income, renewal, jobs, levy, rounding } = splitBill(bill, tariff);
+  const shares = [
+    { account: 'income', micros: income },
+    { account: 'renewal', micros: renewal },
+    { account: 'jobs', micros: jobs },
+    { account: 'levy', micros: levy },
+  ];
   const given = [...shares, { account: 'rounding', micros: rounding }].filter((one) => one.micros > 0);
-  return [{ account: `subscriber ${id}`, micros }, ...given.map((one) => ({ ...one, micros: -one.micros }))];
+  return [
+    { account: debtor, micros },
+    ...given.map((one) => ({ account: one.account, micros: -one.micros })),
+  ];
 }
 
 /** Debits and credits are summed separately, so that overflow detection does not depend on their order. */
 function sumUp(transactions: readonly Transaction[]): Map<string, number> | null {
-  const [added, taken] = [new Map<string, number>(), new Map<string, number>()];
+  const totals = new Map<string, { added: number; taken: number }>();
   for (const { entries } of transactions)
     for (const { account, micros } of entries) {
-      const side = micros > 0 ? added : taken;
-      side.set(account, (side.get(account) ?? 0) + Math.abs(micros));
+      let total = totals.get(account);
+      if (total === undefined) totals.set(account, (total = { added: 0, taken: 0 }));
+      if (micros > 0) total.added += micros;
+      else total.taken -= micros;
     }
-  if (![...added.values(), ...taken.values()].every(isExact)) return null;
-  const accounts = [...new Set([...added.keys(), ...taken.keys()])].sort((left, right) =>
-    left < right ? -1 : 1,
-  );
-  return new Map(accounts.map((one) => [one, (added.get(one) ?? 0) - (taken.get(one) ?? 0)]));
+  if (![...totals.values()].every(({ added, taken }) => isExact(added) && isExact(taken))) return null;
+  const sorted = [...totals].sort(([left], [right]) => (left < right ? -1 : 1));
+  return new Map(sorted.map(([account, { added, taken }]) => [account, added - taken]));
 }

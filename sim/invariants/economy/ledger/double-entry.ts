@@ -1,4 +1,5 @@
 import type { Books } from '../../../../core/economy/billing/bookkeeping.ts';
+import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Treasurer } from '../../../people/treasurer.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from '../usage/charges.ts';
@@ -29,14 +30,17 @@ export class LedgerDoubleEntryCheck extends Guarantee {
     const { name } = world.scenario.clusters[treasurer.cluster];
     this.checked++;
     let abroad = 0;
+    const accounts = new Set<string>();
     for (const { about, entries } of transactions) {
       const sum = entries.reduce((all, { micros }) => all + micros, 0);
       if (sum !== 0) this.violate(world, `${name}: transaction ${about} sums to ${sum}`);
       for (const { account, micros } of entries) {
         if (account === 'imports') abroad += micros;
-        if (!ACCOUNTS.test(account)) this.violate(world, `${name}: there is no account ${account}`);
+        accounts.add(account);
       }
     }
+    for (const account of accounts)
+      if (!ACCOUNTS.test(account)) this.violate(world, `${name}: there is no account ${account}`);
     const declared = treasurer.outlays.taken.reduce(
       (all, { isImport, micros }) => all + (isImport ? micros : 0),
       0,
@@ -63,38 +67,43 @@ function balancesOf(
   { scenario, identities }: World,
   { tariffs, subscriptions, payments, spendings, uses, wallUs }: NonNullable<Treasurer['papers']>,
 ): Map<string, number> {
-  const balances = new Map<string, number>();
-  const add = (account: string, micros: number): void => {
-    balances.set(account, (balances.get(account) ?? 0) + micros);
+  // Subscribers' accounts are keyed by peer until the end, which is faster than building a name for each entry.
+  const balances = new Map<string | Peer, { micros: number }>();
+  const add = (account: string | Peer, micros: number): void => {
+    const balance = balances.get(account);
+    if (balance === undefined) balances.set(account, { micros });
+    else balance.micros += micros;
   };
-  const accountOf = (user: number): string => `subscriber ${identities.idOf(user)}`;
   for (const { subscriber, micros } of payments.filter((one) => one.wallUs <= wallUs)) {
     add('cash', micros);
-    add(accountOf(subscriber), -micros);
+    add(subscriber, -micros);
   }
   for (const { purpose, subscriber, isImport, micros } of spendings.filter((one) => one.wallUs <= wallUs)) {
-    add(subscriber === null ? 'cash' : accountOf(subscriber), -micros);
+    add(subscriber ?? 'cash', -micros);
     add(subscriber !== null ? 'rebate' : isImport ? 'imports' : SPENT[purpose], micros);
   }
   for (const [user, terms] of subscriptions)
     for (const charge of chargesOf(scenario.parameters, tariffs, terms, uses.get(user) ?? [], wallUs)) {
       const { fixedMicros, renewalPpm, jobsPpm, levyPpm } = charge.tariff;
-      const earned = fixedMicros + Math.floor(charge.thousandths / 1_000);
-      let left = microsOf(charge);
-      add(accountOf(user), left);
-      const income = 1_000_000 - renewalPpm - jobsPpm - levyPpm;
-      for (const [account, ppm] of Object.entries({
-        renewal: renewalPpm,
-        jobs: jobsPpm,
-        levy: levyPpm,
-        income,
-      })) {
-        const micros = Number((BigInt(earned) * BigInt(ppm)) / 1_000_000n);
+      const earned = BigInt(fixedMicros + Math.floor(charge.thousandths / 1_000));
+      const credit = (account: string, ppm: number): number => {
+        const micros = Number((earned * BigInt(ppm)) / 1_000_000n);
         add(account, -micros);
-        left -= micros;
-      }
+        return micros;
+      };
+      const shared =
+        credit('renewal', renewalPpm) +
+        credit('jobs', jobsPpm) +
+        credit('levy', levyPpm) +
+        credit('income', 1_000_000 - renewalPpm - jobsPpm - levyPpm);
+      add(user, microsOf(charge));
       // The remainder of the division goes to the rounding account.
-      add('rounding', -left);
+      add('rounding', shared - microsOf(charge));
     }
-  return balances;
+  return new Map(
+    [...balances].map(([account, { micros }]) => [
+      typeof account === 'string' ? account : `subscriber ${identities.idOf(account)}`,
+      micros,
+    ]),
+  );
 }
