@@ -1,8 +1,8 @@
 /**
- * Benchmarks: `npm run -s bench -- NAME [options]`. Each prints one JSON object with `--json`, else one line a figure.
+ * Benchmarks: `npm run -s bench -- NAME [options]`. Each prints one line per figure, or one JSON object with `--json`.
  */
 
-/** What a benchmark found: figures by name, units last. */
+/** A benchmark's results by name. A name ends with its unit. */
 export type Figures = Record<string, unknown>;
 
 interface Benchmark {
@@ -12,70 +12,79 @@ interface Benchmark {
 
 const BENCHMARKS: Record<string, Benchmark> = {
   directory: {
-    summary: 'what a member of a directory costs in bytes, and finding some, against going through all',
+    summary: 'bytes per directory entry, and lookup time compared with a full scan',
     load: () => import('./directory.ts'),
   },
   phold: {
     summary:
-      'the event schedule alone, against a timing wheel in C++  [--lps N] [--per-lp M] [--events E] [--ns3]',
+      'event scheduler throughput, compared with a timing wheel in C++  [--lps N] [--per-lp M] [--events E] [--ns3]',
     load: () => import('./phold.ts'),
   },
   quickstart: {
-    summary: 'what judging a run costs: the quickstart judged and digested, against bare  [--rounds N]',
+    summary: 'cost of the invariants and the digest in the quickstart scenario  [--rounds N]',
     load: () => import('./quickstart.ts'),
   },
   fuzz: {
     summary:
-      'seeds a second of `fuzz`, against runs that nobody judges  [--scenario F] [--seeds N] [--rounds N]',
+      'fuzzer throughput, compared with runs without invariants  [--scenario F] [--seeds N] [--rounds N]',
     load: () => import('./fuzz.ts'),
   },
+  checks: {
+    summary:
+      'study runs per second with `--checks guarantees`, compared with all checks  [--scenario F] [--seeds N]',
+    load: () => import('./checks.ts'),
+  },
+  subscribers: {
+    summary: 'CPU time of twelve billing months, compared with a quarter of the subscribers  [--people N]',
+    load: () => import('./subscribers.ts'),
+  },
   idle: {
-    summary: 'what a node weighs that does not run yet, bytes  [--nodes N]',
+    summary: 'memory per node before it boots  [--nodes N]',
     load: () => import('./idle.ts'),
   },
   decide: {
-    summary: 'one routing decision, against sorting the candidates  [--candidates N]',
+    summary: 'time per routing decision, compared with sorting the candidates  [--candidates N]',
     load: () => import('./decide.ts'),
   },
   swim: {
     summary:
-      'how soon crashes are told, and how often wrongly  [--seeds N] [--members 3,5,…] [--frozen SEEDS] [--hours H]',
+      'failure detection times and false positives  [--seeds N] [--members 3,5,…] [--frozen SEEDS] [--hours H]',
     load: () => import('./swim.ts'),
   },
   membership: {
-    summary: 'what simulating the membership of one cluster costs  [--members N] [--seconds S]',
+    summary: 'cost of simulating the membership protocol of one cluster  [--members N] [--seconds S]',
     load: () => import('./membership.ts'),
   },
   pods: {
     summary:
-      'a region of pod hosts lost, and every copy made again, seconds of the processor  [--pods P] [--nodes N]',
+      'CPU time to simulate replica repair after a region of pod hosts is lost  [--pods P] [--nodes N]',
     load: () => import('./pods.ts'),
   },
   policy: {
-    summary: 'a decision where data may be, against a look-up in a map, µs',
+    summary: 'time per data location check, compared with a map lookup',
     load: () => import('./policy.ts'),
   },
   heartbeats: {
     summary:
-      'clusters of a thousand nodes that beat, against PHOLD with as much pending  [--nodes N] [--seconds S]',
+      'event rate of 1,000-node clusters that send heartbeats, compared with PHOLD  [--nodes N] [--seconds S]',
     load: () => import('./heartbeats.ts'),
   },
   cores: {
-    summary:
-      'how much sooner a run with 100,000 nodes ends on several cores  [--nodes N] [--cores C] [--seconds S]',
+    summary: 'speed-up of a 100,000-node run on several cores  [--nodes N] [--cores C] [--seconds S]',
     load: () => import('./cores.ts'),
   },
   federation: {
     summary:
-      'eight clusters whose members find one another, against PHOLD with as much pending  [--nodes N] [--seconds S]',
+      'event rate of eight clusters that run the membership protocol, compared with PHOLD  [--nodes N] [--seconds S]',
     load: () => import('./federation.ts'),
   },
   'model-transfer': {
-    summary: 'peak memory of publishing and pulling, large model against small  [--small MIB] [--large MIB]',
+    summary: 'peak memory of publishing and pulling a large and a small model  [--small MIB] [--large MIB]',
     load: () => import('./model-transfer.ts'),
   },
   truth: {
-    summary: 'live nodes on this machine against their simulated twin, two minutes  [--seconds S] [--seed N]',
+    summary:
+      'live nodes on this machine, compared with their simulation (two minutes)  [--seconds S] [--seed N]',
     load: () => import('./truth.ts'),
   },
   crashes: {
@@ -98,7 +107,7 @@ const BENCHMARKS: Record<string, Benchmark> = {
     load: () => import('./profiles.ts'),
   },
   steps: {
-    summary: 'what a step of the core costs by kind of envelope, µs  [FILE]',
+    summary: 'time per core step, by message kind  [FILE]',
     load: () => import('./steps.ts'),
   },
 };
