@@ -27,3 +27,7 @@ export type { CandidateView, RoutingPolicy, RoutingView } from './extensions/rou
 export type { FinishedRunView, MetricDefinition, MetricResult } from './extensions/metric.ts';
 export type { InvariantContext, InvariantDefinition } from './extensions/invariant.ts';
 export type { NodeView, RequestView, RunView } from './extensions/run-view.ts';
+export { runStudy, type StudyOptions, type VariantSource } from './study/run-study.ts';
+export type { StudyReport } from './study/report.ts';
+export { readStudy, scenarioOfRun, type StudyFile } from './study/study-folder.ts';
+export { StudyError } from './study/variant.ts';

@@ -6,11 +6,18 @@ import { partOf } from '../../sim/study/part.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
 import { nameRun, RunRecord } from '../../sim/tables/record.ts';
 import { timelineOf } from '../../sim/tables/timeline.ts';
-import { writeTables, type LabelledPart, type TableOptions } from '../../sim/study/table-writer.ts';
+import { measuresTable } from '../../sim/study/result-tables.ts';
+import { figuresOf, type VariantResults } from '../../sim/study/results.ts';
+import {
+  checkFolder,
+  writeTables,
+  type LabelledTables,
+  type TableOptions,
+} from '../../sim/study/table-writer.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
 import { readSummary } from '../simulation/run-folder.ts';
-import { isFreeForTables, reportFailure } from '../experiments/study.ts';
+import { reportFailure } from '../experiments/study.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
 
 export interface TablesOptions extends TableOptions {
@@ -44,9 +51,12 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
   const sources = [...byRun.values()];
   const isOwn = names.length === 1 && sources[0].summary !== null;
   const folder = options.out ?? (isOwn ? join(names[0], 'tables') : join('runs', 'tables'));
-  if (!isFreeForTables(folder)) return USAGE;
+  const labels = sources.map(({ name }) => ({ name, settings: {} }));
+  const results: VariantResults[] = [];
   try {
-    writeTables(folder, [], simulateEach(sources, folder), options);
+    checkFolder(folder);
+    const runs = simulateEach(sources, folder, results);
+    writeTables(folder, { labels, runs, summaries: () => [measuresTable(labels, results)] }, options);
   } catch (error) {
     return reportFailure(error);
   }
@@ -55,8 +65,12 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
   return 0;
 }
 
-/** Simulates one source at a time, writes its timeline and graph, and yields its rows. */
-function* simulateEach(sources: readonly Source[], folder: string): Generator<LabelledPart> {
+/** Simulates one source at a time, writes its timeline and graph, adds its metrics to `results`, and yields its rows. */
+function* simulateEach(
+  sources: readonly Source[],
+  folder: string,
+  results: VariantResults[],
+): Generator<LabelledTables> {
   for (const { name, scenario, hash, summary } of sources) {
     const record = new RunRecord(scenario, hash, summary?.simulatedUs);
     const part = partOf(record);
@@ -67,6 +81,7 @@ function* simulateEach(sources: readonly Source[], folder: string): Generator<La
       printError(
         `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently; the tables show the new result`,
       );
-    yield { label: { name, settings: {} }, part };
+    results.push([figuresOf(part)]);
+    yield { label: { name, settings: {} }, tables: part.tables };
   }
 }

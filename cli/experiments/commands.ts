@@ -9,6 +9,7 @@ import {
   type CliCommand,
 } from '../terminal/command.ts';
 import type { StudyOptions } from './study.ts';
+import { addStatisticsOptions } from './study-options.ts';
 import type { WorkerOptions } from './worker.ts';
 
 export function addExperimentCommands(program: CliCommand): void {
@@ -29,7 +30,7 @@ export function addExperimentCommands(program: CliCommand): void {
     .add(
       'sweep',
       'Compare parameter values across seeds',
-      'Every combination of the values runs with the same seeds.',
+      'Every combination of the values, or every row of a design, runs with the same seeds.',
     )
     .argument('<file>', 'scenario in YAML')
     .option(
@@ -37,8 +38,13 @@ export function addExperimentCommands(program: CliCommand): void {
       'values to try, e.g. clusters.leeds.nodes.gateway=1,2,3 (repeatable)',
       repeatable,
     )
-    .examples('sweep scenarios/small-world.yaml --set parameters.retries=0,1,2');
-  for (const command of [compare, sweep])
+    .option('--design <file>', 'CSV file with a column for each --set path and a row for each variant')
+    .examples(
+      'sweep scenarios/small-world.yaml --set parameters.retries=0,1,2',
+      'sweep my-scenario.yaml --design rows.csv --seeds 1..5',
+      'sweep my-scenario.yaml --design rows.csv --until-width answered=5',
+    );
+  for (const command of [compare, sweep]) {
     command
       .option('--seeds <range>', 'seeds to run, e.g. 1..20', '1..10')
       .option('--jobs <n>', JOBS_HELP, positiveNumber)
@@ -46,7 +52,7 @@ export function addExperimentCommands(program: CliCommand): void {
         '--show',
         new Option(
           '--metrics <words>',
-          'print only metrics whose names contain one of these words, e.g. served,pay',
+          'print and test only metrics whose names contain one of these words, e.g. served,pay',
         ),
       )
       .addOption(checksOption())
@@ -60,6 +66,8 @@ export function addExperimentCommands(program: CliCommand): void {
           ? sweepScenario(files, options)
           : compareScenarios(files, options));
       });
+    addStatisticsOptions(command);
+  }
 
   program
     .add(

@@ -1,220 +1,168 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
-import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
-import { hashScenario } from '../../sim/scenario/hash.ts';
-import { loadScenario } from '../../sim/explore/load.ts';
-import type { Choice, Setting } from '../../sim/scenario/settings.ts';
-import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import type { Checks } from '../../sim/checks/suspensions.ts';
 import { partsByWorkers } from '../../sim/queue/runs.ts';
+import { hashScenario } from '../../sim/scenario/hash.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { analyse, type Analysis } from '../../sim/study/analysis.ts';
+import type { MakeParts } from '../../sim/study/batches.ts';
+import { PartLost } from '../../sim/study/part-store.ts';
 import { partsOnCores } from '../../sim/study/pool.ts';
-import {
-  findEqualVariants,
-  PartLost,
-  Study,
-  type Progress,
-  type Seeds,
-  type Variant,
-} from '../../sim/study/study.ts';
-import { findForeignTable, type TableOptions } from '../../sim/study/table-writer.ts';
-import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
+import { DEFAULT_MAX_SEEDS, type WidthTarget } from '../../sim/study/precision.ts';
+import { reportStudy } from '../../sim/study/report.ts';
+import { checkSize, Study } from '../../sim/study/study.ts';
+import { writeStudyFolder } from '../../sim/study/study-folder.ts';
+import { checkFolder, type TableOptions } from '../../sim/study/table-writer.ts';
+import { keyOfVariant, StudyError, type Variant } from '../../sim/study/variant.ts';
+import { choicesOf, settingsOf } from '../simulation/overrides.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
-import { printError, counted, printLine } from '../terminal/lines.ts';
-import { parseSeeds } from './seed-range.ts';
+import { printError, printLine } from '../terminal/lines.ts';
+import { isSystemError, USAGE } from '../terminal/usage.ts';
 import { parseQueueOption, reportQueueError } from './redis.ts';
-import { choicesOf, settingsOf, type TypedSetting } from '../simulation/overrides.ts';
-import { describeStudy, printStudy, showProgress } from './study-report.ts';
-import { isSystemError } from '../terminal/usage.ts';
-import { cliExtensions } from '../terminal/extensions.ts';
+import { parseSeeds } from './seed-range.ts';
+import { describeProgress, StatusLine } from './study-progress.ts';
+import { recordCommand, type StatisticsOptions } from './study-options.ts';
+import { printStudy } from './study-report.ts';
+import { describePrecision } from './study-warnings.ts';
+import { combine, loadVariants, requestDesign, type Request } from './variants.ts';
 
-export interface StudyOptions extends TableOptions {
+export interface StudyOptions extends TableOptions, StatisticsOptions {
   /** A range such as `1..20`. */
   readonly seeds?: string;
   /** Overrides, each written `PATH=VALUE`. `sweep` accepts several values per path. */
   readonly set?: readonly string[];
+  /** A CSV file whose rows are the variants. */
+  readonly design?: string;
   readonly jobs?: number;
-  readonly checks?: Checks;
   /** URL of the job queue. Without it, the runs are local. */
   readonly redis?: string;
   readonly out?: string;
   readonly json?: boolean;
-  /** Comma-separated words that select the metrics to print. */
+  /** Comma-separated words that select the metrics to print and test. */
   readonly show?: string;
-}
-
-/** The figures of every run stay in memory, at about 500 bytes a run. */
-const MAX_RUNS = 1_000_000;
-
-/** Minimum time between two updates of the progress line, each of which reads all results. */
-const PROGRESS_MS = 250;
-
-/** A variant before its file is loaded. */
-interface Request {
-  readonly file: string;
-  readonly settings: readonly TypedSetting[];
-  /** Defaults to the scenario's name. */
-  readonly name?: string;
+  readonly checks?: Checks;
 }
 
 /** `watershed run FILE --seeds 1..20`. */
 export async function studySeeds(file: string, options: StudyOptions): Promise<number> {
   const settings = settingsOf(options.set);
-  return settings === null ? USAGE : study(1, [{ file, settings }], options);
+  return settings === null ? USAGE : study(1, [{ file, settings }], options).catch(reportFailure);
 }
 
 /** `watershed compare A.yaml B.yaml`. */
 export async function compareScenarios(files: readonly string[], options: StudyOptions): Promise<number> {
   const settings = settingsOf(options.set);
   if (settings === null) return USAGE;
-  return study(
-    files.length,
-    files.map((file) => ({ file, settings, name: file })),
-    options,
-  );
+  const requests = files.map((file) => ({ file, settings, name: file }));
+  return study(files.length, requests, options).catch(reportFailure);
 }
 
-/** `watershed sweep FILE --set PATH=VALUE,VALUE`: runs every combination of the values. */
+/** `watershed sweep FILE --set PATH=VALUE,VALUE`: runs every combination of the values, or every row of a design. */
 export async function sweepScenario(file: string, options: StudyOptions): Promise<number> {
   const choices = choicesOf(options.set);
   if (choices === null) return USAGE;
   const count = choices.reduce((product, { values }) => product * values.length, 1);
-  return study(count, combine(file, choices), options);
-}
-
-/** Yields the combinations lazily, so that an oversized sweep is refused before any of them is built. */
-function* combine(
-  file: string,
-  [first, ...rest]: readonly Choice[],
-  settings: readonly TypedSetting[] = [],
-): Generator<Request> {
-  if (first !== undefined)
-    for (const value of first.values)
-      yield* combine(file, rest, [...settings, { path: first.path, ...value }]);
-  else if (settings.length === 0) yield { file, settings };
-  else yield { file, settings, name: settings.map(({ path, text }) => `${path}=${text}`).join(' ') };
-}
-
-/** Loads the variants, or prints why they cannot be studied and returns null. */
-function loadVariants(requests: Iterable<Request>, seeds: Seeds, checks: Checks): Variant[] | null {
-  const variants: Variant[] = [];
-  for (const { file, settings, name } of requests) {
-    if (settings.some(({ path }) => path === 'seed')) {
-      printError('--set seed has no effect in a study; use --seeds');
-      return null;
-    }
-    const scenario = loadToRun(file, undefined, settings);
-    if (scenario === null) return null;
-    variants.push({
-      name: name ?? scenario.name,
-      settings: Object.fromEntries(settings.map(({ path, text }) => [path, text])),
-      ...seedable(withChecks(scenario, checks), file, settings),
-    });
+  try {
+    if (options.design === undefined) return await study(count, combine(file, choices), options);
+    if (count > 1)
+      throw new StudyError(
+        'with --design, each --set takes one value; to vary it, add a column to the design',
+      );
+    const common = choices.map(({ path, values }) => ({ path, ...values[0] }));
+    const rows = requestDesign(file, options.design, common);
+    return await study(rows.length, rows, options);
+  } catch (error) {
+    return reportFailure(error);
   }
-  const equal = findEqualVariants(variants, seeds.from);
-  if (equal === null) return variants;
-  printError(
-    `These two variants resolve to the same scenario:\n  ${equal[0].name}\n  ${equal[1].name}\n` +
-      'Remove one of them. If they should differ, check whether the scenario overrides the value elsewhere.',
-  );
-  return null;
-}
-
-/** Reloads a scenario with random faults for each seed, so that each run equals the one from `run --seed`. */
-function seedable(
-  scenario: ResolvedScenario,
-  file: string,
-  settings: readonly Setting[],
-): Pick<Variant, 'scenario' | 'under'> {
-  return scenario.swarm === undefined
-    ? { scenario }
-    : {
-        scenario,
-        under: (seed) =>
-          withChecks(
-            loadScenario(file, { seed, settings, extensions: cliExtensions() }),
-            scenario.expectations.checks ?? 'all',
-          ),
-      };
 }
 
 async function study(count: number, requests: Iterable<Request>, options: StudyOptions): Promise<number> {
   const seeds = parseSeeds(options.seeds ?? '1..10');
-  if (seeds === null) {
-    printError(`--seeds ${options.seeds}: expected a range, e.g. 1..20`);
-    return USAGE;
-  }
-  if (count * (seeds.to - seeds.from + 1) > MAX_RUNS) {
-    printError(
-      `a study has at most ${counted(MAX_RUNS, 'run')} (variants × seeds); use fewer seeds or values`,
-    );
-    return USAGE;
-  }
-  const variants = loadVariants(requests, seeds, options.checks ?? 'all');
-  if (variants === null) return USAGE;
+  if (seeds === null) throw new StudyError(`--seeds ${options.seeds}: expected a range, e.g. 1..20`);
+  const target = targetOf(options);
+  checkSize(count, seeds, target);
   const exchange = parseQueueOption(options);
   if (typeof exchange === 'number') return exchange;
+  const status = new StatusLine();
+  const variants = loadVariants(requests, options.checks ?? 'all', (loaded) =>
+    status.show(() => `loading variants: ${loaded} of ${count}`),
+  );
+  status.clear();
+  if (variants === null) return USAGE;
   const folder = options.out ?? folderOf(variants);
-  if (!isFreeForTables(folder)) return USAGE;
-  const runs = new Study(folder, variants, seeds);
+  checkFolder(folder);
+  const makeParts =
+    exchange === null ? partsOnCores(options.jobs ?? availableParallelism()) : partsByWorkers(exchange);
+  const runs = new Study(folder, variants, seeds, target);
+  return conclude(runs, await execute(runs, makeParts), options);
+}
+
+function targetOf({ untilWidth, maxSeeds, intervals }: StudyOptions): WidthTarget | undefined {
+  if (untilWidth !== undefined) return { ...untilWidth, maxSeeds: maxSeeds ?? DEFAULT_MAX_SEEDS, intervals };
+  if (maxSeeds === undefined) return undefined;
+  throw new StudyError('--max-seeds requires --until-width; for a fixed number of seeds, use --seeds');
+}
+
+type Failure = { readonly error: unknown } | null;
+
+/** Runs the study until it is finished, fails or is interrupted. */
+async function execute(runs: Study, makeParts: MakeParts): Promise<Failure> {
   const interrupt = new Interrupt();
+  const status = new StatusLine();
   const startMs = performance.now();
-  let shownMs = -Infinity;
-  let failure: { readonly error: unknown } | null = null;
+  const show = (): void => status.show(() => describeProgress(runs, performance.now() - startMs));
   try {
-    await runs.run(
-      exchange === null ? partsOnCores(options.jobs ?? availableParallelism()) : partsByWorkers(exchange),
-      (now) => {
-        if (performance.now() - shownMs < PROGRESS_MS) return;
-        showProgress(variants, now, performance.now() - startMs);
-        shownMs = performance.now();
-      },
-      () => interrupt.isAsked,
-    );
+    await runs.run(makeParts, show, () => interrupt.isAsked);
+    return null;
   } catch (error) {
-    failure = { error };
+    return { error };
   } finally {
     interrupt.end();
-    showStatus('');
+    status.clear();
   }
-  const { progress } = runs;
-  if (failure !== null && progress.done === 0) return reportFailure(failure.error);
+}
+
+/** Prints the results, writes the tables and returns the exit code. */
+function conclude(runs: Study, failure: Failure, options: StudyOptions): number {
+  const { done, total, precision } = runs.progress;
+  if (failure !== null && (done === 0 || failure.error instanceof StudyError))
+    return reportFailure(failure.error);
+  const words = wordsOf(options.show);
+  const analysis = analyse(runs.variants, runs.results, { metrics: words, intervals: options.intervals });
   // Print the means first, so that they appear even if the tables cannot be written.
-  if (options.json === true)
-    console.log(JSON.stringify({ ...describeStudy(variants, seeds, progress), build: runs.build }));
-  else printStudy(variants, seeds, progress, wordsOf(options.show));
+  if (options.json === true) console.log(JSON.stringify(reportStudy(runs, analysis)));
+  else printStudy(runs, analysis, words);
   // After a disk error, the last run is missing from `parts/`.
-  const isWritten = !isSystemError(failure?.error) && writeStudyTables(runs, folder, options);
-  const isWhole = progress.done === progress.total;
-  if (!isWhole)
-    printError(`stopped after ${progress.done} of ${progress.total} runs; repeat the command to resume`);
+  const isWritten = !isSystemError(failure?.error) && writeFolder(runs, analysis, options);
+  if (done < total) printError(`stopped after ${done} of ${total} runs; repeat the command to resume`);
+  else if (precision?.isReached === false) printError(describePrecision(precision));
   const failureCode = failure === null ? null : reportFailure(failure.error);
   if (!isWritten)
     printError(
-      `No tables were written. Any tables in ${folder}/ are from an earlier command. Fix the cause and repeat the command; stored runs are reused.`,
+      `No tables were written. Any tables in ${runs.folder}/ are from an earlier command. Fix the cause and repeat the command; stored runs are reused.`,
     );
   if (failureCode !== null || !isWritten) return failureCode ?? USAGE;
-  return isWhole ? worstOf(variants, progress) : EXIT_CODES.unknown;
+  if (done < total) return EXIT_CODES.unknown;
+  return worstOf(runs) || (precision?.isReached === false ? EXIT_CODES.unknown : 0);
 }
 
 /** Writes the tables and returns true, or prints the cause and returns false. */
-function writeStudyTables(runs: Study, folder: string, options: StudyOptions): boolean {
-  const { done } = runs.progress;
+function writeFolder(runs: Study, analysis: Analysis, options: StudyOptions): boolean {
+  const status = new StatusLine();
+  const onWritten = (count: number): void =>
+    status.show(() => `writing tables: ${count} of ${runs.progress.done} runs`);
   try {
-    runs.writeTables(options, (count) => showStatus(`writing tables: ${count} of ${done} runs`));
+    writeStudyFolder(runs, analysis, { ...options, command: recordCommand(), onWritten });
   } catch (error) {
-    showStatus('');
+    status.clear();
     reportFailure(error);
     return false;
   }
-  showStatus('');
+  status.clear();
   if (options.json !== true)
-    printLine(`written  ${folder}/: runs.csv and other tables, described in columns.csv`);
+    printLine(`written  ${runs.folder}/: measures.csv, runs.csv and other tables, described in columns.csv`);
   return true;
-}
-
-/** Replaces the progress line, if there is a terminal. */
-function showStatus(text: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r${text}\x1b[K`);
 }
 
 /** Prints an expected error and returns the exit code. Rethrows any other error. */
@@ -222,35 +170,40 @@ export function reportFailure(error: unknown): number {
   // V8 limits a string to 512 MiB, and the rows of one run are passed as strings.
   if (error instanceof Error && error.message.endsWith('Invalid string length'))
     printError('the tables of a single run exceed 512 MiB; shorten its duration and use more seeds instead');
-  else if (isSystemError(error) || error instanceof PartLost) printError((error as Error).message);
+  else if (isSystemError(error) || error instanceof PartLost || error instanceof StudyError)
+    printError((error as Error).message);
   else return reportQueueError(error);
   return USAGE;
 }
 
-/** Returns true if writing tables would overwrite no unrelated file. Otherwise prints that file's name. */
-export function isFreeForTables(folder: string): boolean {
-  const foreign = findForeignTable(folder);
-  if (foreign !== null)
-    printError(`${foreign}: a table would replace this file; name another folder with --out`);
-  return foreign === null;
-}
-
 function wordsOf(show = ''): string[] {
-  return show
-    .split(',')
-    .map((word) => word.trim())
-    .filter((word) => word !== '');
+  return (
+    show
+      .split(',')
+      .map((word) => word.trim())
+      // A full name such as `answered, %` ends in a unit, which would match many other metrics.
+      .reduce<string[]>(
+        (words, word) =>
+          /^(%.*|s)$/.test(word) && words.length > 0
+            ? words.with(-1, `${words.at(-1)}, ${word}`)
+            : [...words, word],
+        [],
+      )
+      .filter((word) => word !== '')
+  );
 }
 
 /** A single scenario exits with its worst verdict. A comparison exits with 0, because variants may be meant to fail. */
-function worstOf(variants: readonly Variant[], { parts }: Progress): number {
-  if (variants.length > 1) return 0;
-  return parts[0].reduce((worst, part) => Math.max(worst, EXIT_CODES[part!.verdict as Verdict]), 0);
+function worstOf(runs: Study): number {
+  if (runs.variants.length > 1) return 0;
+  return runs.resultsOf(0).reduce((worst, run) => Math.max(worst, EXIT_CODES[run!.verdict as Verdict]), 0);
 }
 
 /** The default folder does not depend on the seeds, so a study with more seeds reuses the stored runs. */
 function folderOf(variants: readonly Variant[]): string {
-  const plain = variants.map(({ scenario }) => ({ ...scenario, seed: 0 }));
-  const hash = hashScenario({ variants: plain } as unknown as ResolvedScenario).slice(0, 8);
+  const hash = hashScenario({ variants: variants.map(keyOfVariant) } as unknown as ResolvedScenario).slice(
+    0,
+    8,
+  );
   return join('runs', `study-${variants[0].scenario.name}-${hash}`);
 }

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import type { StudyOptions } from '../experiments/study.ts';
+import { addStatisticsOptions } from '../experiments/study-options.ts';
 import {
   EXCEL_HELP,
   FORCE_HELP,
@@ -16,7 +17,7 @@ import { USAGE } from '../terminal/usage.ts';
 import type { ProfileOptions } from './profile.ts';
 
 export function addSimulationCommands(program: CliCommand): void {
-  program
+  const runCommand = program
     .add('run', 'Run a scenario and save the results')
     .argument('<file>', "scenario in YAML, or in JSON (a run's scenario.json, or the output of `resolve`)")
     .option('--seed <n>', SEED_HELP, wholeNumber)
@@ -61,6 +62,7 @@ export function addSimulationCommands(program: CliCommand): void {
     .action(async (file: string, options: StudyOptions) => {
       process.exitCode = await run(file, options);
     });
+  addStatisticsOptions(runCommand, 'with --seeds: ');
 
   program
     .add('validate', 'Check scenario files for errors')
@@ -138,6 +140,8 @@ function findConflict(options: StudyOptions): string | null {
   if (options.seeds === undefined) {
     if ('checks' in options && (options.jobs ?? 1) > 1)
       return '--checks cannot be combined with --jobs, because a run that is split across cores checks no invariants';
+    if (['untilWidth', 'maxSeeds', 'intervals'].some((name) => name in options))
+      return '--until-width, --max-seeds and --intervals require --seeds, e.g. --seeds 1..10';
     if ('redis' in options) return '--redis requires --seeds; a single run is always local';
     return 'excel' in options
       ? '--excel requires --seeds; for a single run, use `watershed tables RUN --excel`'

@@ -12,13 +12,14 @@ export type Queue = BullMQ.Queue<JobData>;
 export type Redis = IORedis.Redis;
 
 export interface JobData {
-  /** The submitter's id. `at` is the run's index in its batch. */
+  /** The submitter's id. `at` is the job's index among the submitter's jobs. */
   readonly asker: string;
   readonly at: number;
-  /** `part` is a run of a study. `storm` is a fuzzing run with the fault schedule of its seed. */
+  /** `part` is a batch of runs of a study. `storm` is a fuzzing run with the fault schedule of its seed. */
   readonly kind: 'part' | 'storm';
+  /** For a batch, the seed of its first run. */
   readonly seed: number;
-  /** The resolved scenario, encoded by `pack`. */
+  /** The resolved scenario, or the list of a batch's scenarios, encoded by `pack`. */
   readonly scenario: string;
 }
 

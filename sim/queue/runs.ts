@@ -1,24 +1,36 @@
 import type { SeedResult } from '../explore/fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { Part } from '../study/part.ts';
-import type { MakeParts, Seeds } from '../study/study.ts';
+import { Batches, type Batch, type BatchResult, type MakeParts } from '../study/batches.ts';
+import type { Seeds } from '../study/variant.ts';
 import { submitRuns, type QueueConnection } from './submit.ts';
 import { pack } from './keys.ts';
 
 export function partsByWorkers(exchange: QueueConnection): MakeParts {
-  return (scenarios, onPart, shouldStop) =>
-    submitRuns(
+  return (scenarios, onPart, shouldStop) => {
+    const batches = new Batches(scenarios);
+    const jobs: Batch[] = [];
+    return submitRuns(
       exchange,
       {
-        count: scenarios.length,
-        runAt: (at) => {
-          const scenario = scenarios.at(at)!;
-          return { kind: 'part', seed: scenario.seed, scenario: pack(scenario) };
+        has: (at) => {
+          const batch = at < jobs.length ? null : batches.take();
+          if (batch !== null) jobs.push(batch);
+          return at < jobs.length;
         },
-        onResult: (at, part) => onPart(at, part as Part),
+        nameOf: (at) => {
+          const { first, size } = jobs[at];
+          const seed = `seed ${scenarios.at(first)!.seed}`;
+          return size === 1 ? seed : `the batch of ${size} runs from ${seed}`;
+        },
+        runAt: (at) => {
+          const batch = batches.scenariosOf(jobs[at]);
+          return { kind: 'part', seed: batch[0].seed, scenario: pack(batch) };
+        },
+        onResult: (at, result) => batches.finish(jobs[at], result as BatchResult, onPart),
       },
       shouldStop,
     );
+  };
 }
 
 /** Fuzzes seeds on remote workers and returns the number completed. Results come in seed order, so they form a prefix. */
@@ -35,7 +47,8 @@ export async function seedsByWorkers(
   await submitRuns(
     exchange,
     {
-      count: seeds.to - seeds.from + 1,
+      has: (at) => seeds.from + at <= seeds.to,
+      nameOf: (at) => `seed ${seeds.from + at}`,
       runAt: (at) => ({ kind: 'storm', seed: seeds.from + at, scenario: packed }),
       onResult: (at, result) => {
         early.set(at, result as SeedResult);

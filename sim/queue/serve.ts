@@ -6,7 +6,7 @@ import type { Piscina } from 'piscina';
 import { openThreads } from '../explore/threads.ts';
 import { IDLE_MS, openSeedPool, runOne } from '../explore/pool.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { Part } from '../study/part.ts';
+import type { BatchResult } from '../study/batches.ts';
 import type { QueueConnection } from './submit.ts';
 import { nameBuild } from '../study/build.ts';
 import { QueueFault } from './errors.ts';
@@ -68,7 +68,7 @@ export async function serveRuns(
       const answer = await threads.run(job.data, AbortSignal.any([stop, gone.signal]));
       if (answer.fault !== undefined) tell(`seed ${job.data.seed} failed: ${answer.fault}`);
       await sendAnswer(redis, asker, { ...answer, at, by: name });
-      done++;
+      done += (answer.result as Partial<BatchResult> | null)?.parts?.length ?? 1;
     } catch (error) {
       if (stop.aborted) {
         await job.moveToWait(token);
@@ -137,12 +137,18 @@ class Threads {
     { kind, seed, scenario: packed }: JobData,
     signal: AbortSignal,
   ): Promise<Omit<Answer, 'at' | 'by'>> {
-    const scenario = unpack(packed) as ResolvedScenario;
-    const refusal = findRefusal(scenario);
+    const scenarios = [unpack(packed)].flat() as ResolvedScenario[];
+    const refusal = scenarios.map(findRefusal).find((reason) => reason !== null) ?? null;
     if (refusal !== null) return { digest: '', result: null, fault: refusal };
     if (kind === 'storm') {
       this.storms ??= openSeedPool(this.jobs);
-      const result = await runOne(this.storms, { seed, scenario }, this.jobs, undefined, signal);
+      const result = await runOne(
+        this.storms,
+        { seed, scenario: scenarios[0] },
+        this.jobs,
+        undefined,
+        signal,
+      );
       return { digest: result.digest, result };
     }
     this.parts ??= openThreads({
@@ -152,8 +158,8 @@ class Threads {
       idleTimeout: IDLE_MS,
     });
     try {
-      const part = (await this.parts.run(scenario, { signal })) as Part;
-      return { digest: part.digest, result: part };
+      const result = (await this.parts.run(scenarios, { signal })) as BatchResult;
+      return { digest: result.parts.map(({ digest }) => digest).join(), result };
     } catch (error) {
       if (signal.aborted) throw error;
       return { digest: '', result: null, fault: (error as Error).message };

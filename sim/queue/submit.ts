@@ -22,8 +22,11 @@ export interface QueueConnection {
   readonly tell: (news: string) => void;
 }
 
-export interface RunBatch {
-  readonly count: number;
+export interface JobList {
+  /** Returns true if there is a job with this index. Indexes are asked for in ascending order. */
+  readonly has: (at: number) => boolean;
+  /** Names a job in messages, e.g. `seed 7`. */
+  readonly nameOf: (at: number) => string;
   readonly runAt: (at: number) => Pick<JobData, 'kind' | 'seed' | 'scenario'>;
   readonly onResult: (at: number, result: unknown) => void;
 }
@@ -45,10 +48,10 @@ const MAX_DIGESTS = 10_000;
  */
 export async function submitRuns(
   { place, tell }: QueueConnection,
-  wanted: RunBatch,
+  wanted: JobList,
   shouldStop: () => boolean,
 ): Promise<void> {
-  if (wanted.count === 0) return;
+  if (!wanted.has(0)) return;
   const { bullmq } = await loadPackages();
   // Fail commands immediately during an outage, so that the user can always interrupt.
   const options = { maxRetriesPerRequest: 0, enableOfflineQueue: false, socketTimeout: 10_000 };
@@ -85,7 +88,7 @@ class Submission {
   private readonly listener: Redis;
   private readonly queue: Queue;
   private readonly build: string;
-  private readonly wanted: RunBatch;
+  private readonly wanted: JobList;
   private readonly tell: (news: string) => void;
   private next = 0;
   private mostOpen = MIN_IN_FLIGHT;
@@ -100,7 +103,7 @@ class Submission {
     listener: Redis,
     queue: Queue,
     build: string,
-    wanted: RunBatch,
+    wanted: JobList,
     tell: (news: string) => void,
   ) {
     this.redis = redis;
@@ -113,7 +116,7 @@ class Submission {
 
   async finish(shouldStop: () => boolean): Promise<void> {
     let isStopping = false;
-    while (this.open.size > 0 || (!isStopping && this.next < this.wanted.count)) {
+    while (this.open.size > 0 || (!isStopping && this.wanted.has(this.next))) {
       if (!isStopping && shouldStop()) {
         isStopping = true;
         this.lookedMs = -Infinity;
@@ -208,7 +211,7 @@ class Submission {
         const job = await this.queue.getJob(this.jobId(at));
         const lost = job?.stalledCounter ?? 0;
         const why = lost > 0 ? `${lost} workers were lost while running it` : job?.failedReason;
-        throw new QueueFault(`seed ${this.wanted.runAt(at).seed} was abandoned: ${why}`);
+        throw new QueueFault(`${this.wanted.nameOf(at)} was abandoned: ${why}`);
       }
       // Wait for a second miss, because the result may be in transit.
       const isMissing = state === 'unknown';
@@ -220,7 +223,7 @@ class Submission {
 
   private async fill(): Promise<void> {
     const more: number[] = [];
-    while (this.open.size < this.mostOpen && this.next < this.wanted.count) {
+    while (this.open.size < this.mostOpen && this.wanted.has(this.next)) {
       this.open.set(this.next, false);
       more.push(this.next++);
     }
@@ -254,15 +257,14 @@ class Submission {
       // The run was repeated after its worker was presumed dead. An aborted run has no digest.
       if (before.digest !== '' && digest !== '' && before.digest !== digest)
         throw new RunsDiffer(
-          `seed ${this.wanted.runAt(at).seed} gave different digests: ${before.digest} on ${before.by}, ${digest} on ${by}`,
+          `${this.wanted.nameOf(at)} gave different digests: ${before.digest} on ${before.by}, ${digest} on ${by}`,
         );
       return;
     }
     this.answered.set(at, { digest, by });
     if (this.answered.size > MAX_DIGESTS) this.answered.delete(this.answered.keys().next().value!);
     this.open.delete(at);
-    if (fault !== undefined)
-      throw new QueueFault(`seed ${this.wanted.runAt(at).seed} failed on ${by}: ${fault}`);
+    if (fault !== undefined) throw new QueueFault(`${this.wanted.nameOf(at)} failed on ${by}: ${fault}`);
     this.wanted.onResult(at, result);
   }
 }

@@ -98,9 +98,3 @@ export function labelOf({ name, label }: Metric): string {
 export function measuresOf(measurements: readonly Measurement[]): Measures {
   return Object.fromEntries(measurements.map(({ metric, value }) => [metric.name, value]));
 }
-
-/** Looks up a metric. A missing count is 0, and any other missing metric is null. */
-export function valueOf(measures: Measures, { name, kind }: Metric): number | null {
-  if (Object.hasOwn(measures, name)) return measures[name];
-  return kind === 'count' ? 0 : null;
-}

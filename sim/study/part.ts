@@ -38,8 +38,3 @@ export function partOf(record: RunRecord): Part {
     tables: builtInTables(record),
   };
 }
-
-/** Returns the cache key of a run. It depends on both the scenario and the build. */
-export function keyOfPart(scenario: ResolvedScenario, build: string): string {
-  return hashScenario({ ...scenario, about: `${build} ${scenario.about}` }).slice(0, 24);
-}

@@ -1,7 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { openThreads } from '../explore/threads.ts';
-import type { Part } from './part.ts';
-import type { MakeParts } from './study.ts';
+import { Batches, type BatchResult, type MakeParts } from './batches.ts';
 
 /** Executes runs on local worker threads, which load the compiled build. */
 export function partsOnCores(jobs: number): MakeParts {
@@ -13,12 +12,10 @@ export function partsOnCores(jobs: number): MakeParts {
       minThreads: threads,
       maxThreads: threads,
     });
-    let next = 0;
+    const batches = new Batches(scenarios);
     const work = async (): Promise<void> => {
-      while (next < scenarios.length && !shouldStop()) {
-        const i = next++;
-        onPart(i, (await pool.run(scenarios.at(i))) as Part);
-      }
+      for (let batch; !shouldStop() && (batch = batches.take()) !== null;)
+        batches.finish(batch, (await pool.run(batches.scenariosOf(batch))) as BatchResult, onPart);
     };
     try {
       await Promise.all(Array.from({ length: threads }, work));

@@ -1,85 +1,147 @@
+/** Confidence intervals and tests. Each run is one observation, because events within a run are correlated. */
+import { boundedInterval, boundedPValue, type Range } from './bounded-mean.ts';
+import { studentQuantile, studentTail } from './distributions.ts';
+import type { Bounds } from './metric.ts';
+
+export const ALPHA = 0.05;
+
+/**
+ * The interval for a metric with a lower and an upper bound, such as a proportion. `bounded` is distribution-free, `t`
+ * is Student's t, and `auto` uses `t` only for samples that `suitsStudent` accepts. Other metrics always use `t`.
+ */
+export type IntervalMethod = 'auto' | 'bounded' | 't';
+
 export interface Estimate {
+  /** The number of runs, or pairs of runs, that had a value. */
   readonly count: number;
   readonly mean: number;
-  /** Half the width of the 95 % confidence interval, by Student's t; null for a single run. */
+  /** The interval lies within `mean ± margin`. For Student's t, this is its half-width before clipping. Null for a single run. */
   readonly margin: number | null;
-  /** The confidence interval, clipped to the possible values. Null for a single run, or if all runs gave the same value. */
+  /** The 95 % confidence interval. Null for a single run, and for Student's t if all runs gave the same value. */
   readonly interval: Range | null;
-  /** True if there are several runs and all gave the same value. The margin is then 0, which does not make the mean exact. */
+  readonly method: 'bounded' | 't';
+  /** True if there are several runs and all gave the same value, which does not make the mean exact. */
   readonly isAlike: boolean;
   readonly least: number;
   readonly most: number;
 }
 
-export type Range = readonly [low: number, high: number];
+export interface PairedEstimate extends Estimate {
+  /** The two-sided p-value for a mean difference of 0, or null if no test is possible. */
+  readonly p: number | null;
+}
 
-const UNBOUNDED: Range = [-Infinity, Infinity];
+const UNBOUNDED: Bounds = [null, null];
 
 /** Values that differ by less than this fraction differ only by floating-point rounding. */
 const ROUNDING = 1e-12;
 
-/**
- * Returns the mean of runs with different seeds and its 95 % confidence interval, or null if there are no values.
- * @param possible the values that the measure can take, e.g. 0 to 100 for a percentage
- */
-export function estimate(values: readonly number[], possible: Range = UNBOUNDED): Estimate | null {
-  const count = values.length;
-  if (count === 0) return null;
-  const mean = values.reduce((sum, value) => sum + value, 0) / count;
-  // Spreading the values into Math.min would overflow the stack in a large study.
-  const least = values.reduce((left, right) => Math.min(left, right));
-  const most = values.reduce((left, right) => Math.max(left, right));
-  if (count === 1) return { count, mean, margin: null, interval: null, isAlike: false, least, most };
-  if (most - least <= ROUNDING * Math.abs(mean))
-    return { count, mean, margin: 0, interval: null, isAlike: true, least, most };
-  const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
-  const margin = criticalT(count - 1) * Math.sqrt(squares / (count - 1) / count);
-  const interval = [Math.max(possible[0], mean - margin), Math.min(possible[1], mean + margin)] as const;
-  return { count, mean, margin, interval, isAlike: false, least, most };
-}
-
-/** Estimates `second − first` from runs that are paired by seed. `possible` is the range of the measure, not of the difference. */
-export function estimateDifference(
-  first: readonly (number | null)[],
-  second: readonly (number | null)[],
-  possible: Range = UNBOUNDED,
+/** Returns the mean of runs with different seeds and its confidence interval, or null if there are no values. */
+export function estimate(
+  values: readonly number[],
+  bounds: Bounds = UNBOUNDED,
+  method: IntervalMethod = 'auto',
 ): Estimate | null {
-  const pairs = first.map((value, i) => [value, second[i]] as const);
-  const width = possible[1] - possible[0];
-  return estimate(
-    pairs.flatMap(([left, right]) => (left === null || right === null ? [] : [right - left])),
-    [-width, width],
+  const range = rangeOf(bounds);
+  return estimateBy(
+    chooseMethod(method, range, () => suitsStudent(values, range)),
+    values,
+    range,
   );
 }
 
-/** The fewest same-signed differences that are significant at 5 % in a two-sided sign test: 2 / 2⁶ is 3.1 %. */
-const SIGN_TEST_RUNS = 6;
-
-/** Returns true if a difference is significant at 5 %. Student's t needs variance, so identical differences get a sign test. */
-export function isSignificant({ count, mean, margin, isAlike }: Estimate): boolean {
-  return margin !== null && Math.abs(mean) > margin && (!isAlike || count >= SIGN_TEST_RUNS);
+/** Estimates `second − first` from runs that are paired by seed. `bounds` are those of the metric, not of the difference. */
+export function estimateDifference(
+  first: readonly (number | null)[],
+  second: readonly (number | null)[],
+  bounds: Bounds = UNBOUNDED,
+  method: IntervalMethod = 'auto',
+): PairedEstimate | null {
+  const paired = [...first.keys()].filter((i) => first[i] !== null && second[i] !== null);
+  const sides = [first, second].map((values) => paired.map((i) => values[i]!));
+  const differences = paired.map((i) => second[i]! - first[i]!);
+  const [low, high] = rangeOf(bounds);
+  const range = [low - high, high - low] as const;
+  const suits = (): boolean =>
+    sides.some((values) => suitsStudent(values, [low, high])) && isSpread(differences);
+  const result = estimateBy(chooseMethod(method, range, suits), differences, range);
+  return result === null ? null : { ...result, p: pValueOf(result, differences, range) };
 }
 
-/** Returns the two-sided 95 % critical value of Student's t, by bisection. */
-function criticalT(freedom: number): number {
-  let [low, high] = [0, 16];
-  for (let i = 0; i < 60; i++) {
-    const middle = (low + high) / 2;
-    if (probabilityWithin(middle, freedom) < 0.95) low = middle;
-    else high = middle;
-  }
-  return high;
+function rangeOf([low, high]: Bounds): Range {
+  return [low ?? -Infinity, high ?? Infinity];
 }
 
-/** Returns P(|T| ≤ t) for Student's t with integer degrees of freedom (Abramowitz and Stegun 26.7.3 and 26.7.4). */
-function probabilityWithin(t: number, freedom: number): number {
-  const sine = t / Math.sqrt(freedom + t * t);
-  const cosine = Math.sqrt(freedom / (freedom + t * t));
-  const isOdd = freedom % 2 === 1;
-  let [sum, term] = [0, 1];
-  for (let n = isOdd ? 3 : 2; n <= freedom; n += 2) {
-    sum += term;
-    term *= (cosine * cosine * (n - 1)) / n;
+function chooseMethod(asked: IntervalMethod, [low, high]: Range, suits: () => boolean): Estimate['method'] {
+  if (!Number.isFinite(high - low)) return 't';
+  if (asked !== 'auto') return asked;
+  return suits() ? 't' : 'bounded';
+}
+
+/** True if the values vary, and their mean is at least three standard deviations and 5 % of the range from each bound. */
+function suitsStudent(values: readonly number[], [low, high]: Range): boolean {
+  const mean = meanOf(values);
+  const room = Math.min(mean - low, high - mean);
+  return room >= 0.05 * (high - low) && room >= 3 * deviationOf(values, mean) && isSpread(values);
+}
+
+/** True if no value makes up a third of the sample or more. */
+function isSpread(values: readonly number[]): boolean {
+  const sorted = Float64Array.from(values).sort();
+  const span = Math.ceil(values.length / 3) - 1;
+  // Differences of equal size can differ by rounding.
+  return sorted.every((value, i) => i < span || value - sorted[i - span] > ROUNDING * Math.abs(value));
+}
+
+function meanOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+function deviationOf(values: readonly number[], mean: number): number {
+  return Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (values.length - 1));
+}
+
+function estimateBy(method: Estimate['method'], values: readonly number[], range: Range): Estimate | null {
+  const count = values.length;
+  if (count === 0) return null;
+  const mean = meanOf(values);
+  // Spreading the values into Math.min would overflow the stack in a large study.
+  const least = values.reduce((left, right) => Math.min(left, right));
+  const most = values.reduce((left, right) => Math.max(left, right));
+  const isAlike = count > 1 && most - least <= ROUNDING * Math.abs(mean);
+  const result = (margin: number | null, interval: Range | null): Estimate => ({
+    count,
+    mean,
+    margin,
+    interval,
+    method,
+    isAlike,
+    least,
+    most,
+  });
+  if (count === 1) return result(null, null);
+  if (method === 'bounded') {
+    const interval = boundedInterval(values, range, ALPHA);
+    return result(Math.max(mean - interval[0], interval[1] - mean), interval);
   }
-  return isOdd ? (2 / Math.PI) * (Math.asin(sine) + sine * cosine * sum) : sine * sum;
+  if (isAlike) return result(0, null);
+  const margin = (studentQuantile(count - 1, 1 - ALPHA / 2) * deviationOf(values, mean)) / Math.sqrt(count);
+  return result(margin, [Math.max(range[0], mean - margin), Math.min(range[1], mean + margin)]);
+}
+
+function pValueOf({ count, mean, method, isAlike }: Estimate, values: number[], range: Range): number | null {
+  if (count === 1) return null;
+  if (method === 'bounded') return boundedPValue(values, range);
+  // Student's t needs variance, so identical differences get a sign test, which ignores zeros.
+  if (isAlike) return mean === 0 ? null : 2 ** (1 - count);
+  return 2 * studentTail(count - 1, (Math.abs(mean) * Math.sqrt(count)) / deviationOf(values, mean));
+}
+
+/** Returns Holm's adjusted p-values. Rejecting those below a level limits the chance of any false rejection to that level. */
+export function adjustByHolm(pValues: readonly number[]): number[] {
+  const adjusted = [...pValues];
+  let largest = 0;
+  for (const [rank, i] of [...pValues.keys()].sort((a, b) => pValues[a] - pValues[b]).entries())
+    adjusted[i] = largest = Math.min(1, Math.max(largest, (pValues.length - rank) * pValues[i]));
+  return adjusted;
 }

@@ -1,90 +1,90 @@
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync, gzipSync } from 'node:zlib';
-import { makeFolder } from '../record/files.ts';
-import { hashScenario } from '../scenario/hash.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { MakeParts } from './batches.ts';
 import { nameBuild } from './build.ts';
-import { keyOfPart, type Part, type RunResult } from './part.ts';
-import { writeTables, type LabelledPart, type RunLabel, type TableOptions } from './table-writer.ts';
-
-/** One of the scenarios that a study compares. Its name is a file or its settings, e.g. `clusters.leeds.nodes.gateway=1`. */
-export interface Variant extends RunLabel {
-  readonly scenario: ResolvedScenario;
-  /** Resolves the scenario for a seed. This is needed for a scenario with `swarm`, whose faults depend on the seed. */
-  readonly under?: (seed: number) => ResolvedScenario;
-}
-
-export interface Seeds {
-  readonly from: number;
-  readonly to: number;
-}
-
-/** A list of scenarios, such as an array. Other implementations may resolve each scenario on demand. */
-interface ScenarioList {
-  readonly length: number;
-  at(i: number): ResolvedScenario | undefined;
-}
-
-/** Runs each scenario once, in any order. When `shouldStop` returns true, it finishes the runs in progress and returns. */
-export type MakeParts = (
-  scenarios: ScenarioList,
-  onPart: (i: number, part: Part) => void,
-  shouldStop: () => boolean,
-) => Promise<void>;
+import type { Part } from './part.ts';
+import { PartStore } from './part-store.ts';
+import { checkPrecision, MIN_SEEDS, nextCheck, type Precision, type WidthTarget } from './precision.ts';
+import { figuresOf, type RunFigures, type VariantResults } from './results.ts';
+import type { LabelledTables } from './table-writer.ts';
+import { findOriginals, keyOfVariant, StudyError, withSeed, type Seeds, type Variant } from './variant.ts';
 
 export interface Progress {
   readonly done: number;
+  /** With a width target, this grows whenever a check finds the intervals too wide. */
   readonly total: number;
-  /** Results by variant, then by seed; null if the run has not finished. Table rows stay on disk. */
-  readonly parts: readonly (readonly (RunResult | null)[])[];
+  /** The latest check of the width target, if there is one. */
+  readonly precision: Precision | null;
 }
 
-/** A finished run is no longer readable in `parts/`. */
-export class PartLost extends Error {
-  override readonly name = 'PartLost';
+/** The figures of every run stay in memory, at about 1 kB a run. */
+const MAX_RUNS = 1_000_000;
+
+/** Throws StudyError if a study of this size is too large. */
+export function checkSize(variants: number, { from, to }: Seeds, target?: WidthTarget): void {
+  if (variants * Math.max(to - from + 1, target?.maxSeeds ?? 0) > MAX_RUNS)
+    throw new StudyError(
+      `a study has at most 1,000,000 runs (variants × seeds); use fewer ${target === undefined ? 'seeds or values' : 'values, or a lower cap on the seeds'}`,
+    );
 }
 
-/** Returns two variants that resolve to the same scenario and would therefore share their run names, or null. */
-export function findEqualVariants(variants: readonly Variant[], seed: number): [Variant, Variant] | null {
-  const byHash = new Map<string, Variant>();
-  for (const variant of variants) {
-    const hash = hashScenario(withSeed(variant, seed));
-    const earlier = byHash.get(hash);
-    if (earlier !== undefined) return [earlier, variant];
-    byHash.set(hash, variant);
-  }
-  return null;
-}
-
-function withSeed({ scenario, under }: Variant, seed: number): ResolvedScenario {
-  return under?.(seed) ?? { ...scenario, seed };
-}
-
-/** Runs each variant with each seed. Every finished run is stored in `parts/` at once, so an interrupted study can resume. */
+/**
+ * Runs each variant with each seed. Every finished run is stored in `parts/` at once, so an interrupted study can resume.
+ * Variants with the same scenario, such as repeated rows of a design, share their runs.
+ */
 export class Study {
   /** The version of Watershed and a hash of its code. Parts that another build stored are not reused. */
   readonly build = nameBuild();
-  private readonly folder: string;
-  private readonly variants: readonly Variant[];
-  private readonly seeds: Seeds;
-  private readonly results: (RunResult | null)[][];
-  /** File names in `parts/` without the extension, by variant and seed. */
-  private readonly keys: string[][];
+  readonly folder: string;
+  readonly variants: readonly Variant[];
+  private readonly firstSeed: number;
+  private readonly target: WidthTarget | undefined;
+  private readonly store: PartStore;
+  private readonly originals: readonly number[];
+  private readonly distinct: readonly number[];
+  /** Results by variant and seed, up to the last seed that the study may need. Empty for a repeated variant. */
+  private readonly figures: (RunFigures | null)[][];
+  /** The number of seeds in the study so far. Runs with later seeds are stored, but do not count yet. */
+  private seedCount: number;
   private done = 0;
+  private precision: Precision | null = null;
 
-  constructor(folder: string, variants: readonly Variant[], seeds: Seeds) {
+  /** With a target, `seeds` are the first seeds, and the study adds more. Throws StudyError. */
+  constructor(folder: string, variants: readonly Variant[], seeds: Seeds, target?: WidthTarget) {
+    checkSize(variants.length, seeds, target);
     this.folder = folder;
     this.variants = variants;
-    this.seeds = seeds;
-    const length = seeds.to - seeds.from + 1;
-    this.results = variants.map(() => Array.from({ length }, () => null));
-    this.keys = variants.map(() => []);
+    this.firstSeed = seeds.from;
+    this.target = target;
+    this.store = new PartStore(join(folder, 'parts'), this.build);
+    this.seedCount = Math.max(seeds.to - seeds.from + 1, target === undefined ? 0 : MIN_SEEDS);
+    const length = target?.maxSeeds ?? this.seedCount;
+    if (length < this.seedCount)
+      throw new StudyError(
+        `the study starts with ${this.seedCount} seeds, but its cap is ${length}; raise the cap`,
+      );
+    this.originals = findOriginals(variants);
+    this.distinct = [...new Set(this.originals)];
+    this.figures = this.originals.map((original, i) =>
+      original === i ? Array.from({ length }, () => null) : [],
+    );
   }
 
-  /** Remains valid after `run` has thrown. */
+  get seeds(): Seeds {
+    return { from: this.firstSeed, to: this.firstSeed + this.seedCount - 1 };
+  }
+
+  /** Remains valid after `run` has thrown, as does `results`. */
   get progress(): Progress {
-    return { done: this.done, total: this.variants.length * this.results[0].length, parts: this.results };
+    return { done: this.done, total: this.distinct.length * this.seedCount, precision: this.precision };
+  }
+
+  /** Results by variant, then by seed. Table rows stay on disk. */
+  get results(): VariantResults[] {
+    return this.originals.map((_, i) => this.resultsOf(i));
+  }
+
+  resultsOf(variant: number): VariantResults {
+    return this.figures[this.originals[variant]].slice(0, this.seedCount);
   }
 
   async run(
@@ -92,80 +92,74 @@ export class Study {
     onProgress: (progress: Progress) => void,
     shouldStop: () => boolean,
   ): Promise<void> {
-    makeFolder(join(this.folder, 'parts'));
-    const scenarioAt = (variant: number, at: number): ResolvedScenario =>
-      withSeed(this.variants[variant], this.seeds.from + at);
+    this.store.open();
     const missing: (readonly [variant: number, at: number])[] = [];
     // Order the runs seed by seed, so that a partial study still compares all variants.
-    for (const at of this.results[0].keys())
-      for (const variant of this.variants.keys()) {
-        this.keys[variant][at] = keyOfPart(scenarioAt(variant, at), this.build);
-        const stored = readPart(this.pathOf(variant, at));
+    for (const at of this.figures[0].keys())
+      for (const variant of this.distinct) {
+        const stored = this.store.find(this.keyOf(variant, at));
         if (stored === null) missing.push([variant, at]);
         else this.record(variant, at, stored);
       }
+    this.checkTarget();
     onProgress(this.progress);
+    const isPrecise = (): boolean => this.precision?.isReached === true;
+    if (isPrecise()) return;
     await makeParts(
-      { length: missing.length, at: (i) => scenarioAt(...missing[i]) },
+      {
+        length: missing.length,
+        at: (i) => withSeed(this.variants[missing[i][0]], this.firstSeed + missing[i][1]),
+      },
       (i, part) => {
-        // The result counts towards the means even if it cannot be stored.
-        this.record(...missing[i], part);
-        storePart(this.pathOf(...missing[i]), part);
+        this.add(...missing[i], part);
+        this.checkTarget();
         onProgress(this.progress);
       },
-      shouldStop,
+      () => isPrecise() || shouldStop(),
     );
   }
 
-  /** Writes the tables of all finished runs, ordered by variant and seed, so the bytes do not depend on where the runs took place. */
-  writeTables(options: TableOptions = {}, onWritten: (count: number) => void = () => undefined): void {
-    const paths = [...new Set(this.variants.flatMap(({ settings }) => Object.keys(settings)))];
-    writeTables(this.folder, paths, this.readRows(onWritten), options);
+  /** Reads the tables of all finished runs, ordered by variant and seed, so the order does not depend on where they ran. */
+  *readTables(): Generator<LabelledTables> {
+    for (const variant of this.distinct)
+      for (const [at, run] of this.resultsOf(variant).entries())
+        if (run !== null)
+          yield { label: this.variants[variant], tables: this.store.readTables(this.keyOf(variant, at)) };
   }
 
-  private *readRows(onWritten: (count: number) => void): Generator<LabelledPart> {
-    let count = 0;
-    for (const [variant, label] of this.variants.entries())
-      for (const [at, result] of this.results[variant].entries()) {
-        if (result === null) continue;
-        const path = this.pathOf(variant, at);
-        const part = readPart(path);
-        if (part === null) throw new PartLost(`${path} is missing or damaged`);
-        yield { label, part };
-        onWritten(++count);
-      }
+  private add(variant: number, at: number, part: Part): void {
+    let figures = figuresOf(part);
+    try {
+      figures = this.store.add(this.keyOf(variant, at), figures, part.tables);
+    } finally {
+      // The result counts towards the means even if it cannot be stored.
+      this.record(variant, at, figures);
+    }
   }
 
-  private record(
-    variant: number,
-    at: number,
-    { run, seed, digest, verdict, reason, measurements }: Part,
-  ): void {
-    this.results[variant][at] = { run, seed, digest, verdict, reason, measurements };
-    this.done++;
+  private record(variant: number, at: number, figures: RunFigures): void {
+    this.figures[variant][at] = figures;
+    if (at < this.seedCount) this.done++;
   }
 
-  private pathOf(variant: number, at: number): string {
-    return join(this.folder, 'parts', `${this.keys[variant][at]}.json.gz`);
+  /** Checks the width whenever all runs of the current seeds are finished, and adds seeds if it is too large. */
+  private checkTarget(): void {
+    const { target } = this;
+    while (
+      target !== undefined &&
+      this.done === this.progress.total &&
+      this.precision?.seeds !== this.seedCount
+    ) {
+      this.precision = checkPrecision(this.variants, this.results, target);
+      if (this.precision.isReached) return;
+      const before = this.seedCount;
+      this.seedCount = nextCheck(before, target.maxSeeds);
+      for (const variant of this.distinct)
+        this.done += this.figures[variant].slice(before, this.seedCount).filter(Boolean).length;
+    }
   }
-}
 
-/** Writes and renames, because another study in the same folder may be reading this part. */
-function storePart(path: string, part: Part): void {
-  const temporary = `${path}.${process.pid}`;
-  try {
-    writeFileSync(temporary, gzipSync(JSON.stringify(part)));
-    renameSync(temporary, path);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
-}
-
-/** Returns null if the part is absent or damaged. */
-function readPart(path: string): Part | null {
-  try {
-    return JSON.parse(gunzipSync(readFileSync(path)).toString()) as Part;
-  } catch {
-    return null;
+  private keyOf(variant: number, at: number): string {
+    return `${keyOfVariant(this.variants[variant])}-${this.firstSeed + at}`;
   }
 }

@@ -1,21 +1,15 @@
-import { appendFileSync, existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../record/files.ts';
 import { TABLES } from '../tables/all.ts';
 import { BYTE_ORDER_MARK, forExcel, lineOf } from '../tables/table.ts';
-import type { Part } from './part.ts';
 import type { ColumnInfo, PartTable } from './part-table.ts';
+import { LabelColumns, type WholeTable } from './result-tables.ts';
+import { StudyError, type RunLabel } from './variant.ts';
 
-/** Identifies the variant of a run in `runs.csv`. */
-export interface RunLabel {
-  readonly name: string;
-  /** The values of `--set` by path, as they were typed. */
-  readonly settings: Readonly<Record<string, string>>;
-}
-
-export interface LabelledPart {
+export interface LabelledTables {
   readonly label: RunLabel;
-  readonly part: Pick<Part, 'run' | 'seed' | 'verdict' | 'measurements' | 'tables'>;
+  readonly tables: readonly PartTable[];
 }
 
 export interface TableOptions {
@@ -23,117 +17,148 @@ export interface TableOptions {
   readonly excel?: boolean;
 }
 
+export interface TableContents {
+  readonly labels: readonly RunLabel[];
+  readonly runs: Iterable<LabelledTables>;
+  /** Returns the tables that span all runs. It is called after `runs` has been read. */
+  readonly summaries?: () => readonly WholeTable[];
+  /** The text of `study.json`, in pieces. */
+  readonly manifest?: Iterable<string>;
+}
+
 const CODEBOOK = 'columns.csv';
-const FILES = TABLES.map(({ name }) => `${name}.csv`);
+export const MANIFEST = 'study.json';
+const SUMMARIES = ['measures', 'estimates', 'differences'];
 
 /** Prefix of the folder that holds unfinished tables. The writer's process id follows it. */
 const STAGING = '.unfinished-tables-';
 
-/** Returns a file that `writeTables` would replace although Watershed did not write it, or null. */
-export function findForeignTable(folder: string): string | null {
-  if (existsSync(join(folder, CODEBOOK))) return null;
-  return FILES.map((file) => join(folder, file)).find(existsSync) ?? null;
+/** Text is collected up to about this many characters per file before it is written. */
+const BUFFER = 1 << 16;
+
+/** Returns the files that Watershed wrote to a folder earlier, according to the codebook there. */
+function listOwnFiles(folder: string): string[] {
+  if (!existsSync(join(folder, CODEBOOK))) return [];
+  const codebook = readFileSync(join(folder, CODEBOOK), 'utf8');
+  if (!/^\uFEFF?table[,;]column[,;]type[,;]unit[,;]meaning/.test(codebook)) return [];
+  const names = new Set(codebook.match(/(?<=\n)[\w-]+(?=[,;])/g));
+  const files = [...new Set(['runs', ...names])].map((name) => `${name}.csv`);
+  return names.has('estimates') ? [...files, MANIFEST] : files;
 }
 
-/**
- * Writes the tables, holding one run in memory at a time. Existing tables are replaced only after all new ones are complete.
- * @param paths the `--set` paths that get a column in `runs.csv`
- */
+/** Throws StudyError if one of these files exists although Watershed did not write it. The default is the usual files. */
+export function checkFolder(
+  folder: string,
+  files = [...TABLES.map(({ name }) => name), ...SUMMARIES].map((name) => `${name}.csv`).concat(MANIFEST),
+): void {
+  const own = listOwnFiles(folder);
+  const foreign = [...files, ...(own.length === 0 ? [CODEBOOK] : [])].find(
+    (file) => !own.includes(file) && existsSync(join(folder, file)),
+  );
+  if (foreign !== undefined)
+    throw new StudyError(
+      `${join(folder, foreign)}: a table would replace this file; name another folder with --out`,
+    );
+}
+
+/** Writes the tables, holding one run in memory at a time. Existing tables are replaced only after all new ones are complete. */
 export function writeTables(
   folder: string,
-  paths: readonly string[],
-  runs: Iterable<LabelledPart>,
+  contents: TableContents,
   { excel = false }: TableOptions = {},
 ): void {
   makeFolder(folder);
   removeAbandoned(folder);
   const staging = join(folder, `${STAGING}${process.pid}`);
   try {
+    rmSync(staging, { recursive: true, force: true });
     makeFolder(staging);
-    const tables = new StagedTables(staging, excel, labelColumns(paths));
-    for (const { label, part } of runs) {
-      const labelCells = lineOf([...paths.map((path) => label.settings[path] ?? null), label.name]);
-      for (const table of part.tables)
-        tables.add(
-          table.name === 'runs' ? { ...table, csv: `${table.csv.slice(0, -1)},${labelCells}` } : table,
-        );
+    const labels = new LabelColumns(contents.labels);
+    const staged = new StagedFiles(staging, excel);
+    const runs = staged.createTable('runs', [...builtInColumns('runs'), ...labels.columns]);
+    for (const { label, tables } of contents.runs)
+      for (const table of tables)
+        if (table.name !== 'runs') staged.append(staged.fileOf(table), table.csv);
+        else staged.append(runs, `${table.csv.slice(0, -1)},${lineOf(labels.cellsOf(label))}`);
+    for (const { name, columns, rows } of contents.summaries?.() ?? []) {
+      const file = staged.createTable(name, columns);
+      for (const row of rows) staged.append(file, lineOf(row));
     }
-    publish(staging, folder, tables.finish());
+    for (const text of contents.manifest ?? []) staged.append(MANIFEST, text);
+    publish(staging, folder, staged.finish());
   } finally {
     rmSync(staging, { recursive: true, force: true });
   }
 }
 
-function labelColumns(paths: readonly string[]): ColumnInfo[] {
-  return [
-    ...paths.map((path): ColumnInfo => ({
-      name: `set.${path}`,
-      type: 'text',
-      meaning: `The value of ${path}`,
-    })),
-    { name: 'variant', type: 'text', meaning: 'The file or the settings that the run belongs to' },
-  ];
-}
-
-/** Appends rows to the CSV files in a folder. A file is created when the first run brings its table. */
-class StagedTables {
+/** Buffers appends to the files in a folder, and keeps the codebook of its tables. */
+class StagedFiles {
   private readonly folder: string;
   private readonly isExcel: boolean;
-  private readonly labels: readonly ColumnInfo[];
+  /** The text that is not yet written, by file name. */
+  private readonly pending = new Map<string, string>();
   /** File names by table name and column names. */
-  private readonly files = new Map<string, string>();
-  private codebook = lineOf(['table', 'column', 'type', 'unit', 'meaning', 'empty_means']);
+  private readonly tableFiles = new Map<string, string>();
 
-  constructor(folder: string, isExcel: boolean, labels: readonly ColumnInfo[]) {
+  constructor(folder: string, isExcel: boolean) {
     this.folder = folder;
     this.isExcel = isExcel;
-    this.labels = labels;
-    this.add({ name: 'runs', csv: '' });
+    this.append(CODEBOOK, lineOf(['table', 'column', 'type', 'unit', 'meaning', 'empty_means']));
   }
 
-  add(table: PartTable): void {
-    const key = `${table.name} ${table.columns?.map(({ name }) => name).join() ?? ''}`;
-    if (!this.files.has(key)) this.files.set(key, this.create(table));
-    if (table.csv !== '') this.append(this.files.get(key)!, table.csv);
+  /** Starts a table and returns its file name. */
+  createTable(name: string, columns: readonly ColumnInfo[]): string {
+    for (const { name: column, type, unit = '', meaning, empty = '' } of columns)
+      this.append(CODEBOOK, lineOf([name, column, type, unit, meaning, empty]));
+    this.append(`${name}.csv`, lineOf(columns.map((column) => column.name)));
+    return `${name}.csv`;
   }
 
-  /** Writes the codebook, and returns the names of the other files, with `runs.csv` first. */
+  /** Returns the file for a run's table, and creates it if this run is the first to bring that table. */
+  fileOf({ name, columns }: PartTable): string {
+    const key = `${name} ${columns?.map((column) => column.name).join() ?? ''}`;
+    if (!this.tableFiles.has(key)) {
+      // Runs of different kinds in one study may bring different tables of the same name.
+      let unique = name;
+      for (let i = 2; this.pending.has(`${unique}.csv`) || SUMMARIES.includes(unique); i++)
+        unique = `${name}_${i}`;
+      this.tableFiles.set(key, this.createTable(unique, columns ?? builtInColumns(name)));
+    }
+    return this.tableFiles.get(key)!;
+  }
+
+  append(file: string, text: string): void {
+    const isForExcel = this.isExcel && file !== MANIFEST;
+    const before = this.pending.get(file) ?? (isForExcel ? BYTE_ORDER_MARK : '');
+    this.pending.set(file, before + (isForExcel ? forExcel(text) : text));
+    if (before.length + text.length > BUFFER) this.flush(file);
+  }
+
+  /** Writes the remaining text, and returns the file names, starting with the codebook and `runs.csv`. */
   finish(): string[] {
-    this.append(CODEBOOK, this.codebook, true);
-    return [...this.files.values()];
+    const files = [...this.pending.keys()];
+    for (const file of files) this.flush(file);
+    return files;
   }
 
-  private create({ name, columns = builtInColumns(name) }: PartTable): string {
-    // Message-level and aggregate runs in one study may bring different tables of the same name.
-    const taken = [CODEBOOK, ...this.files.values()];
-    let unique = name;
-    for (let i = 2; taken.includes(`${unique}.csv`); i++) unique = `${name}_${i}`;
-    const all = name === 'runs' ? [...columns, ...this.labels] : columns;
-    for (const { name: column, type, unit = '', meaning, empty = '' } of all)
-      this.codebook += lineOf([unique, column, type, unit, meaning, empty]);
-    this.append(`${unique}.csv`, lineOf(all.map((column) => column.name)), true);
-    return `${unique}.csv`;
-  }
-
-  private append(file: string, csv: string, isFirst = false): void {
-    const text = this.isExcel ? `${isFirst ? BYTE_ORDER_MARK : ''}${forExcel(csv)}` : csv;
-    appendFileSync(join(this.folder, file), text);
+  private flush(file: string): void {
+    appendFileSync(join(this.folder, file), this.pending.get(file)!);
+    this.pending.set(file, '');
   }
 }
 
-function builtInColumns(table: string): ColumnInfo[] {
-  return TABLES.find(({ name }) => name === table)!.columns.map(
-    ([, name, type, unit, meaning, empty]) => ({ name, type, unit, meaning, empty }) as ColumnInfo,
-  );
+function builtInColumns(table: string): readonly ColumnInfo[] {
+  return TABLES.find(({ name }) => name === table)!.columns;
 }
 
 /**
  * Removes all old tables before moving in any new table, so that a failure cannot leave a mix. `runs.csv` is removed
  * first and moved in last, so its presence shows that the set is complete.
  */
-function publish(staging: string, folder: string, files: readonly string[]): void {
-  for (const file of new Set([...FILES, ...files])) rmSync(join(folder, file), { force: true });
-  for (const file of [CODEBOOK, ...files.toReversed()]) renameSync(join(staging, file), join(folder, file));
+function publish(staging: string, folder: string, [codebook, ...files]: readonly string[]): void {
+  checkFolder(folder, files);
+  for (const file of listOwnFiles(folder)) rmSync(join(folder, file), { force: true });
+  for (const file of [codebook, ...files.toReversed()]) renameSync(join(staging, file), join(folder, file));
 }
 
 function removeAbandoned(folder: string): void {

@@ -1,10 +1,13 @@
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { runPart, type Part } from './part.ts';
+import type { BatchResult } from './batches.ts';
+import { runPart } from './part.ts';
 import { inheritExtensions } from '../explore/extensions/evaluate.ts';
 
 await inheritExtensions();
 
-/** Entry point of a study's worker thread. Each task is one run. */
-export default function work(scenario: ResolvedScenario): Part {
-  return runPart(scenario);
+/** Entry point of a study's worker thread. Each task is a batch of runs. */
+export default function work(scenarios: readonly ResolvedScenario[]): BatchResult {
+  const startMs = performance.now();
+  const parts = scenarios.map((scenario) => runPart(scenario));
+  return { parts, tookMs: performance.now() - startMs };
 }

@@ -6,7 +6,7 @@ import { POD_COPIES, POD_GAPS, POD_REQUESTS } from './pod-tables.ts';
 import type { RunRecord } from './record.ts';
 import { OUTCOMES, PASSED_OVER, REQUESTS, STEPS } from './request-tables.ts';
 import { CLUSTERS, FAULTS, NODES, PEERINGS, RUNS } from './run-tables.ts';
-import { columnsOf, lineOf, rowsOf, type Cell, type Table } from './table.ts';
+import { columnsOf, lineOf, rowsOf, type Column, type Table } from './table.ts';
 import { LEVELS, VOUCHES } from './trust-tables.ts';
 
 export interface AnyTable {
@@ -14,8 +14,7 @@ export interface AnyTable {
   readonly row: string;
   readonly header: readonly string[];
   readonly rows: (record: RunRecord) => string;
-  /** The table's rows in the codebook. */
-  readonly columns: readonly (readonly Cell[])[];
+  readonly columns: readonly Omit<Column<unknown>, 'of'>[];
 }
 
 function anyTable<Row>(table: Table<Row>): AnyTable {
@@ -25,14 +24,7 @@ function anyTable<Row>(table: Table<Row>): AnyTable {
     row: table.row,
     header: columns.map(({ name }) => name),
     rows: (record) => rowsOf(table, record),
-    columns: columns.map(({ name, type, unit, meaning, empty }) => [
-      table.name,
-      name,
-      type,
-      unit,
-      meaning,
-      empty,
-    ]),
+    columns,
   };
 }
 
@@ -45,11 +37,12 @@ export const TABLES: readonly AnyTable[] = [
   ...[anyTable(MONEY), anyTable(FIFTHS), anyTable(LIFELINES)],
 ];
 
-/** Returns the codebook, a CSV table that documents every column. */
-export function codebook(settings: readonly string[] = []): string {
+/** Returns the codebook of the built-in tables, a CSV table that documents every column. */
+export function codebook(): string {
   const header = ['table', 'column', 'type', 'unit', 'meaning', 'empty_means'];
-  const set = settings.map((path) => ['runs', `set.${path}`, 'text', '', `The value of ${path}`, '']);
   const variant = ['runs', 'variant', 'text', '', 'The file or the settings that the run belongs to', ''];
-  const [runs, ...others] = TABLES.map(({ columns }) => columns);
-  return [header, ...runs, ...set, variant, ...others.flat()].map(lineOf).join('');
+  const [runs, ...others] = TABLES.map(({ name: table, columns }) =>
+    columns.map(({ name, type, unit, meaning, empty }) => [table, name, type, unit, meaning, empty]),
+  );
+  return [header, ...runs, variant, ...others.flat()].map(lineOf).join('');
 }

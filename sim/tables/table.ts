@@ -81,6 +81,6 @@ export function forExcel(csv: string): string {
     if (token === ',') return ';';
     if (token.startsWith('"')) return token;
     if (token.includes(';')) return `"${token}"`;
-    return /^-?\d+\.\d+$/.test(token) ? token.replace('.', ',') : token;
+    return /^-?\d+\.\d+(e[-+]\d+)?$/.test(token) ? token.replace('.', ',') : token;
   });
 }

@@ -1,8 +1,11 @@
 import { expect } from 'chai';
-import { describeStudy, printStudy } from '../../cli/experiments/study-report.ts';
+import { printStudy } from '../../cli/experiments/study-report.ts';
 import { count, mean, proportion } from '../../sim/study/metric.ts';
 import type { Part } from '../../sim/study/part.ts';
-import type { Variant } from '../../sim/study/study.ts';
+import { analyse } from '../../sim/study/analysis.ts';
+import { reportStudy } from '../../sim/study/report.ts';
+import { figuresOf } from '../../sim/study/results.ts';
+import type { Variant } from '../../sim/study/variant.ts';
 import type { Json } from '../live/pilot.ts';
 import { load, SMALL } from '../sim/scenario-text.ts';
 
@@ -43,12 +46,24 @@ function linesOf(...show: string[]): string[] {
   return printed(variants, parts, show);
 }
 
+function outcomeOf(variants: Variant[], parts: Part[][]) {
+  const results = parts.map((runs) => runs.map(figuresOf));
+  return {
+    build: '',
+    variants,
+    seeds: { from: 1, to: 2 },
+    progress: { done: 8, total: 8, precision: null },
+    results,
+  };
+}
+
 function printed(variants: Variant[], parts: Part[][], show: string[] = []): string[] {
+  const outcome = outcomeOf(variants, parts);
   const lines: string[] = [];
   const { log } = console;
   console.log = (line = '') => lines.push(String(line));
   try {
-    printStudy(variants, { from: 1, to: 2 }, { done: 8, total: 8, parts }, show);
+    printStudy(outcome, analyse(variants, outcome.results, { metrics: show }), show);
   } finally {
     console.log = log;
   }
@@ -114,7 +129,7 @@ describe('what a study must not pass off as a finding', () => {
   });
 
   it('says that all runs are alike instead of printing a margin of 0', () => {
-    expect(textOf(partsOf({ messages: 7 }), pair.slice(0, 1))).to.contain('messages 7 all runs alike');
+    expect(textOf(partsOf({ messages: 7 }), pair.slice(0, 1))).to.contain('messages 7 alike');
     expect(textOf(partsOf({ messages: 7 }, { messages: 9 })))
       .to.contain('+2 alike A')
       .and.contain('all runs agree');
@@ -123,7 +138,7 @@ describe('what a study must not pass off as a finding', () => {
   it('keeps the interval of a share within 0 to 100, unless the share can exceed 100', () => {
     const parts = partsOf(...[100, 90].map((share) => ({ 'answered, %': share, 'costs covered, %': share })));
     const text = textOf([parts.map(([first]) => first!)], pair.slice(0, 1));
-    expect(text).to.contain('answered, % 95 [31.47, 100]').and.contain('covered, % 95 ± 63.53');
+    expect(text).to.contain('answered, % 95 [15, 99.9]').and.contain('covered, % 95 ± 63.53');
   });
 
   it('says when runs have shown nothing', () => {
@@ -144,7 +159,8 @@ describe('what a study must not pass off as a finding', () => {
 
   it('compares the same variants in JSON as in the table', () => {
     const parts = partsOf(...[1, 10, 100, 1_000].map((messages) => ({ messages })));
-    const told = describeStudy(variants, { from: 1, to: 2 }, { done: 8, total: 8, parts }) as Json;
+    const outcome = outcomeOf(variants, parts);
+    const told = reportStudy(outcome, analyse(variants, outcome.results)) as Json;
     expect(told.variants.map((one: Json) => one.differences?.messages.mean)).to.deep.equal([
       undefined,
       undefined,

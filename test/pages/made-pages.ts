@@ -94,9 +94,9 @@ function describeColumns(name: string): string {
     );
   return TABLES.map((table) => {
     // Skip `run`, which is the first column of every table.
-    const rows = table.columns.slice(1).map(([, column, type, unit, meaning, empty]) => {
-      const sense = empty === '' ? `${meaning}` : `${meaning}; empty: ${empty}`;
-      return [`\`${column}\``, `${unit === '' ? type : unit}`, sense];
+    const rows = table.columns.slice(1).map(({ name: column, type, unit, meaning, empty }) => {
+      const sense = empty === '' ? meaning : `${meaning}; empty: ${empty}`;
+      return [`\`${column}\``, unit === '' ? type : unit, sense];
     });
     return `**${table.name}.csv** Each row: ${table.row}.\n\n${tableOf(['Column', 'Type or unit', 'Meaning'], rows)}`;
   }).join('\n');

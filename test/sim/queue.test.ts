@@ -9,7 +9,11 @@ import { expect } from 'chai';
 import type { SeedResult } from '../../sim/explore/fuzz.ts';
 import type { QueueConnection } from '../../sim/queue/submit.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
-import { Study, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
+import { analyse } from '../../sim/study/analysis.ts';
+import type { MakeParts } from '../../sim/study/batches.ts';
+import { Study, type Progress } from '../../sim/study/study.ts';
+import { writeStudyFolder } from '../../sim/study/study-folder.ts';
+import type { Variant } from '../../sim/study/variant.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { RedisServer } from '../redis-server.ts';
 import { withFaults } from './harmed-world.ts';
@@ -106,7 +110,7 @@ describe('runs on many machines', function () {
     const onProgress = ({ done }: Progress): void => (done === 1 ? onFirst() : undefined);
     const runs = new Study(path, variants, { from: 1, to: 4 });
     await runs.run(makeParts, onProgress, () => isOver);
-    runs.writeTables();
+    writeStudyFolder(runs, analyse(variants, runs.results));
     const tables = readdirSync(path).filter((file) => file.endsWith('.csv'));
     return tables.sort().map((file) => `${file}\n${readFileSync(join(path, file), 'utf8')}`);
   }
@@ -169,7 +173,7 @@ describe('runs on many machines', function () {
     await until(() => server.ask('keys', '*:asker:*').length > 0);
     const answers = server.ask('keys', '*:asker:*')[0].replace('asker', 'answers');
     for (const [by, digest] of Object.entries({ 'leeds-7-x4': 'aaaa', 'york-8-x4': 'bbbb' }))
-      server.push(answers, gzipSync(JSON.stringify({ at: 0, by, digest, result: null })));
+      server.push(answers, gzipSync(JSON.stringify({ at: 0, by, digest, result: { parts: [], tookMs: 1 } })));
     expect(await asked).to.equal('seed 1 gave different digests: aaaa on leeds-7-x4, bbbb on york-8-x4');
     expect(news[0]).to.match(/^no workers are connected; start workers with `npx watershed worker/);
   });

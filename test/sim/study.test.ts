@@ -3,10 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
+import { analyse } from '../../sim/study/analysis.ts';
 import { measuresOf } from '../../sim/study/metric.ts';
 import { runPart } from '../../sim/study/part.ts';
-import { estimate, estimateDifference, isSignificant } from '../../sim/study/statistics.ts';
-import { Study, type Variant } from '../../sim/study/study.ts';
+import { Study } from '../../sim/study/study.ts';
+import { writeStudyFolder } from '../../sim/study/study-folder.ts';
+import type { Variant } from '../../sim/study/variant.ts';
 import { DECISIONS } from './deciding.ts';
 import { withFaults } from './harmed-world.ts';
 import { load } from './scenario-text.ts';
@@ -19,44 +21,6 @@ const { partsOnCores } = (await import(
 const { nameBuild } = (await import(
   new URL('../../dist/sim/study/build.js', import.meta.url).href
 )) as typeof import('../../sim/study/build.ts');
-
-describe('estimates over seeds', () => {
-  // Student's own data, 1908: hours of sleep that two drugs gave ten patients; R prints these intervals.
-  const one = [0.7, -1.6, -0.2, -1.2, -0.1, 3.4, 3.7, 0.8, 0, 2];
-  const two = [1.9, 0.8, 1.1, 0.1, -0.1, 4.4, 5.5, 1.6, 4.6, 3.4];
-
-  it('have the mean and the interval that are published', () => {
-    const { mean, margin } = estimate([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])!;
-    expect(mean - margin!).to.be.closeTo(3.334149, 1e-6);
-    expect(mean + margin!).to.be.closeTo(7.665851, 1e-6);
-    expect(estimate([1, 2, 3])!.margin!).to.be.closeTo(2.484138, 1e-6);
-    expect(estimate([0, 2])!.margin!).to.be.closeTo(12.706205, 1e-6);
-  });
-
-  it('of differences go by pairs, and leave out those of which one is missing', () => {
-    const { mean, margin } = estimateDifference(one, two)!;
-    expect(mean - margin!).to.be.closeTo(0.7001142, 1e-6);
-    expect(mean + margin!).to.be.closeTo(2.4598858, 1e-6);
-    expect(estimateDifference([1, null, 3], [2, 5, null])).to.include({ count: 1, mean: 1, margin: null });
-    expect(estimate([])).to.equal(null);
-  });
-
-  it('have no interval if all runs are alike, and none beyond the possible values', () => {
-    expect(estimate([0.1, 0.1, 0.1])).to.include({ isAlike: true, margin: 0, interval: null });
-    const [low, high] = estimate([100, 100, 200 / 3], [0, 100])!.interval!;
-    expect([low.toFixed(2), high]).to.deep.equal(['41.08', 100]);
-    expect(estimateDifference([0, 0], [100, 50], [0, 100])!.interval).to.deep.equal([-100, 100]);
-  });
-
-  it('need six identical differences to call them significant', () => {
-    const alike = (length: number) => isSignificant(estimate(Array.from({ length }, () => 3))!);
-    expect([alike(5), alike(6)]).to.deep.equal([false, true]);
-  });
-
-  it('cope with more values than a function can take arguments', () => {
-    expect(estimate(Array.from({ length: 200_000 }, (_, i) => i))).to.include({ least: 0, most: 199_999 });
-  });
-});
 
 describe('what is measured of decisions', () => {
   it('is whether operators get what most of them want, whoever votes', () => {
@@ -116,7 +80,7 @@ describe('a study', () => {
       },
       () => made >= most,
     );
-    study.writeTables();
+    writeStudyFolder(study, analyse(variants, study.results));
     return made;
   }
 

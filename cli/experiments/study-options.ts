@@ -1,0 +1,48 @@
+/** The options for statistics, which `run --seeds`, `compare` and `sweep` share. */
+import { InvalidArgumentError, Option } from 'commander';
+import type { IntervalMethod } from '../../sim/study/statistics.ts';
+import { positiveNumber, type CliCommand } from '../terminal/command.ts';
+
+export interface StatisticsOptions {
+  readonly untilWidth?: { readonly metric: string; readonly width: number };
+  readonly maxSeeds?: number;
+  readonly intervals?: IntervalMethod;
+}
+
+/** `prefix` starts each description. */
+export function addStatisticsOptions(command: CliCommand, prefix = ''): void {
+  command
+    .option(
+      '--until-width <metric=n>',
+      `${prefix}add seeds until every interval of this metric is at most n wide, e.g. answered=2`,
+      parseWidth,
+    )
+    .option(
+      '--max-seeds <n>',
+      'with --until-width: stop at this number of seeds (default: 1000)',
+      positiveNumber,
+    )
+    .addOption(
+      new Option(
+        '--intervals <method>',
+        `${prefix}intervals for percentages; by default (auto), distribution-free (bounded) near 0 and 100 %, and Student's t elsewhere`,
+      ).choices(['auto', 'bounded', 't']),
+    );
+}
+
+function parseWidth(text: string): StatisticsOptions['untilWidth'] {
+  const [, metric, number] = /^\s*(\S.*?)\s*=\s*(\d*\.?\d+(?:e-?\d{1,2})?)\s*%?$/.exec(text) ?? [];
+  if (!(Number(number) > 0))
+    throw new InvalidArgumentError(
+      "Expected a metric and a width above 0 in the metric's unit, e.g. answered=2.5.",
+    );
+  return { metric, width: Number(number) };
+}
+
+/** Options that do not affect the results. A Redis URL may also contain a password. */
+const PLACES = /^--(redis|jobs|out)(=|$)/;
+
+/** Returns the arguments of this command, for `study.json`. */
+export function recordCommand(words: readonly string[] = process.argv.slice(2)): string[] {
+  return words.filter((word, i) => !PLACES.test(word) && PLACES.exec(words[i - 1] ?? '')?.[2] !== '');
+}

@@ -1,0 +1,95 @@
+/** The lines below a study's tables, which say what could make its figures misleading. */
+import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
+import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
+import type { Analysis } from '../../sim/study/analysis.ts';
+import type { Precision } from '../../sim/study/precision.ts';
+import type { StudyOutcome } from '../../sim/study/report.ts';
+import { columnOf, type RunFigures } from '../../sim/study/results.ts';
+import { findOriginals, isLargeDesign, type Variant } from '../../sim/study/variant.ts';
+import { counted, formatNumber } from '../terminal/lines.ts';
+
+export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] {
+  const { variants, results, progress } = study;
+  const repeats =
+    variants[0].designRow === undefined ? 0 : variants.length - new Set(findOriginals(variants)).size;
+  const groups = isLargeDesign(variants)
+    ? [{ which: '', runs: [...new Set(results.flat())] }]
+    : results.map((runs, i) => ({ which: variants.length === 1 ? '' : ` of ${variants[i].name}`, runs }));
+  return [
+    ...(variants[0].scenario.expectations.checks === 'guarantees'
+      ? ['checks   guarantees only; the internal checks were skipped']
+      : []),
+    ...(progress.precision?.isReached === true ? [describePrecision(progress.precision)] : []),
+    ...(repeats === 0
+      ? []
+      : [
+          `Rows that repeat an earlier row share its runs: ${formatNumber(repeats)} of ${formatNumber(variants.length)}.`,
+        ]),
+    ...describeEqualOutcomes(study, analysis),
+    ...new Set(variants.flatMap(({ scenario }) => describePartialMonth(scenario))),
+    ...groups.flatMap(({ which, runs }) =>
+      describeVerdicts(
+        runs.filter((run) => run !== null),
+        which,
+      ),
+    ),
+  ];
+}
+
+export function formatWidth(width: number | null): string {
+  return width === null ? 'unknown' : String(Number(width.toPrecision(3)));
+}
+
+export function describePrecision({ metric, width, seeds, widest, isReached }: Precision): string {
+  const state = `the widest interval of "${metric}" is ${formatWidth(widest)} wide (target: ${width})`;
+  if (isReached) return `Stopped at ${counted(seeds, 'seed')}: ${state}.`;
+  const cause =
+    widest === null ? `"${metric}" has too few differing values for an interval in some variant` : state;
+  return `Target width not reached at the cap of ${counted(seeds, 'seed')}: ${cause}. Raise --max-seeds to continue; stored runs are reused.`;
+}
+
+/** Warns if variants have identical outcomes. Message counts are noisy, so they only need to agree within error. */
+function describeEqualOutcomes({ variants, results }: StudyOutcome, analysis: Analysis): string[] {
+  const twins = variants.filter((_, i) => {
+    const { base, differences } = analysis.variants[i];
+    if (base === i || !results[i].some(Boolean) || results[base][0] === results[i][0]) return false;
+    return analysis.metrics.every((metric) =>
+      metric.name.startsWith('messages')
+        ? Math.abs(differences[metric.name]?.mean ?? 0) <= (differences[metric.name]?.margin ?? Infinity)
+        : columnOf(results[base], metric).join() === columnOf(results[i], metric).join(),
+    );
+  });
+  if (twins.length === 0) return [];
+  return [
+    `${twins[0].name}${twins.length > 1 ? `, and ${twins.length - 1} more` : ''}: no outcome differs under any seed. ` +
+      'The setting may be unused here, or overridden by a cluster or a voting track.',
+  ];
+}
+
+/** Warns if the run ends mid-month. Users pay early in a month and operators spend late, so that skews money metrics. */
+function describePartialMonth({ clusters, parameters, durationUs }: Variant['scenario']): string[] {
+  if (clusters.every(({ economy }) => economy === undefined)) return [];
+  const month = monthOf(parameters, WALL_EPOCH_US + durationUs - 1);
+  const [fromUs, untilUs] = [month, month + 1].map((one) => startOfMonth(parameters, one) - WALL_EPOCH_US);
+  if (untilUs - durationUs < (untilUs - fromUs) / 10) return [];
+  return [
+    `The last month is incomplete, which skews “pay” and “costs covered”. It would end at ${Math.floor(untilUs / 1_000_000)} s.`,
+  ];
+}
+
+function describeVerdicts(runs: readonly RunFigures[], which: string): string[] {
+  const vacuous = runs.filter(({ verdict }) => verdict === 'vacuous');
+  const failed = runs.filter(({ verdict }) => verdict !== 'pass' && verdict !== 'vacuous');
+  const seeds = [...new Set(failed.map(({ seed }) => seed))];
+  return [
+    ...(vacuous.length === 0
+      ? []
+      : [`${counted(vacuous.length, 'run')}${which} vacuous: ${vacuous[0].reason}`]),
+    ...(failed.length === 0
+      ? []
+      : [
+          `${counted(failed.length, 'run')}${which} did not pass: seeds ${seeds.slice(0, 12).join(', ')}${seeds.length > 12 ? ' …' : ''}`,
+          `  ${failed[0].verdict}: ${failed[0].reason}`,
+        ]),
+  ];
+}

@@ -1,0 +1,82 @@
+/** The report of a study, which `--json` prints and `runStudy` returns. */
+import { VERSION } from '../../core/node/version.ts';
+import { checksOf, type Checks } from '../checks/suspensions.ts';
+import type { Analysis, VariantAnalysis } from './analysis.ts';
+import type { Metric } from './metric.ts';
+import type { RunResult } from './part.ts';
+import type { Precision } from './precision.ts';
+import { nameColumns } from './result-tables.ts';
+import { listMetrics } from './results.ts';
+import { ALPHA } from './statistics.ts';
+import type { Study } from './study.ts';
+import type { RunLabel, Seeds } from './variant.ts';
+
+/** The state of a study after its runs. */
+export type StudyOutcome = Pick<Study, 'build' | 'variants' | 'seeds' | 'progress' | 'results'>;
+
+export interface VariantReport extends RunLabel {
+  readonly checks: Checks;
+  readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict'>[];
+  readonly measures: VariantAnalysis['measures'];
+  /** The name of the baseline. It is absent, as is `differences`, if the variant has no baseline. */
+  readonly base?: string;
+  readonly differences?: VariantAnalysis['differences'];
+}
+
+export interface StudyReport {
+  readonly version: string;
+  /** The version and a hash of the simulator's code. */
+  readonly build: string;
+  readonly seeds: Seeds;
+  /** The number of finished runs. It is less than `total` if the study was interrupted. */
+  readonly done: number;
+  readonly total: number;
+  /** `column` is the metric's column in `measures.csv`. */
+  readonly metrics: readonly (Metric & { readonly column: string })[];
+  /** The family of tests: `count` differences in these metrics. */
+  readonly comparisons: {
+    readonly correction: 'holm';
+    readonly alpha: number;
+    readonly count: number;
+    readonly metrics: readonly string[];
+  };
+  /** The last check of the width target, if there was one. */
+  readonly precision?: Precision;
+  readonly variants: readonly VariantReport[];
+}
+
+export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyReport {
+  const { build, variants, seeds, results } = study;
+  const { done, total, precision } = study.progress;
+  const columns = nameColumns(listMetrics(results));
+  const tested = analysis.selected.length > 0 ? analysis.selected : analysis.metrics;
+  return {
+    version: VERSION,
+    build,
+    seeds,
+    done,
+    total,
+    metrics: analysis.metrics.map((metric) => ({ ...metric, column: columns.get(metric.name)! })),
+    comparisons: {
+      correction: 'holm',
+      alpha: ALPHA,
+      count: analysis.familySize,
+      metrics: tested.map(({ name }) => name),
+    },
+    ...(precision === null ? {} : { precision }),
+    variants: variants.map(({ name, settings, designRow, scenario }, i) => {
+      const { base, measures, differences } = analysis.variants[i];
+      return {
+        name,
+        settings,
+        ...(designRow === undefined ? {} : { designRow }),
+        checks: checksOf(scenario),
+        runs: results[i]
+          .filter((one) => one !== null)
+          .map(({ run, seed, digest, verdict }) => ({ run, seed, digest, verdict })),
+        measures,
+        ...(base === i ? {} : { base: variants[base].name, differences }),
+      };
+    }),
+  };
+}

@@ -1,0 +1,53 @@
+import type { Metric } from './metric.ts';
+import type { RunResult } from './part.ts';
+
+/** A run's results in the compact form that a study keeps in memory. */
+export interface RunFigures extends Omit<RunResult, 'measurements'> {
+  /** Runs that report the same metrics share this array. */
+  readonly metrics: readonly Metric[];
+  /** The value, numerator and denominator of each metric in turn. NaN stands for a missing number. */
+  readonly numbers: readonly number[];
+}
+
+/** One variant's results by seed. An entry is null if its run has not finished. */
+export type VariantResults = readonly (RunFigures | null)[];
+
+const FIELDS = { value: 0, numerator: 1, denominator: 2 } as const;
+export type Field = keyof typeof FIELDS;
+
+export function figuresOf({ run, seed, digest, verdict, reason, measurements }: RunResult): RunFigures {
+  const numbers: number[] = [];
+  for (const { value, numerator, denominator } of measurements)
+    numbers.push(value ?? NaN, numerator ?? NaN, denominator ?? NaN);
+  return { run, seed, digest, verdict, reason, metrics: measurements.map(({ metric }) => metric), numbers };
+}
+
+const positions = new WeakMap<readonly Metric[], ReadonlyMap<string, number>>();
+
+/** Looks up one of a run's numbers. A count that the run does not report is 0. Any other missing number is null. */
+export function numberOf({ metrics, numbers }: RunFigures, metric: Metric, field: Field): number | null {
+  if (!positions.has(metrics)) positions.set(metrics, new Map(metrics.map(({ name }, i) => [name, i])));
+  const at = positions.get(metrics)!.get(metric.name);
+  if (at === undefined) return metric.kind === 'count' && field === 'value' ? 0 : null;
+  const number = numbers[3 * at + FIELDS[field]];
+  return Number.isNaN(number) ? null : number;
+}
+
+/** Returns a metric's numbers by seed. */
+export function columnOf(runs: VariantResults, metric: Metric, field: Field = 'value'): (number | null)[] {
+  return runs.map((run) => (run === null ? null : numberOf(run, metric, field)));
+}
+
+/** Returns the metrics that any run reports, in order of first appearance. */
+export function listMetrics(results: readonly VariantResults[]): Metric[] {
+  const lists = new Set<readonly Metric[]>();
+  for (const runs of results) for (const run of runs) if (run !== null) lists.add(run.metrics);
+  const byName = new Map<string, Metric>();
+  for (const list of lists)
+    for (const metric of list) if (!byName.has(metric.name)) byName.set(metric.name, metric);
+  return [...byName.values()];
+}
+
+export function hasNumber(results: readonly VariantResults[], metric: Metric, field: Field): boolean {
+  return results.some((runs) => runs.some((run) => run !== null && numberOf(run, metric, field) !== null));
+}

@@ -1,0 +1,107 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { withChecks, type Checks } from '../checks/suspensions.ts';
+import { loadScenario, type LoadOptions } from '../explore/load.ts';
+import { analyse, type AnalysisOptions } from './analysis.ts';
+import { partsOnCores } from './pool.ts';
+import { DEFAULT_MAX_SEEDS } from './precision.ts';
+import { reportStudy, type StudyReport } from './report.ts';
+import { Study, type Progress } from './study.ts';
+import { writeStudyFolder } from './study-folder.ts';
+import { checkFolder } from './table-writer.ts';
+import { StudyError, type Seeds, type Variant } from './variant.ts';
+
+export interface VariantSource {
+  /** The path of a scenario file. */
+  readonly file: string;
+  /** Overrides by path, as with `--set`, e.g. `{ 'users.0.rate': '30/min' }`. */
+  readonly set?: Readonly<Record<string, unknown>>;
+  /** Defaults to the overrides, or to the file if there are none. */
+  readonly name?: string;
+}
+
+export interface StudyOptions extends AnalysisOptions, Omit<LoadOptions, 'seed' | 'settings'> {
+  readonly variants: readonly VariantSource[];
+  /** Defaults to 1 to 10. */
+  readonly seeds?: Seeds;
+  /** Adds seeds until every interval of a metric is at most this wide. `maxSeeds` defaults to 1,000. */
+  readonly untilWidth?: { readonly metric: string; readonly width: number; readonly maxSeeds?: number };
+  /** The folder for the tables, `study.json` and the stored runs. Without it, nothing is kept. */
+  readonly out?: string;
+  /** `guarantees` skips the internal checks, which is faster. Defaults to `all`. */
+  readonly checks?: Checks;
+  /** The number of threads. Defaults to the number of cores. */
+  readonly jobs?: number;
+  /** Stops the study after the runs in progress. The report then has `done < total`. */
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (progress: Progress) => void;
+}
+
+/**
+ * Runs every variant with every seed, as `compare` and `sweep` do, and returns the report that `--json` prints. Throws
+ * ScenarioError for an invalid scenario, and StudyError for invalid options.
+ */
+export async function runStudy(options: StudyOptions): Promise<StudyReport> {
+  const {
+    variants: sources,
+    seeds = { from: 1, to: 10 },
+    untilWidth,
+    out,
+    jobs = availableParallelism(),
+    signal,
+    onProgress = () => undefined,
+    metrics,
+    intervals,
+    checks = 'all',
+    ...load
+  } = options;
+  const target = untilWidth && {
+    ...untilWidth,
+    maxSeeds: untilWidth.maxSeeds ?? DEFAULT_MAX_SEEDS,
+    intervals,
+  };
+  const isWhole = (value: number, least: number): boolean => Number.isSafeInteger(value) && value >= least;
+  for (const [isValid, problem] of [
+    [Array.isArray(sources) && sources.length > 0, 'variants: expected a list, e.g. [{ file: "a.yaml" }]'],
+    [isWhole(seeds.from, 0) && isWhole(seeds.to, seeds.from), 'seeds: expected e.g. { from: 1, to: 20 }'],
+    [isWhole(jobs, 1), 'jobs: expected a whole number above 0'],
+    [['auto', 'bounded', 't'].includes(intervals ?? 'auto'), 'intervals: expected auto, bounded or t'],
+    [
+      target === undefined || (target.width > 0 && isWhole(target.maxSeeds, 1)),
+      'untilWidth: expected a width above 0, and a whole number as maxSeeds',
+    ],
+  ] as const)
+    if (!isValid) throw new StudyError(problem);
+  const variants = sources.map((source) => loadVariant(source, checks, load));
+  if (out !== undefined) checkFolder(out);
+  const folder = out ?? mkdtempSync(join(tmpdir(), 'watershed-study-'));
+  try {
+    const study = new Study(folder, variants, seeds, target);
+    await study.run(partsOnCores(jobs), onProgress, () => signal?.aborted === true);
+    const analysis = analyse(variants, study.results, { metrics, intervals });
+    if (out !== undefined) writeStudyFolder(study, analysis);
+    return reportStudy(study, analysis);
+  } finally {
+    if (out === undefined) rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function loadVariant({ file, set = {}, name }: VariantSource, checks: Checks, options: LoadOptions): Variant {
+  if ('seed' in set) throw new StudyError('setting the seed has no effect in a study; use the option seeds');
+  const entries = Object.entries(set);
+  const settings = entries.map(([path, value]) => ({ path, value }));
+  const texts = entries.map(([path, value]) => [
+    path,
+    typeof value === 'string' ? value : JSON.stringify(value),
+  ]);
+  const scenario = withChecks(loadScenario(file, { ...options, settings }), checks);
+  return {
+    name: name ?? (texts.map((pair) => pair.join('=')).join(' ') || file),
+    settings: Object.fromEntries(texts) as Variant['settings'],
+    scenario,
+    ...(scenario.swarm === undefined
+      ? {}
+      : { under: (seed: number) => withChecks(loadScenario(file, { ...options, settings, seed }), checks) }),
+  };
+}
