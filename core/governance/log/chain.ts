@@ -108,10 +108,8 @@ export function extendChain(pure: Pure, chain: Chain, { entry }: Decision): Chai
   const { proposal, polls, count, appointments, wallUs, height } = entry;
   const head = nameOf(pure, 'entry', entry);
   const appointed = new Map(chain.appointed);
-  for (const one of appointments) {
-    appointed.delete(one.operator);
-    appointed.set(one.operator, one);
-  }
+  let order = Math.max(0, ...[...appointed.values()].map((one) => one.order));
+  for (const one of appointments) appointed.set(one.operator, { ...one, order: ++order });
   const outcomes = new Map(chain.outcomes);
   if (proposal !== null) outcomes.set(nameOf(pure, 'proposal', proposal), count!.outcome);
   const names = [...chain.names, head];

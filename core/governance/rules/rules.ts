@@ -47,8 +47,8 @@ export interface Founding {
   readonly charter: Charter;
   /** The admission threshold in the genesis record. */
   readonly threshold: number;
-  /** Each operator's latest validator appointment, oldest first. */
-  readonly appointed: ReadonlyMap<Peer, Appointment>;
+  /** Each operator's latest validator appointment. `order` increases with its position in the log. */
+  readonly appointed: ReadonlyMap<Peer, Appointment & { readonly order: number }>;
 }
 
 /** Computes the rules at a given time from the charter and all decided effects. */
@@ -86,15 +86,15 @@ export function rulesAt(
 
 /** Applies validator appointments. If two operators appoint the same node, the first loses its vote until it reappoints. */
 function withValidators(seats: readonly Seat[], appointed: Founding['appointed']): Seat[] {
-  const latest = [...appointed.keys()];
+  const orderOf = ({ operator }: Seat): number => appointed.get(operator)?.order ?? -1;
   const counted = seats.map((seat) => {
     const { teller, boot } = appointed.get(seat.operator) ?? seat;
     return { ...seat, teller, boot };
   });
   return counted.map((seat, place) => {
-    const rank = latest.indexOf(seat.operator);
+    const rank = orderOf(seat);
     const isLost = counted.some((other, otherPlace) => {
-      const otherRank = latest.indexOf(other.operator);
+      const otherRank = orderOf(other);
       const isLater = otherRank > rank || (otherRank === rank && otherPlace > place);
       return other.teller === seat.teller && isLater;
     });

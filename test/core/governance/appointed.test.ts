@@ -1,5 +1,8 @@
 import { expect } from 'chai';
 import { PASSED } from '../../../core/governance/documents/documents.ts';
+import { extendChain } from '../../../core/governance/log/chain.ts';
+import { makeRoster } from '../../../core/governance/log/entries.ts';
+import { electorateOf, rulesAt } from '../../../core/governance/rules/rules.ts';
 import { outlivesBackup } from '../../../core/schema/disk-records.ts';
 import { Assembly, change } from './assembly.ts';
 
@@ -31,5 +34,24 @@ describe('a node that is appointed while it is away', () => {
 
   it('R8.2-5: may have forgotten that it has where a backup was put back, and waits for all', () => {
     expect(decide(true)).to.equal(undefined);
+  });
+});
+
+describe('operators that appoint the same node', () => {
+  it('R8.2-5: leave the vote with the last appointment, whatever the iteration order of maps', () => {
+    const assembly = new Assembly(3, [
+      { name: 'n4', cluster: 'home', region: 'eu/fr', operators: 3, types: ['compute'] },
+    ]).found();
+    const { cast } = assembly.rig;
+    const { chain } = assembly.stateOf('n1').archive;
+    const appointments = [1, 2].map((by) => ({
+      ...{ chain: chain.id, operator: assembly.operator(by), teller: assembly.rig.peer('n4') },
+      ...{ boot: 1, version: 1, signature: '' },
+    }));
+    const next = extendChain(cast, chain, { entry: makeRoster(chain, appointments)!, votes: [] });
+    for (const appointed of [next.appointed, new Map([...next.appointed].reverse())]) {
+      const voters = electorateOf(rulesAt({ ...next, appointed }, [], next.wallUs), next.wallUs);
+      expect(voters.map(({ operator }) => operator)).to.deep.equal([2, 3].map((i) => assembly.operator(i)));
+    }
   });
 });
