@@ -147,7 +147,7 @@ export function measure(args: string[]): Figures {
     world.machines.filter(({ cluster }) => cluster === i),
   );
   for (const hosts of clusters) {
-    const circle = { hosts: hosts.map(({ peer }) => peer), seenWallUs: WALL_EPOCH_US };
+    const circle = { hosts: hosts.map(({ peer }) => peer), seenWallUs: WALL_EPOCH_US, removals: null };
     for (const { platter } of hosts) platter.records.set(KNOWN_HOSTS_KEY, recordOf({ circle }));
   }
   const placed = Array.from({ length: pods }, (_, i) => {

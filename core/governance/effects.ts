@@ -36,6 +36,8 @@ export const inForceShape = record({
   untilWallUs: integer,
   /** The keys that were named or dismissed as attestors and publishers. Null if there are none. */
   roles: added(list(record({ what: upTo(CHANGES.length - 1), key: peer, isHeld: flag }), MAX_SETTLED)),
+  /** The node removals that have taken effect, oldest first, including those that have ended. Null if there are none. */
+  removals: added(list(record({ node: peer, fromWallUs: integer }), MAX_SETTLED)),
 });
 export type InForce = Readonly<Of<typeof inForceShape>>;
 
@@ -58,12 +60,16 @@ export function findInForce(chain: Chain, wallUs: number): InForce {
   const roles = all.flatMap(({ change: { what, subject, value } }) =>
     ['attestor', 'publisher'].includes(CHANGES[what]) ? [{ what, key: subject!, isHeld: value === 1 }] : [],
   );
+  const removals = chain.effects.flatMap(({ change: { what, subject, value }, fromWallUs }) =>
+    CHANGES[what] === 'node' && value === 0 && fromWallUs <= wallUs ? [{ node: subject!, fromWallUs }] : [],
+  );
   return {
     settled,
     terms: termsUntil(chain, wallUs),
     removedNodes,
     untilWallUs,
     roles: roles.length === 0 ? null : roles,
+    removals: removals.length === 0 ? null : removals.slice(-MAX_SETTLED),
   };
 }
 
@@ -85,7 +91,7 @@ function termsUntil(chain: Chain, wallUs: number): InForce['terms'] {
 
 /** Returns the configuration overrides for these decisions. `sinceWallUs` is the date of the cluster's charter. */
 export function configure(
-  { settled, terms, removedNodes, roles }: InForce,
+  { settled, terms, removedNodes, roles, removals }: InForce,
   { genesis, parameters }: NodeConfig,
   sinceWallUs: number,
 ): Partial<NodeConfig> {
@@ -107,6 +113,7 @@ export function configure(
   const decided = {
     attestors: keysOf('attestor'),
     publishers: keysOf('publisher'),
+    removals: new Map((removals ?? []).map(({ node, fromWallUs }) => [node, fromWallUs])),
     withheldModels: offOf('export'),
     suspendedClusters: offOf('peering'),
     versions: new Map([...valuesOf('model')].map(([id, value]) => [id, value === 1])),

@@ -32,6 +32,7 @@ import {
   save,
   replyTask,
 } from './metadata/metadata.ts';
+import { removalsOf, watchOwnRemoval } from './metadata/removals.ts';
 import { resetCounters } from './replication/counters.ts';
 import {
   ABSENCE_KEY,
@@ -86,6 +87,8 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     addKnownHosts(node, pods, record.circle.hosts);
     pods.seenWallUs = record.circle.seenWallUs;
     pods.isCircleStored = true;
+    const removals = record.circle.removals ?? null;
+    if (removals !== null) Object.assign(removalsOf(pods), removals, { retired: [...removals.retired] });
   }
   if (record.podAbsence !== null) {
     pods.isQuarantined = record.podAbsence.isQuarantined;
@@ -170,6 +173,7 @@ function eraseCorrupt(node: Node, pods: PodHost, now: Now, out: Outbox): void {
 
 /** Dispatches a message to the pod host. Returns false if its kind or sender is not acceptable. */
 export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): boolean {
+  watchOwnRemoval(node, pods, now, out);
   if (envelope.kind === kinds.POD_OVERRIDE) {
     onPodOverride(node, pods, now, out, envelope);
     return true;
@@ -361,7 +365,12 @@ function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void
   if (pods.circleStoring !== 0) return;
   pods.circleFlying = pods.circle.length;
   pods.seenWallUs = now.wallUs;
-  const circle = { hosts: [...pods.circle], seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs };
+  const { removals } = pods;
+  const circle = {
+    hosts: [...pods.circle],
+    seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs,
+    removals: removals === null ? null : { retired: [...removals.retired], ownWallUs: removals.ownWallUs },
+  };
   const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
   const { isQuarantined, unconfirmedUs } = pods;
   // One STORE writes both the new time and the unconfirmed clock gap, so a crash cannot lose the evidence of the gap.
@@ -375,6 +384,7 @@ function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void
 
 export function onPodHostAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   watchClock(node, pods, now, out);
+  watchOwnRemoval(node, pods, now, out);
   onRenewAlarm(node, pods, now, out);
   reconcile(node, pods, now, out);
   const isTimeOld = now.wallUs - pods.seenWallUs > recordIntervalUs(node);

@@ -119,6 +119,7 @@ const podEntryShape = record({
   /** For a deletion: the hosts that confirmed it, and extra hosts that gateways named (see witness.ts). */
   confirmed: list(peer, MAX_KNOWN_HOSTS),
   witnessed: list(peer, MAX_KNOWN_HOSTS),
+  /** True once this host has signed a full or a qualified certificate. */
   isCertified: flag,
 });
 export type PodEntry = Of<typeof podEntryShape>;
@@ -187,6 +188,8 @@ const operationShape = record({
   /** Id of the pending signing request. */
   signing: integer,
   atWallUs: integer,
+  /** While a qualified certificate is being signed, the removed hosts that it names. */
+  excepted: added(list(peer, MAX_KNOWN_HOSTS)),
 });
 export type Operation = Of<typeof operationShape>;
 
@@ -215,6 +218,18 @@ const keyRequestShape = record({
   read: optional(shared(storedPodReadShape)),
 });
 export type KeyRequest = Of<typeof keyRequestShape>;
+
+/** The state for hosts that the operators have removed; see removals.ts. */
+const removalsShape = record({
+  /** The removed hosts that no longer count towards majorities. */
+  retired: list(peer, MAX_KNOWN_HOSTS),
+  /** The time of this host's latest removal for which it has entered quarantine, or 0. */
+  ownWallUs: integer,
+  /** The removed hosts that still count, and the remaining hosts that have confirmed their removal. */
+  pending: list(peer, MAX_KNOWN_HOSTS),
+  agreed: list(peer, MAX_KNOWN_HOSTS),
+});
+export type Removals = Of<typeof removalsShape>;
 
 export const podHostShape = record({
   entries: table(podId, podEntryShape),
@@ -250,6 +265,8 @@ export const podHostShape = record({
   keyAsks: table(integer, keyRequestShape),
   /** Total length of the unconfirmed clock jumps. Null until this boot sees a jump or loads one from disk. */
   unconfirmedUs: added(integer),
+  /** Null unless a pod host has been removed. */
+  removals: added(removalsShape),
 });
 export type PodHost = Of<typeof podHostShape>;
 
@@ -278,6 +295,7 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     isQuarantined: false,
     keyAsks: new Map(),
     unconfirmedUs: null,
+    removals: null,
   };
 }
 

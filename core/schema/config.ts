@@ -54,6 +54,8 @@ interface Decided {
   /** The keys that have been given a role (true) or have lost it (false). */
   readonly attestors: ReadonlyMap<Peer, boolean>;
   readonly publishers: ReadonlyMap<Peer, boolean>;
+  /** When each node's latest removal took effect. It includes nodes that have been readmitted since. */
+  readonly removals: ReadonlyMap<Peer, number>;
 }
 
 /** The effect of the rulings on one node (R8.1-5). */

@@ -1,7 +1,8 @@
 import type { Peer, Pure } from '../kernel/peers.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
-import { integer, peer, record, text } from '../kernel/shape.ts';
+import { integer, list, peer, record, text } from '../kernel/shape.ts';
 import { findPolicyFault } from './location-policy.ts';
+import { MAX_KNOWN_HOSTS } from './pod-records.ts';
 import { podId, termsShape, type PodDeletion, type PodPolicy, type PolicyTerms } from './pod-terms.ts';
 
 const namedShape = record({ what: text(32), owner: peer, number: integer });
@@ -42,6 +43,24 @@ const certificateShape = record({ what: text(32), pod: podId, atWallUs: integer 
 export function certificateHash(pure: Pure, pod: string, atWallUs: number): string {
   const document = { what: 'pod is deleted', pod, atWallUs };
   return hashDocument(pure, certificateShape, document);
+}
+
+const qualifiedShape = record({
+  what: text(32),
+  pod: podId,
+  atWallUs: integer,
+  removed: list(peer, MAX_KNOWN_HOSTS),
+});
+
+/** Returns the hash of a qualified certificate: all pod hosts have confirmed the deletion, except these removed ones. */
+export function qualifiedCertificateHash(
+  pure: Pure,
+  pod: string,
+  atWallUs: number,
+  removed: readonly Peer[],
+): string {
+  const document = { what: 'pod is deleted, except on', pod, atWallUs, removed: [...removed] };
+  return hashDocument(pure, qualifiedShape, document);
 }
 
 const openingShape = record({ what: text(32), pod: podId, gateway: peer });

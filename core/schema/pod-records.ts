@@ -88,7 +88,12 @@ export const podMetadataShape = record({
 export type PodMetadata = Readonly<Of<typeof podMetadataShape>>;
 
 /** The disk record of all pod hosts that this node has ever known, and of the time at which the node was last running. */
-export const knownHostsRecordShape = record({ hosts: list(peer, MAX_KNOWN_HOSTS), seenWallUs: integer });
+export const knownHostsRecordShape = record({
+  hosts: list(peer, MAX_KNOWN_HOSTS),
+  seenWallUs: integer,
+  /** The removed hosts that no longer count towards majorities, and the latest removal of this host that it knows. */
+  removals: added(record({ retired: list(peer, MAX_KNOWN_HOSTS), ownWallUs: integer })),
+});
 /** On disk while a host is in quarantine or has an unconfirmed clock jump, whose length is `unconfirmedUs` (R6.2-2). */
 export const absenceRecordShape = record({ isQuarantined: flag, unconfirmedUs: integer });
 export const podRecordShape = record({ pod: podId, copy: podCopyShape });
@@ -111,6 +116,8 @@ export const leaseBody = record({
   region: name,
   /** True if the sender's clock has jumped, and it wants to compare clocks. */
   wantsClock: late(flag),
+  /** The removed hosts that the sender wants to stop counting towards majorities. */
+  removed: late(list(peer, MAX_KNOWN_HOSTS)),
 });
 /** A pod host's wall clock, and whether that clock has an unconfirmed jump of its own. */
 const clockReadingShape = record({ wallUs: integer, isUnconfirmed: flag });
@@ -136,6 +143,10 @@ export const leasedBody = record({
   isQuarantined: late(flag),
   /** Present if the request set `wantsClock`. */
   clock: late(clockReadingShape),
+  /** The hosts in the request's `removed` list that this host also knows to be removed. */
+  removed: late(list(peer, MAX_KNOWN_HOSTS)),
+  /** For a readmitted host, the time of the latest removal after which it has quarantined its replicas. */
+  removedWallUs: late(integer),
 });
 export const podWriteBody = record({
   policy: podPolicyShape,
@@ -241,6 +252,10 @@ export const podDeletedBody = record({
   missing: list(peer, MAX_KNOWN_HOSTS),
   by: peer,
   atWallUs: integer,
+  /**
+   * Empty while the deletion is pending. With `isCertified` false, a signature makes this a qualified certificate: all
+   * the hosts in `missing` have been removed from the cluster, and all other hosts have confirmed.
+   */
   signature: text(256),
 });
 export const podRuledBody = record({

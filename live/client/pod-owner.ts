@@ -34,6 +34,7 @@ import {
   openingHash,
   podIdOf,
   policyHash,
+  qualifiedCertificateHash,
 } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy, type PolicyTerms } from '../../core/schema/pod-terms.ts';
 import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
@@ -223,8 +224,12 @@ export class PodOwner {
     });
     const nameOf = (peer: Peer): string => this.nameIn(names, peer);
     const { pod, isCertified, missing, by, atWallUs } = said;
-    const state = { pod, isCertified, atWallUs, signature: said.signature };
-    if (isCertified && !this.ids.verify(by, certificateHash(this.ids, pod, atWallUs), said.signature))
+    const isQualified = !isCertified && said.signature !== '';
+    const state = { pod, isCertified, isQualified, atWallUs, signature: said.signature };
+    const hash = isQualified
+      ? qualifiedCertificateHash(this.ids, pod, atWallUs, missing)
+      : certificateHash(this.ids, pod, atWallUs);
+    if ((isCertified || isQualified) && !this.ids.verify(by, hash, said.signature))
       throw new Error('the deletion certificate has an invalid signature');
     return { ...state, missing: missing.map(nameOf), by: nameOf(by) };
   }

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { flag, integer, list, record, text, type Of } from '../../core/kernel/shape.ts';
+import { added, flag, integer, list, record, text, type Of } from '../../core/kernel/shape.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { vectorShape } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
@@ -28,6 +28,8 @@ const recordsShape = record({
       isBegun: flag,
       /** When deletion from all pod hosts was certified, or 0. */
       goneWallUs: integer,
+      /** True if the certificate excepts hosts that were removed from the cluster. */
+      isQualified: added(flag),
     }),
     MAX_PODS,
   ),
@@ -110,7 +112,15 @@ export class PodRecords {
 
   private note(name: string, policy: PodPolicy, isBegun: boolean): RecordedPod {
     const { number } = policy.terms;
-    const pod = { name, number, policy, vector: [], isBegun, goneWallUs: 0 } as RecordedPod;
+    const pod = {
+      name,
+      number,
+      policy,
+      vector: [],
+      isBegun,
+      goneWallUs: 0,
+      isQualified: null,
+    } as RecordedPod;
     this.noted.push(pod);
     return pod;
   }

@@ -35,6 +35,8 @@ export interface PodWriteResult {
 export interface PodDeletionState {
   readonly pod: string;
   readonly isCertified: boolean;
+  /** True for a qualified certificate: the hosts in `missing` were removed from the cluster, and all others confirmed. */
+  readonly isQualified: boolean;
   /** Names of pod hosts that have not confirmed. */
   readonly missing: readonly string[];
   /** The certifying node, the wall time and the signature. */

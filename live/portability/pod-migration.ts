@@ -98,8 +98,8 @@ export async function importPod(
   if (ownerId !== owner.id)
     throw GatewayRefused.definitely('NOT_YOURS', `the archive belongs to the owner ${ownerId}`);
   if (contents.kind === 'none') {
-    const { isCertified, missing } = await owner.remove(number);
-    if (isCertified) return 'deleted';
+    const { isCertified, isQualified, missing } = await owner.remove(number);
+    if (isCertified || isQualified) return 'deleted';
     const detail = `the pod is deleted in the target federation; ${missing.join(', ')} has not confirmed`;
     throw new GatewayRefused({
       code: 'NOT_CERTIFIED',

@@ -28,11 +28,19 @@ async function sendDeletion(
   records: PodRecords,
   { name, number }: RecordedPod,
 ): Promise<number> {
-  const { isCertified, missing, by, atWallUs } = await owner.remove(number);
+  const { isCertified, isQualified, missing, by, atWallUs } = await owner.remove(number);
+  if (isCertified || isQualified)
+    records.update(number, { goneWallUs: atWallUs, isQualified: isQualified || null });
   if (isCertified) {
-    records.update(number, { goneWallUs: atWallUs });
     console.log(`${name} is deleted from every pod host`);
     console.log(`certified by ${by}, ${dateOf(atWallUs)}`);
+    return 0;
+  }
+  if (isQualified) {
+    console.log(`${name} is deleted from every pod host that is still in the cluster`);
+    console.log('These removed hosts did not confirm, and may still hold a copy:');
+    for (const host of missing) console.log(`  ${host}`);
+    console.log(`qualified certificate by ${by}, ${dateOf(atWallUs)}`);
     return 0;
   }
   console.log(`${name} is deleted; not certified yet: ${missing.join(', ')} has not confirmed`);

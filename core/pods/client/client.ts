@@ -27,6 +27,7 @@ import {
 } from './state.ts';
 import { fault, refuse, type Fault } from '../errors.ts';
 import { updatePeerHost, renewLeases } from '../metadata/lease.ts';
+import { forgetRemovedHosts, isUnawareOfRemoval } from '../metadata/removals.ts';
 import type {
   Leased,
   PodConsent,
@@ -320,7 +321,10 @@ export function onPodClientKeys(
 export function onPodClientLeased(node: Node, client: PodClient, now: Now, envelope: Envelope): boolean {
   const peerHost = updatePeerHost(node, client.peerHosts, now, envelope);
   if (peerHost === null) return false;
-  peerHost.boot = (envelope.body as Leased).boot;
+  const leased = envelope.body as Leased;
+  peerHost.boot = leased.boot;
+  // The host may still hold deleted pods. A host without a known region gets no requests.
+  if (isUnawareOfRemoval(node, envelope.from, leased)) peerHost.region = '';
   wakeWaiting(client, now);
   return true;
 }
@@ -378,6 +382,7 @@ function mayBeApplied({ asked, kind, stage }: PendingRequest): boolean {
 
 function renew(node: Node, client: PodClient, now: Now, out: Outbox): void {
   client.nextRenewUs = now.monoUs + node.config.parameters.podRenewUs;
+  forgetRemovedHosts(node, client.peerHosts, now);
   renewLeases(node, client.peerHosts, now, out, false);
 }
 

@@ -8,6 +8,7 @@ import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../../schem
 import { NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { isRemoved } from '../../trust/genesis.ts';
 import type { Node } from '../node.ts';
 import { fault, refuse } from '../errors.ts';
 import type { PodHost } from '../state.ts';
@@ -60,17 +61,26 @@ export function watchClock(node: Node, pods: PodHost, now: Now, out: Outbox): vo
       'the clock jumped or the host was off: retention waits for the time to be confirmed',
     );
   // If the clock went far back, the length of the absence is unknown.
-  if (Math.abs(gapUs) <= node.config.parameters.podAwayUs) return;
+  if (Math.abs(gapUs) > node.config.parameters.podAwayUs) beginQuarantine(node, pods, now, out);
+}
+
+export function beginQuarantine(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   pods.isQuarantined = true;
+  // The quarantine is stored in one record with the clock gap, which is written only if the gap is not null.
+  pods.unconfirmedUs ??= 0;
+  markChanged(pods, now);
   // Only answers to requests that are sent from now on count.
   for (const peerHost of pods.peerHosts.values()) Object.assign(peerHost, { hasTold: false, askedN: 0 });
   noteAbsence(node, out, 'quarantine began: replicas are not served until every other pod host has answered');
 }
 
-/** The pod hosts whose metadata this host must merge before its quarantine ends. */
-export function awaitedHosts({ self }: Node, { circle, absent, unheard, peerHosts }: PodHost): Peer[] {
+/** The pod hosts whose metadata this host must merge before its quarantine ends. Removed hosts cannot answer. */
+export function awaitedHosts(
+  { self, config }: Node,
+  { circle, absent, unheard, peerHosts }: PodHost,
+): Peer[] {
   return [...new Set([...circle, ...absent, ...unheard])].filter(
-    (peer) => peer !== self && peerHosts.get(peer)?.hasTold !== true,
+    (peer) => peer !== self && !isRemoved(config.genesis, peer) && peerHosts.get(peer)?.hasTold !== true,
   );
 }
 
@@ -79,6 +89,7 @@ export function awaitedHosts({ self }: Node, { circle, absent, unheard, peerHost
  * release each other. This host first waits for a warm-up, to learn of hosts that joined during its absence.
  */
 export function reconcile(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  if (isRemoved(node.config.genesis, node.self)) return;
   if (!pods.isQuarantined || now.monoUs < pods.readyUs || awaitedHosts(node, pods).length > 0) return;
   for (const { lawSeq, storedLawSeq } of pods.entries.values()) if (storedLawSeq < lawSeq) return;
   pods.isQuarantined = false;
@@ -150,7 +161,7 @@ export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, 
 }
 
 /** Schedules a write of the host's record at the next alarm. A write that is already under way does not count. */
-function markChanged(pods: PodHost, now: Now): void {
+export function markChanged(pods: PodHost, now: Now): void {
   pods.isCircleStored = false;
   pods.circleFlying = 0;
   pods.nextRenewUs = now.monoUs;

@@ -7,10 +7,11 @@ import { LEFT } from '../../membership/member.ts';
 import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { noteWhy, send } from '../../base/send.ts';
-import { certificateHash } from '../../schema/pod-documents.ts';
+import { certificateHash, qualifiedCertificateHash } from '../../schema/pod-documents.ts';
 import { consentedFor } from '../access/reads.ts';
 import { isClean, versionOf } from './metadata.ts';
 import { graceOf, hasLease, isMajority } from './lease.ts';
+import { isRemovedHost } from './removals.ts';
 import { notePending } from '../notes.ts';
 import {
   MAX_KNOWN_HOSTS,
@@ -55,7 +56,8 @@ export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
 /**
  * Completes a metadata operation if possible. A policy or consent update is in force once a majority has stored it and
  * every other host has either stored it or lost its lease. A deletion is certified only when every pod host that has
- * ever existed has confirmed it (R6.2-2).
+ * ever existed has confirmed it (R6.2-2). If only removed hosts are missing, it ends with a qualified certificate that
+ * names them.
  */
 export function finishMetadata(
   node: Node,
@@ -71,9 +73,15 @@ export function finishMetadata(
   if (operation.what === DELETING) {
     // A full list may have omitted hosts, so the deletion cannot be certified.
     if (awaitedFor(pods, entry).length >= MAX_KNOWN_HOSTS) return;
-    if (isInUse || operation.signing !== 0 || missingOf(pods, entry, node.self).length > 0) return;
+    if (isInUse || operation.signing !== 0) return;
+    const missing = missingOf(pods, entry, node.self);
+    if (missing.some((peer) => peer === node.self || !isRemovedHost(node, peer))) return;
     operation.atWallUs = now.wallUs;
-    const hash = certificateHash(node.pure, operation.pod, operation.atWallUs);
+    operation.excepted = missing.length === 0 ? null : missing;
+    const hash =
+      missing.length === 0
+        ? certificateHash(node.pure, operation.pod, now.wallUs)
+        : qualifiedCertificateHash(node.pure, operation.pod, now.wallUs, missing);
     operation.signing = sign(node, out, 'pods', hash);
     return;
   }
@@ -109,10 +117,13 @@ export function onCertificateSigned(
 ): boolean {
   const operation = pods.works.entries().find(({ signing }) => signing === n && n !== 0);
   if (operation === undefined) return false;
-  const { pod, atWallUs } = operation;
+  const { pod, atWallUs, excepted } = operation;
   pods.entries.get(pod)!.isCertified = true;
-  noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, 'every current and former pod host has confirmed');
-  const body: PodDeleted = { pod, isCertified: true, missing: [], by: node.self, atWallUs, signature };
+  const missing = [...(excepted ?? [])];
+  const isCertified = missing.length === 0;
+  if (isCertified)
+    noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, 'every current and former pod host has confirmed');
+  const body: PodDeleted = { pod, isCertified, missing, by: node.self, atWallUs, signature };
   end(node, pods, operation, out, POD_DELETED, body);
   return true;
 }

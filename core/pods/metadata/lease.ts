@@ -12,6 +12,7 @@ import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.t
 import { EXPERIMENTAL, keepSigned, ownTrust } from '../../trust/attestation.ts';
 import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
+import { countedHosts, isRemovedHost, noteAgreement, retireHosts } from './removals.ts';
 import {
   MAX_KNOWN_HOSTS,
   MAX_METADATA_PER_REPLY,
@@ -53,8 +54,13 @@ export function leaseLeftUs(node: Node, pods: PodHost, now: Now): number {
   return longestUs;
 }
 
-/** Returns true for a majority of the known pod hosts. Exactly half suffices if it includes the lowest-ranked host. */
-export function isMajority(node: Node, { circle }: PodHost, peers: readonly Peer[]): boolean {
+/**
+ * Returns true for a majority of the known pod hosts, other than retired ones. Exactly half suffices if it includes the
+ * lowest-ranked host. A removed host never contributes to a majority.
+ */
+export function isMajority(node: Node, pods: PodHost, hosts: readonly Peer[]): boolean {
+  const circle = countedHosts(node, pods);
+  const peers = hosts.filter((peer) => !isRemovedHost(node, peer));
   const counted = circle.filter((peer) => peers.includes(peer)).length;
   if (counted * 2 !== circle.length) return counted * 2 > circle.length;
   const first = circle.reduce((low, peer) => (node.pure.rank(peer) < node.pure.rank(low) ? peer : low));
@@ -93,8 +99,10 @@ function noteMetadata(node: Node, pods: PodHost, now: Now): void {
   if (!lacksMetadata(node, pods, now)) return;
   const { circle, peerHosts, unheard, absent } = pods;
   const haveAllTold =
-    unheard.length === 0 &&
-    [...circle, ...absent].every((peer) => peer === node.self || peerHosts.get(peer)?.hasTold === true);
+    unheard.every((peer) => isRemovedHost(node, peer)) &&
+    [...circle, ...absent].every(
+      (peer) => peer === node.self || isRemovedHost(node, peer) || peerHosts.get(peer)?.hasTold === true,
+    );
   // This host counts itself towards the majority only after a host with complete metadata has answered.
   const isTaught = [...peerHosts.values()].some(({ grantedUs }) => grantedUs >= 0);
   if (!haveAllTold && !(isTaught && hasLease(node, pods, now))) return;
@@ -141,7 +149,9 @@ function askLease(
   peerHost.askedUs = now.monoUs;
   const { boot, seen } = peerHost;
   const wantsClock = wantsLaws && hasUnconfirmedClock(node.pods!) ? true : null;
-  const body: Lease = { boot, seen, wantsLaws, region: node.config.manifest.region, wantsClock };
+  const pending = wantsLaws ? (node.pods!.removals?.pending ?? []) : [];
+  const removed = pending.length === 0 ? null : [...pending];
+  const body: Lease = { boot, seen, wantsLaws, region: node.config.manifest.region, wantsClock, removed };
   peerHost.askedN = send(node, out, LEASE, peer, body);
 }
 
@@ -170,7 +180,7 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
 
 /** Replies to a lease request with this host's status and the metadata that changed since the last request. */
 export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
-  const { boot, seen, wantsLaws } = envelope.body as Lease;
+  const { boot, seen, wantsLaws, removed } = envelope.body as Lease;
   const from = boot === node.bootCount ? seen : 0;
   // Skip the scan in the common case that the caller is up to date.
   const news =
@@ -197,6 +207,8 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
     isLeaving: isDeparting(node),
     isQuarantined: pods.isQuarantined ? true : null,
     clock: wantsClock ? { wallUs: now.wallUs, isUnconfirmed: hasUnconfirmedClock(pods) } : null,
+    removed: removed?.filter((peer) => isRemovedHost(node, peer)) ?? null,
+    removedWallUs: pods.removals?.ownWallUs || null,
   };
   reply(node, out, envelope, LEASED, body);
 }
@@ -266,7 +278,10 @@ export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envel
   if (!isAllTaken) return;
   peerHost.boot = boot;
   peerHost.seen = seen;
-  if (isComplete) peerHost.grantedUs = peerHost.askedUs;
+  if (isComplete) {
+    peerHost.grantedUs = peerHost.askedUs;
+    noteAgreement(pods, envelope.from, envelope.body as Leased);
+  }
   if (isComplete || laws.length === 0) peerHost.hasTold = true;
   else askLease(node, pods.peerHosts, now, out, envelope.from, true);
   noteMetadata(node, pods, now);
@@ -293,6 +308,7 @@ export function onRenewAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): 
   const isTold = node.config.detector === 'heartbeat';
   pods.unheard = pods.unheard.filter((peer) => !isTold && memberStateOf(node, peer) === null);
   noteMetadata(node, pods, now);
+  retireHosts(node, pods, now);
   renewLeases(node, pods.peerHosts, now, out, true);
   pods.nextRenewUs = now.monoUs + node.config.parameters.podRenewUs;
 }

@@ -36,7 +36,7 @@ export function restoreWitness(node: Node, { circle }: DiskRecord): void {
 function storeWitness(node: Node, client: PodClient, out: Outbox): void {
   if (client.circleStoring !== 0) return;
   client.circleFlying = client.circle.length;
-  const circle = { hosts: [...client.circle], seenWallUs: 0 };
+  const circle = { hosts: [...client.circle], seenWallUs: 0, removals: null };
   const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
   client.circleStoring = store(node, out, 'known-hosts', writes);
 }

@@ -36,6 +36,7 @@ export function createOperation(
     byWallUs: time.notAfterWallUs,
     signing: 0,
     atWallUs: 0,
+    excepted: null,
   };
   pods.works.add(operation, operation.dueUs);
   return operation;

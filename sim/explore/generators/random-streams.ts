@@ -18,6 +18,7 @@ export const STREAM_KEYS = {
   takings: 616,
   agentResults: 617,
   podAbsences: 631,
+  hostRemovals: 632,
   deciding: 602,
   trade: 603,
   ownHarm: 701,

@@ -19,6 +19,7 @@ import { drawHardware, type Hardware } from './hardware.ts';
 import { drawAccountKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
 import { LINK_FAULT_GENERATORS } from './faults/link-faults.ts';
 import { drawIsolatedRestart } from './membership/isolated-restarts.ts';
+import { withHostRemovals } from './pods/host-removals.ts';
 import { drawHostFailures } from './pods/host-failures.ts';
 import { adversariesOf, withAccomplices } from './adversaries/roles.ts';
 import { drawFullDisks, drawMoney, withMoney, type Economies } from './economy/billing.ts';
@@ -201,6 +202,8 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   );
   const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
   const proposed = { ...drawAllGovernance(deciders, swarmOf(begun).untilUs), ...drawAgendas(deciders) };
+  if (proposed.deciding !== undefined)
+    proposed.deciding = withHostRemovals(deciders, swarmOf(begun), proposed.deciding);
   const fork = drawFork(deciders, swarmOf(begun));
   const decided =
     fork === null ? proposed : { ...proposed, deciding: { ...proposed.deciding, ...fork.deciding } };

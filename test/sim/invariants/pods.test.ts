@@ -193,7 +193,12 @@ describe('the invariants of pods', () => {
     const certify = (invariant: DeletionCertificatesCheck) =>
       invariant.onSent(
         world,
-        say(last, { kind: POD_DELETED, from: HOST_1, to: FRONT, body: { isCertified: true, pod: pod.id } }),
+        say(last, {
+          kind: POD_DELETED,
+          from: HOST_1,
+          to: FRONT,
+          body: { isCertified: true, missing: [], pod: pod.id },
+        }),
       );
     const early = new DeletionCertificatesCheck(lineage);
     pod.deletedUs = 1;
@@ -453,7 +458,12 @@ describe('the invariants of pods', () => {
     const certify = (invariant: DeletionCertificatesCheck) =>
       invariant.onSent(
         world,
-        say(last, { kind: POD_DELETED, from: HOST_1, to: FRONT, body: { isCertified: true, pod: pod.id } }),
+        say(last, {
+          kind: POD_DELETED,
+          from: HOST_1,
+          to: FRONT,
+          body: { isCertified: true, missing: [], pod: pod.id },
+        }),
       );
     certify(early);
     expect(early.breaches.map(({ what }) => what).join()).to.match(

@@ -6,6 +6,7 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee, mayRegress } from '../../invariant.ts';
 import { hasCopy, hasKey } from './stored-data.ts';
+import { isQualified, mayBeRemoved } from './removed-hosts.ts';
 import { nameOf } from './data-residency.ts';
 
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
@@ -16,21 +17,33 @@ export class DeletionCertificatesCheck extends Guarantee {
   readonly name = 'deletion-true';
   override readonly subject = 'pods';
   readonly promise =
-    'once a deletion is certified, no disk or key store holds the pod, whether or not its node is running, and the pod never returns';
+    'once a deletion is certified, no disk or key store holds the pod, whether or not its node is running, and the pod never returns; a qualified certificate excepts only the removed hosts that it names';
   readonly watches = { sent: [POD_DELETED, POD_FOUND], ticks: true } as const;
-  private readonly certified = new Set<OwnedPod>();
+  /** For each certified pod, the hosts that every certificate so far has excepted. */
+  private readonly certified = new Map<OwnedPod, readonly number[]>();
   private readonly since = new Map<string, number>();
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     if (from < world.machines.length && world.machines[from].adversary !== null) return;
     if (kind === POD_DELETED) {
-      const { isCertified, pod: id } = body as PodDeleted;
+      const { isCertified, missing, pod: id } = body as PodDeleted;
       const pod = world.podOwners.podOf(id);
-      if (!isCertified || pod === undefined) return;
+      if (!(isCertified || isQualified(body as PodDeleted)) || pod === undefined) return;
       this.checked++;
       if (pod.deletedUs === Infinity)
         this.violate(world, `${nameOf(pod)}: its owner has not asked for its deletion`);
-      this.certified.add(pod);
+      // A seed that never answered may be named although it is not a pod host, but it too must have been removed.
+      const member = missing.find((peer) => !mayBeRemoved(world, world.machines[peer]));
+      if (member !== undefined)
+        this.violate(
+          world,
+          `${nameOf(pod)}: its certificate excepts ${world.identities.names[member]}, which was never removed`,
+        );
+      const before = this.certified.get(pod) ?? missing;
+      this.certified.set(
+        pod,
+        before.filter((peer) => missing.includes(peer)),
+      );
       this.look(world, pod, 'is certified as deleted');
       return;
     }
@@ -39,19 +52,20 @@ export class DeletionCertificatesCheck extends Guarantee {
     // Data that has reappeared on a disk is checked by how long it stays there.
     if (mayRegress(world, world.machines[from].spec.name)) return;
     const { terms } = (body as PodFound).policy;
-    const pod = [...this.certified].find(
+    const pod = [...this.certified.keys()].find(
       ({ owner, number }) => owner === terms.owner && number === terms.number,
     );
-    if (pod !== undefined)
+    if (pod !== undefined && !this.certified.get(pod)!.includes(from))
       this.violate(world, `${nameOf(pod)}: it is served after its deletion was certified`);
   }
 
   override onTick(world: World): void {
-    for (const pod of this.certified) this.look(world, pod, 'was certified as deleted');
+    for (const pod of this.certified.keys()) this.look(world, pod, 'was certified as deleted');
   }
 
   private look(world: World, pod: OwnedPod, what: string): void {
     for (const machine of world.machines) {
+      if (this.certified.get(pod)!.includes(machine.peer)) continue;
       if (hasKey(machine, pod)) this.see(world, pod, machine, what, 'one of its keys');
       for (const { content } of pod.requests) {
         if (content === null) continue;

@@ -113,7 +113,7 @@ export class DeletionProtocolCheck extends InternalCheck {
   private checkCertificate(
     world: World,
     host: Machine,
-    { pod: id, by, isCertified, missing, atWallUs }: PodDeleted,
+    { pod: id, by, isCertified, missing, atWallUs, signature }: PodDeleted,
   ): void {
     const pod = world.podOwners.podOf(id);
     if (pod === undefined || by !== host.peer) return;
@@ -125,7 +125,9 @@ export class DeletionProtocolCheck extends InternalCheck {
       const started = heard.boots.get(peer);
       // A restart that the host learned of while signing the certificate came too late to affect it.
       const sinceEvent =
-        started === undefined || (isCertified && started.wallUs >= atWallUs) ? 0 : started.event;
+        started === undefined || ((isCertified || signature !== '') && started.wallUs >= atWallUs)
+          ? 0
+          : started.event;
       return (confirmedIn.get(peer) ?? -1) < sinceEvent;
     });
     if (unheard === undefined) return;

@@ -30,6 +30,7 @@ import { InternalCheck, mayRegress, OK } from '../../invariant.ts';
 import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
 import { KEPT } from '../../support/constants.ts';
+import { countedBy } from './removed-hosts.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
@@ -254,8 +255,9 @@ function awaitedUntil({ podOwners }: World, { pod }: PodOffer): number {
 /** Returns true if the host and those that granted it leases are a majority, or half including the lowest-ranked host. */
 function isMajority(world: World, machine: Machine, granters: readonly Machine[]): boolean {
   const { pure, pods, self } = machine.node;
-  const circle = pods?.circle ?? [];
-  const counted = 1 + granters.length;
+  const circle = countedBy(world, machine);
+  const isRetired = (peer: Peer): boolean => pods?.circle.includes(peer) === true && !circle.includes(peer);
+  const counted = 1 + granters.filter(({ peer }) => !isRetired(ownPeerOf(world, machine, peer))).length;
   if (counted * 2 !== circle.length) return counted * 2 > circle.length;
   const [first] = [...circle].sort((left, right) => pure.rank(left) - pure.rank(right));
   return first === self || granters.some(({ peer }) => ownPeerOf(world, machine, peer) === first);

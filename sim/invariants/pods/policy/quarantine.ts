@@ -23,6 +23,7 @@ import {
 } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData, mayRegress } from '../../invariant.ts';
 import { copyOn, podHostsOf, policiesOn } from '../replication/record-order.ts';
+import { mayBeRemoved } from './removed-hosts.ts';
 import { endOf } from './retention-period.ts';
 
 /** A host that can reach all other hosts leaves quarantine within this time. */
@@ -148,6 +149,8 @@ export class PodQuarantineCheck extends InternalCheck {
         watch.awaited = [];
       else if (isLong && circle.seenWallUs > 0) watch.awaited = circle.hosts.filter((host) => host !== peer);
     }
+    if (watch.awaited.length > 0)
+      watch.awaited = watch.awaited.filter((host) => !mayBeRemoved(world, world.machines[host]));
     watch.lives = lives;
     watch.wallUs = wallUs;
     return watch;

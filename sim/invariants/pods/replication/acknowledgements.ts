@@ -46,6 +46,7 @@ import {
 } from './record-order.ts';
 import { findEligibleHosts } from './replica-counts.ts';
 import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
+import { countedBy } from '../policy/removed-hosts.ts';
 import { mayBeExpired } from '../policy/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
@@ -296,7 +297,8 @@ export class PodAcknowledgementsCheck extends Guarantee {
           `${nameOf(pod)}: ${machine.spec.name} does not report that ${untold.spec.name} has yet to confirm a policy`,
         );
     }
-    if (hosts.filter(knows).length * 2 < circle.length)
+    const retired = machine.node.pods!.circle.length - countedBy(world, machine).length;
+    if (hosts.filter(knows).length * 2 < circle.length - retired)
       this.violate(
         world,
         `${nameOf(pod)}: ${machine.spec.name} confirms a change that too few pod hosts know`,

@@ -1,0 +1,24 @@
+import type { Peer } from '../../../../core/kernel/peers.ts';
+import type { PodDeleted } from '../../../../core/schema/pod-records.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
+
+/** Returns true for a certificate that excepts removed hosts (R6.2-2). */
+export function isQualified({ isCertified, signature }: PodDeleted): boolean {
+  return !isCertified && signature !== '';
+}
+
+/** Returns true if a decision has removed the node at some time, by the clock of any node. */
+export function mayBeRemoved(world: World, host: Machine | undefined): boolean {
+  return host !== undefined && world.settlements.wasRemoved(host, world.nowUs + CLOCKS_APART_US);
+}
+
+/** Returns the hosts among which a pod host must find a majority. It may leave out only hosts that were removed. */
+export function countedBy(world: World, { node }: Machine): Peer[] {
+  const { pods, pure } = node;
+  const isRetired = (peer: Peer): boolean =>
+    pods!.removals?.retired.includes(peer) === true &&
+    mayBeRemoved(world, world.machines[world.identities.peerOf(pure.idOf(peer))]);
+  return (pods?.circle ?? []).filter((peer) => !isRetired(peer));
+}
