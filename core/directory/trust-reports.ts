@@ -248,7 +248,8 @@ export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: numb
 /** Records the trust level that an index node reports for this node. The report expires unless it is repeated. */
 function onLevel(node: Node, now: Now, envelope: Envelope): void {
   const { level, holdsUs } = envelope.body as LevelReport;
-  node.presence.toldLevel = level;
+  // The message format allows 0, which is not a trust level.
+  node.presence.toldLevel = Math.max(EXPERIMENTAL, level);
   node.presence.toldUntilUs = now.monoUs + Math.min(holdsUs, node.config.parameters.levelUs);
 }
 

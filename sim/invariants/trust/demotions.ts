@@ -17,6 +17,8 @@ export class DemotionCheck extends Guarantee {
   override onSent(world: World, envelope: Envelope): void {
     const [sender, receiver] = [world.machines.at(envelope.from), world.machines.at(envelope.to)];
     if (sender === undefined || receiver === undefined || sender.adversary !== null) return;
+    // An agent's host sends each step to itself, which discloses nothing. Its queue then checks the trust level.
+    if (sender === receiver) return;
     const { features, pure } = sender.node;
     const known = (features['rulings'] as Rulings | null)?.rulings;
     const rulings = known?.get(pure.peerOf(world.identities.idOf(envelope.to)));

@@ -66,7 +66,7 @@ export class LevelAssignmentCheck extends InternalCheck {
     if (heard !== null) {
       this.heard = null;
       const untilUs = monoUs + Math.min(heard.holdsUs, config.parameters.levelUs);
-      if (presence.toldLevel !== heard.level || presence.toldUntilUs !== untilUs)
+      if (presence.toldLevel !== Math.max(1, heard.level) || presence.toldUntilUs !== untilUs)
         this.violate(world, `${machine.spec.name} does not adopt the trust level that it was sent`);
     }
     // The index node has just recomputed all levels.
