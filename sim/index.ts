@@ -31,3 +31,13 @@ export { runStudy, type StudyOptions, type VariantSource } from './study/run-stu
 export type { StudyReport } from './study/report.ts';
 export { readStudy, scenarioOfRun, type StudyFile } from './study/study-folder.ts';
 export { StudyError } from './study/variant.ts';
+export {
+  countTransferableVote,
+  monthlyBill,
+  tallyVotes,
+  type BlockTariff,
+  type ElectionResult,
+  type RankedElection,
+  type VoteThresholds,
+  type VoteTotals,
+} from './extensions/calculations.ts';

@@ -10,8 +10,8 @@ clusters:
   town:
     region: eu/fr
     nodes:
-      gateway: { count: 2, types: [gateway, index] }
-      compute: { count: 2, types: [compute], gpuMemory: 16GB, models: [chat], slots: 2 }
+      gateway: { count: 2, types: [gateway, index], trust: verified }
+      compute: { count: 2, types: [compute], gpuMemory: 16GB, models: [chat], slots: 2, trust: verified }
 
 users:
   - in: town

@@ -10,6 +10,7 @@ import { renumberConfig, Wire } from '../base/wire.ts';
 import { auditorNames, configureNodes, operatorNames } from '../base/configure.ts';
 import type { RunPosition } from '../extensions/guard.ts';
 import { withRouting } from '../extensions/router.ts';
+import { extensionsOf } from '../extensions/registry.ts';
 
 /** Creates the scenario's machines in order, without booting their nodes. */
 export function createMachines(
@@ -20,6 +21,8 @@ export function createMachines(
   isChecking: boolean,
   run: RunPosition,
 ): Machine[] {
+  // Fail now if an extension is missing, and not when one of its definitions is first needed.
+  extensionsOf(scenario);
   const nodes = scenario.nodes.map(({ name }) => addPeer(name));
   const attestors = new Map(scenario.clusters.map(({ name }) => [name, addPeer(`attestor of ${name}`)]));
   const operators = new Map(

@@ -36,10 +36,15 @@ interface Example {
   readonly text: string;
 }
 
-const examples: Example[] = PAGES.filter((page) => page.endsWith('.md')).flatMap((page) => {
-  const blocks = readFileSync(join(ROOT, page), 'utf8').matchAll(/^```(\w+)\n([^]*?)^```$/gm);
-  return [...blocks].map(([, language, text]) => ({ page, language: language!, text: text! }));
-});
+/** test/cli/extension-guide.long.ts runs the examples of this page, which need their own folder. */
+const EXTENSIONS_PAGE = 'docs/guides/extensions.md';
+
+const examples: Example[] = PAGES.filter((page) => page.endsWith('.md') && page !== EXTENSIONS_PAGE).flatMap(
+  (page) => {
+    const blocks = readFileSync(join(ROOT, page), 'utf8').matchAll(/^```(\w+)\n([^]*?)^```$/gm);
+    return [...blocks].map(([, language, text]) => ({ page, language: language!, text: text! }));
+  },
+);
 const written = (language: string): Example[] => examples.filter((one) => one.language === language);
 const isWhole = ({ text }: Example): boolean => text.startsWith('scenario: ');
 const scenarios = written('yaml').filter(isWhole);
