@@ -81,6 +81,27 @@ describe('a Redis server', function () {
     expect(one.text() + asker.text()).not.to.contain('NOPERM');
   });
 
+  it('passes --checks to the workers, and does not reuse their results for a fully checked study', async () => {
+    const url = userWith();
+    worker(url);
+    for (const checks of ['guarantees', 'all']) {
+      const asker = start(
+        'run',
+        'idle.yaml',
+        '--seeds',
+        '1',
+        '--redis',
+        url,
+        '--out',
+        's',
+        '--checks',
+        checks,
+      );
+      expect(await asker.status, asker.text()).to.equal(0);
+      expect(readFileSync(join(folder, 's/runs.csv'), 'utf8')).to.contain(`,${checks},`);
+    }
+  });
+
   it('ends the worker and the study with the reason if scripts are denied', async () => {
     await expectRefusal(userWith('-@scripting'), /NOPERM.*give the user the permissions/);
   });
