@@ -1,11 +1,13 @@
 import { traceBack, type Traced } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { at } from '../../viz/why/format.ts';
+import { refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 /** `watershed trace`: prints the chain of messages that caused an event. */
 export async function traceEvent(run: string, event: number, options: { json?: boolean }): Promise<number> {
+  if (refusesAggregateRun('trace', run)) return USAGE;
   let chain: Traced[];
   try {
     chain = await traceBack(run, event);

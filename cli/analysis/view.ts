@@ -3,6 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError } from '../../viz/data/view.ts';
+import { refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
@@ -20,6 +21,7 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
     printError(`there is no run in ${RUNS}/; create one with watershed run <file>`);
     return USAGE;
   }
+  if (refusesAggregateRun('view', folder)) return USAGE;
   let served: ServedView;
   try {
     served = await serveView({ source: folder, port: options.port });

@@ -2,6 +2,7 @@ import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { parseDuration } from '../../sim/scenario/units.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why.ts';
+import { refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
@@ -15,6 +16,7 @@ export async function whyRun(
   name: string,
   options: { readonly at?: string; readonly setting?: string },
 ): Promise<number> {
+  if (refusesAggregateRun('why', run)) return USAGE;
   if (!(SUBJECTS as readonly string[]).includes(subject)) {
     const near = nearestSpelling(subject, SUBJECTS);
     return refuse(

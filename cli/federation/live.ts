@@ -11,6 +11,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError } from '../../viz/data/view.ts';
+import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadForCli } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
 import { prepareLiveModels } from './live-models.ts';
@@ -47,7 +48,7 @@ const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 /** `watershed live`: runs a scenario's nodes as processes until Ctrl-C. Returns the exit code. */
 export async function runLive(file: string, options: RunLiveOptions): Promise<number> {
   const scenario = refuseExtensions(file, 'live') ? null : loadForCli(file);
-  if (scenario === null) return USAGE;
+  if (scenario === null || refusesAggregate('live', scenario)) return USAGE;
   const provider = options.provider ?? 'cpu';
   if (!PROVIDERS.includes(provider)) {
     printError(`--provider ${provider}: expected one of ${PROVIDERS.join(', ')}`);

@@ -2,6 +2,7 @@ import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { runInThreads } from '../../sim/explore/part-threads.ts';
 import { divideClusters } from '../../sim/world/divide.ts';
 import { VERSION } from '../../core/node/version.ts';
+import { refusesAggregate } from '../aggregate/refusal.ts';
 import { USAGE } from '../terminal/load-scenario.ts';
 import { printError, counted, formatNumber } from '../terminal/lines.ts';
 import { printRequests } from './report.ts';
@@ -15,7 +16,7 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
     return USAGE;
   }
   const wanted = readRun(file, options);
-  if (wanted === null) return USAGE;
+  if (wanted === null || refusesAggregate('--jobs without --seeds', wanted.scenario)) return USAGE;
   const { scenario, untilUs = scenario.durationUs } = wanted;
   const partOf = divideClusters(scenario, jobs);
   const cores = Math.max(...partOf) + 1;

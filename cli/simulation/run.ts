@@ -11,6 +11,8 @@ import { Simulation } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
 import { Histories } from '../../viz/data/histories.ts';
 import { viewStatus } from '../../viz/data/status-view.ts';
+import { refusesAggregate } from '../aggregate/refusal.ts';
+import { runAggregate } from '../aggregate/run.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
 import { printError } from '../terminal/lines.ts';
@@ -41,6 +43,7 @@ export function readRun(
   const settings = settingsOf(set);
   const seeded = settings === null ? null : loadToRun(file, seed, settings);
   if (seeded === null) return null;
+  if (storm === true && refusesAggregate('--random-faults', seeded)) return null;
   const untilUs = until === undefined ? undefined : parseDuration(until);
   if (untilUs === null) {
     printError(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
@@ -56,6 +59,7 @@ export async function runScenario(file: string, options: RunOptions): Promise<nu
   if (wantedRun === null) return USAGE;
   const { scenario, untilUs } = wantedRun;
   const wanted = options.out ?? join('runs', nameRun(scenario, options));
+  if (scenario.aggregate !== undefined) return runAggregate(scenario, untilUs, wanted, options);
   const opened = openFolder(wanted, scenario, options);
   if (opened === null) return USAGE;
   const { place, folder } = opened;

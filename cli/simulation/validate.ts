@@ -3,7 +3,8 @@ import { loadScenarioOrLibrary } from '../../sim/explore/load.ts';
 import { formatDuration } from '../../sim/scenario/units.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';
-import { counted } from '../terminal/lines.ts';
+import { describeAggregate } from '../aggregate/report.ts';
+import { counted, printLine } from '../terminal/lines.ts';
 import { reportProblems, USAGE } from '../terminal/load-scenario.ts';
 import { findMemoryShortage } from '../terminal/memory-check.ts';
 import { cliExtensions } from '../terminal/extensions.ts';
@@ -15,13 +16,17 @@ export function validateFiles(files: string[]): Promise<number> {
     const scenario = reportProblems(file, () => loadScenarioOrLibrary(file, { extensions: cliExtensions() }));
     if (scenario === undefined) wrong++;
     else if (scenario === null) console.log(`${file}: well-formed (for scenarios to include)`);
-    else {
+    else if (scenario.aggregate !== undefined) {
+      printLine(`${file}: well-formed (${describeAggregate(scenario)})`);
+      for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);
+    } else {
       console.log(`${file}: ${describeScenario(scenario)}`);
       const want = findMemoryShortage(scenario);
       if (want !== null) console.log(`  warning: ${want}`);
       for (const point of findSinglePoints(scenario)) console.log(`  warning: ${point}`);
       for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);
     }
+    for (const note of scenario?.notes ?? []) printLine(`  note: ${note}`);
   }
   return Promise.resolve(wrong === 0 ? 0 : USAGE);
 }

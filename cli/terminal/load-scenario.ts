@@ -11,6 +11,9 @@ import { extensionsOf } from '../../sim/extensions/registry.ts';
 
 export { USAGE };
 
+/** A study loads many variants, which usually have the same notes. */
+const printedNotes = new Set<string>();
+
 /** Loads a scenario, or prints its problems and returns null. `seed` selects the faults of a `swarm` section. */
 export function loadForCli(
   file: string,
@@ -18,7 +21,12 @@ export function loadForCli(
   settings: readonly Setting[] = [],
 ): ResolvedScenario | null {
   const options = seed === undefined ? { settings } : { settings, seed };
-  return reportProblems(file, () => loadScenario(file, { ...options, extensions: cliExtensions() })) ?? null;
+  const scenario = reportProblems(file, () => loadScenario(file, { ...options, extensions: cliExtensions() }));
+  for (const note of scenario?.notes ?? []) {
+    if (!printedNotes.has(note)) printError(`note: ${note}`);
+    printedNotes.add(note);
+  }
+  return scenario ?? null;
 }
 
 /** Like `loadForCli`, but also returns null if this machine has too little memory to simulate the scenario. */
@@ -31,7 +39,7 @@ export function loadToRun(
   if (scenario === null) return null;
   // A resolved scenario may list extensions that this command line does not name.
   if (scenario !== null) extensionsOf(scenario);
-  const want = findMemoryShortage(scenario);
+  const want = scenario.aggregate === undefined ? findMemoryShortage(scenario) : null;
   // A saved scenario.json records the `--checks` of its run, which must not weaken a later command.
   if (want === null) return withChecks(scenario, 'all');
   printError(`${file}: ${want}`);

@@ -1,5 +1,6 @@
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { compareRuns } from '../../sim/record/compare.ts';
+import { checkAggregate } from '../aggregate/check.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { printLine } from '../terminal/lines.ts';
 import { compareObservers } from '../../sim/explore/compare-observers.ts';
@@ -11,6 +12,7 @@ export async function checkScenario(
 ): Promise<number> {
   const scenario = loadToRun(file, options.seed);
   if (scenario === null) return USAGE;
+  if (scenario.aggregate !== undefined) return checkAggregate(scenario, options.json === true);
   const compared = compareRuns(scenario);
   const parting = compared.parting ?? compareObservers(scenario);
   const finding = { ...compared, isEqual: parting === null, parting };

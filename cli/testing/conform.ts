@@ -11,6 +11,7 @@ import { attachTester } from '../../sim/conform/simulated.ts';
 import type { Wire } from '../../sim/conform/wire.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
@@ -124,7 +125,7 @@ function showSuite(requirement: string): void {
 /** Adds a tester to a simulated scenario. It tests the named node, or else the node with the most roles. */
 function openSimulated(file: string, name: string | undefined): Wire | null {
   const scenario = refuseExtensions(file, 'conform') ? null : loadForCli(file);
-  if (scenario === null) return null;
+  if (scenario === null || refusesAggregate('conform', scenario)) return null;
   const names = scenario.nodes.map((node) => node.name);
   const [busiest] = scenario.nodes.toSorted((left, right) => right.types.length - left.types.length);
   const wanted = name ?? busiest.name;

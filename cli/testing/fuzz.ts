@@ -7,6 +7,7 @@ import { runSeeds } from '../../sim/explore/pool.ts';
 import { MIN_BASELINE_RUNS, type Baseline } from '../../sim/explore/baseline.ts';
 import { seedsByWorkers } from '../../sim/queue/runs.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
@@ -37,7 +38,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   const exchange = parseQueueOption(options);
   if (typeof exchange === 'number') return exchange;
   const scenarios = files.map((file) => ({ file, scenario: loadToRun(file) }));
-  if (scenarios.some(({ scenario }) => scenario === null)) return USAGE;
+  if (scenarios.some(({ scenario }) => scenario === null || refusesAggregate('fuzz', scenario))) return USAGE;
   const stop = new Stop(options.minutes);
   const jobs = options.jobs ?? availableParallelism();
   let exit: number | null = null;

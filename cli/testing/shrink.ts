@@ -12,6 +12,7 @@ import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../sim/scenario/raw-scenario.ts';
 import { shrinkStorm, shrinkWhile } from '../../sim/explore/shrinking/shrink-storm.ts';
+import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
@@ -30,7 +31,7 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
   const { seed, storm = true } = options;
   const isStormy = seed !== undefined && storm;
   const scenario = loadToRun(file, isStormy ? undefined : seed);
-  if (scenario === null) return USAGE;
+  if (scenario === null || refusesAggregate('shrink', scenario)) return USAGE;
   const seeded = { ...scenario, seed: seed ?? scenario.seed };
   const what = `${isStormy || seed !== undefined ? `seed ${seeded.seed} of ` : ''}${file}`;
   if (isStormy && (await isStopped(scenario, seed))) {

@@ -1,4 +1,5 @@
 import type { Definitions, Kind } from './kinds.ts';
+import { CHURN_BEHAVIOURS, INVESTMENT_BEHAVIOURS, OPINION_BEHAVIOURS, USE_BEHAVIOURS, VOTING_RULES } from '../aggregate/built-ins.ts';
 import { VOTER_BEHAVIOURS } from '../people/voter-behaviours.ts';
 import { DEFAULT_DEMAND, SAMPLED } from './demand-model.ts';
 import { DEFAULT_ROUTING, TWO_CHOICES } from './routing-policy.ts';
@@ -10,4 +11,11 @@ export const BUILT_INS: { readonly [K in Kind]: Readonly<Record<string, Definiti
   routingPolicies: { [DEFAULT_ROUTING]: TWO_CHOICES },
   metrics: {},
   invariants: {},
+  votingRules: VOTING_RULES,
+  useBehaviours: USE_BEHAVIOURS,
+  churnBehaviours: CHURN_BEHAVIOURS,
+  investmentBehaviours: INVESTMENT_BEHAVIOURS,
+  opinionBehaviours: OPINION_BEHAVIOURS,
+  aggregateMetrics: {},
+  aggregateInvariants: {},
 };

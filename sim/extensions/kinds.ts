@@ -3,6 +3,7 @@
  * definitions that a scenario names, `guard.ts` calls them, and `sim/explore/extensions/` loads modules.
  */
 import type { VoterBehaviour } from './voter-behaviour.ts';
+import type { AggregateInvariant, AggregateMetric, ChurnBehaviour, InvestmentBehaviour, OpinionBehaviour, UseBehaviour, VotingRule } from '../aggregate/definitions.ts';
 import type { DemandModel } from './demand-model.ts';
 import type { InvariantDefinition } from './invariant.ts';
 import type { MetricDefinition } from './metric.ts';
@@ -15,6 +16,13 @@ export interface Definitions {
   readonly routingPolicies: RoutingPolicy;
   readonly metrics: MetricDefinition;
   readonly invariants: InvariantDefinition;
+  readonly votingRules: VotingRule;
+  readonly useBehaviours: UseBehaviour;
+  readonly churnBehaviours: ChurnBehaviour;
+  readonly investmentBehaviours: InvestmentBehaviour;
+  readonly opinionBehaviours: OpinionBehaviour;
+  readonly aggregateMetrics: AggregateMetric;
+  readonly aggregateInvariants: AggregateInvariant;
 }
 
 export type Kind = keyof Definitions;
@@ -43,6 +51,13 @@ export const KINDS: Readonly<Record<Kind, KindRules>> = {
     optional: ['onRequest', 'onSecond'],
     fields: ['statement'],
   },
+  votingRules: { label: 'voting rule', required: ['ballot', 'count'], optional: [] },
+  useBehaviours: { label: 'use behaviour', required: ['use'], optional: [] },
+  churnBehaviours: { label: 'churn behaviour', required: ['churn'], optional: [] },
+  investmentBehaviours: { label: 'investment behaviour', required: ['invest'], optional: [] },
+  opinionBehaviours: { label: 'opinion behaviour', required: ['shift'], optional: [] },
+  aggregateMetrics: { label: 'aggregate metric', required: ['measure'], optional: [], fields: ['meaning', 'unit'] },
+  aggregateInvariants: { label: 'aggregate invariant', required: ['check'], optional: [], fields: ['statement'] },
 };
 
 /** Returns its argument. Use it for the default export of an extension, so that editors know the types. */

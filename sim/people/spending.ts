@@ -1,7 +1,7 @@
 import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/billing/amounts.ts';
 import { startOfMonth } from '../../core/economy/billing/calendar.ts';
-import type { Purpose, Spending, Tariff } from '../../core/economy/ledger/documents.ts';
-import { findTariff } from '../../core/economy/billing/tariffs.ts';
+import type { Purpose, Spending } from '../../core/economy/ledger/documents.ts';
+import { findTariff, type TariffTerms } from '../../core/economy/billing/tariffs.ts';
 import { OK, STAGES } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ResolvedSpending } from '../scenario/resolved-economy.ts';
@@ -14,10 +14,15 @@ const USUAL_PPM = 750_000;
 const USUAL: readonly Purpose[] = ['jobs', 'levy', 'operations'];
 
 /** Returns the share of income that a tariff allocates to a purpose. Operations get the remainder. */
-function sharePpmOf({ renewalPpm, jobsPpm, levyPpm }: Tariff, purpose: Purpose): number {
+export function sharePpmOf({ renewalPpm, jobsPpm, levyPpm }: TariffTerms, purpose: Purpose): number {
   if (purpose === 'jobs') return jobsPpm;
   if (purpose === 'levy') return levyPpm;
   return purpose === 'infrastructure' ? renewalPpm : MILLION - renewalPpm - jobsPpm - levyPpm;
+}
+
+/** Returns the purposes that get their share of the tariff each month, because no payment is planned for them. */
+export function usualPurposes(planned: readonly ResolvedSpending[]): Purpose[] {
+  return USUAL.filter((purpose) => !planned.some((one) => one.purpose === purpose));
 }
 
 export interface Spent extends Pick<ResolvedSpending, 'purpose' | 'isImport' | 'fairMicros'> {
@@ -42,15 +47,15 @@ export class SpendingPlan {
   constructor(world: World, treasurer: Treasurer, planned: readonly ResolvedSpending[]) {
     this.world = world;
     this.treasurer = treasurer;
-    this.planned = [...planned, ...this.usual(planned.map(({ purpose }) => purpose))];
+    this.planned = [...planned, ...this.usual(planned)];
     this.sharedUs = this.planned.map(() => -Infinity);
   }
 
-  private usual(others: readonly Purpose[]): ResolvedSpending[] {
+  private usual(planned: readonly ResolvedSpending[]): ResolvedSpending[] {
     const { parameters } = this.world.scenario;
     const monthUs = startOfMonth(parameters, 1) - startOfMonth(parameters, 0);
     const terms = { atUs: shareOf(monthUs, USUAL_PPM), everyUs: monthUs, micros: null, sharePpm: null };
-    return USUAL.filter((purpose) => !others.includes(purpose)).map((purpose) => ({
+    return usualPurposes(planned).map((purpose) => ({
       ...terms,
       purpose,
       payee: purpose,

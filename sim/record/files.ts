@@ -38,6 +38,7 @@ export interface Written {
 export const RUN_FILES = [
   ...['scenario.json', 'frames.jsonl', 'requests.jsonl', 'pod-requests.jsonl', 'facts.jsonl', 'trace.jsonl'],
   ...['proposals.jsonl', 'rules.jsonl', 'metrics.csv'],
+  ...['months.csv', 'votes.csv', 'quintiles.csv'],
   'summary.json',
 ] as const;
 
@@ -164,7 +165,8 @@ export const EARLIER = 'earlier-';
 export function isRunOrEmpty(path: string): boolean {
   const names = readdirSync(path).filter((name) => name !== LOCK);
   if (names.length === 0 || names.some((name) => new RegExp(`^${EARLIER}\\d+$`).test(name))) return true;
-  if (!names.includes('frames.jsonl') || !names.includes('scenario.json')) return false;
+  const hasSeries = names.includes('frames.jsonl') || names.includes('months.csv');
+  if (!hasSeries || !names.includes('scenario.json')) return false;
   return /^\s*\{\s*"hash":\s*"sha256:/.test(readFileSync(join(path, 'scenario.json'), 'utf8').slice(0, 64));
 }
 

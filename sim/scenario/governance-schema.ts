@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { CHANGES } from '../../core/governance/rules/changes.ts';
 import { MAX_TRACKS } from '../../core/governance/documents/documents.ts';
 import { SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
-import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
+import { aggregatePeopleFields, aggregateProposalFields, ruleField } from './aggregate/aggregate-schema.ts';
 import {
   chanceField,
   choiceField,
@@ -94,7 +94,7 @@ const eachOperator = z
 const electorsField = (about: string) =>
   z
     .union([eachOperator, listField('A list of values.', eachOperator, 1)], {
-      error: `the number of an operator, from 1 to ${MAX_OPERATORS}, or a list of them`,
+      error: `the number of an operator, counted from 1, or a list of them`,
     })
     .transform((found) => (Array.isArray(found) ? found : [found]))
     .meta({ description: about });
@@ -156,6 +156,7 @@ const peopleSchema = mapField('The behaviour of a group of operators.', {
     'Interval at which they appoint another validator node. Default: only when the current one is down.',
     1_000_000,
   ).optional(),
+  ...aggregatePeopleFields,
 });
 export type WrittenPeople = z.output<typeof peopleSchema>;
 
@@ -267,6 +268,7 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
     .optional(),
   for: electorsField('Operators who support the proposal regardless of its appeal.').optional(),
   against: electorsField('Operators who oppose the proposal regardless of its appeal.').optional(),
+  ...aggregateProposalFields,
 });
 export type WrittenProposal = z.output<typeof proposalSchema>;
 
@@ -285,6 +287,7 @@ const scopeFields = {
     'Downtime after which an operator replaces its validator node. Default half of the shortest ballot.',
   ).optional(),
   people: listField('The behaviour of operators. Default honest.', peopleSchema).optional(),
+  rule: ruleField.optional(),
   ...trackFields,
   tracks: namedField(
     `Rules for individual tracks: membership, policy, emergency or custom ones. At most ${MAX_TRACKS}.`,

@@ -23,6 +23,10 @@ export class Problems {
   areNamesKnown = true;
   /** The extensions whose definitions the scenario may name. */
   extensions: readonly ExtensionId[] = [];
+  /** True for a scenario with `fidelity: aggregate`, which has other limits. */
+  isAggregate = false;
+  /** Remarks that do not make the scenario invalid. They become the `notes` of the resolved scenario. */
+  readonly notes: string[] = [];
   private readonly seen = new Set<string>();
   private readonly misspelt = new Set<string>();
 

@@ -2,6 +2,7 @@ import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.t
 import { COUNCIL_TRACKS, REGION_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
+import { MAX_VOTERS } from './aggregate/resolved-aggregate.ts';
 import type { ResolveContext } from './faults/fault-context.ts';
 import type { FederationGovernance, WrittenScope } from './governance-schema.ts';
 import type { VotingBody } from './resolve-operators.ts';
@@ -116,8 +117,9 @@ function findFault(
   if (!scope.startsWith(`${COUNCIL} `)) {
     if (members.length === 0)
       return [`${regions[0]} has no operators with governance`, 'a region with clusters'];
-    return members.length > MAX_OPERATORS
-      ? [`${members.length} operators in ${regions[0]}`, `at most ${MAX_OPERATORS}`]
+    const most = common.problems.isAggregate ? MAX_VOTERS : MAX_OPERATORS;
+    return members.length > most
+      ? [`${members.length} operators in ${regions[0]}`, `at most ${most}`]
       : null;
   }
   const expected = `${LEAST_REGIONS} regions, each with ${SEATS_OF_REGION} operators: operators: { count: ${SEATS_OF_REGION} }`;

@@ -67,6 +67,7 @@ export function changesOf(written: WrittenProposal, meaning: ProposalContext): R
     ...given(elections?.method, (method) => change('election', 'method', METHODS.indexOf(method))),
     ...given(elections?.perController, (seats) => change('election', 'seatsOfController', seats)),
     ...given(written.tariff, (name) => change('tariff', name, 1)),
+    ...given(written.prices, (ppm) => change('tariff', '', ppm)),
     ...given(confirm, (name) => change('confirm', name, null)),
   ];
 }

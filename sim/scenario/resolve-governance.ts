@@ -73,6 +73,8 @@ function resolveTellers(
     .filter(({ joinsUs, isAdmitted }) => joinsUs === undefined && isAdmitted !== false)
     .map(({ name }) => name);
   const names = named === null ? own : named.filter((name) => own.includes(name));
+  // Aggregate mode has no validators, so operators may share a node.
+  if (ground.problems.isAggregate) return Array.from({ length: operators }, (_, i) => own[i % own.length] ?? '');
   if (names.length < operators)
     ground.problems.add(
       named === null ? place : place.at('tellers'),

@@ -1,6 +1,7 @@
 import { numberOfChange } from '../../core/governance/rules/changes.ts';
 import { MAX_CHANGES } from '../../core/governance/documents/documents.ts';
 import { doesDecide, MEMBERSHIP_TRACK, SEATS_TRACK, type Track } from '../../core/governance/rules/tracks.ts';
+import { readTrigger } from './aggregate/aggregate-schema.ts';
 import type { WrittenProposal } from './governance-schema.ts';
 import { changesOf } from './resolve-changes.ts';
 import type { ResolvedChange, ResolvedProposal } from './resolved-governance.ts';
@@ -53,6 +54,8 @@ export function resolveProposals(items: readonly Item[], stage: ProposalScope): 
         position: proposal.position ?? ([0, 0] as const),
         wantedBy: whoOf(wantedBy, 'for'),
         unwantedBy: whoOf(against, 'against'),
+        ...(proposal.every === undefined ? {} : { everyUs: proposal.every }),
+        ...(proposal.when === undefined ? {} : { when: readTrigger(proposal.when) }),
       };
     })
     .sort((left, right) => left.atUs - right.atUs);
@@ -88,6 +91,7 @@ function checkChanges(
     nodes = {},
     clusters = {},
     tariff,
+    prices,
   }: WrittenProposal,
   changes: readonly ResolvedChange[],
   place: SourcePath,
@@ -135,6 +139,8 @@ function checkChanges(
       tariff,
       tariffs.map(({ name }) => name),
     );
+  if (tariff !== undefined && prices !== undefined)
+    problems.addOfKey(place.at('prices'), 'this proposal has both "tariff" and "prices"', 'only one of them');
   const names = own.map(({ name }) => name);
   for (const name of [...Object.keys(nodes), ...(admit === undefined ? [] : [admit])])
     if (!names.includes(name))
@@ -145,7 +151,7 @@ function checkChanges(
         names,
         name !== admit,
       );
-  if (admit !== undefined && tellers.includes(admit))
+  if (admit !== undefined && tellers.includes(admit) && !problems.isAggregate)
     problems.add(
       place.at('admit'),
       `${admit} is already another operator's validator`,

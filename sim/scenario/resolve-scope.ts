@@ -70,7 +70,9 @@ export function resolveScope(
     }
   const admitted = written.filter(({ proposal }) => proposal.admit !== undefined);
   const operators = body.homes.length + admitted.length;
+  const ruled = all.findLast(({ value }) => value.rule !== undefined);
   return {
+    ...(ruled === undefined ? {} : { rule: resolveUse('votingRules', ruled.value.rule!, ruled.place.at('rule'), body.problems) }),
     fromUs,
     lookUs: merged.looks ?? Math.max(SECOND_US, Math.floor(shortestUs / LOOKS_A_BALLOT)),
     replaceUs: merged.replaces ?? Math.floor(shortestUs / 2),
@@ -151,6 +153,8 @@ function resolvePeople(
     every,
     comments,
     moves,
+    weight,
+    stake,
   }: WrittenPeople,
   place: SourcePath,
   count: number,
@@ -184,5 +188,7 @@ function resolvePeople(
     ...(are === 'delegating' && every !== undefined ? { everyUs: every } : {}),
     ...(comments === undefined ? {} : { commentsPpm: comments }),
     ...(moves === undefined ? {} : { movesUs: moves }),
+    ...(weight === undefined ? {} : { weight }),
+    ...(stake === undefined ? {} : { stake }),
   };
 }

@@ -51,7 +51,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     return [];
   }
   // An invalid duration is treated as infinite, so skip the check in that case.
-  if (untilUs <= MAX_DURATION_US)
+  if (untilUs <= MAX_DURATION_US && !problems.isAggregate)
     checkAmount(place, (names.length * (untilUs - fromUs)) / value.rate, problems);
   return names.map((cluster) => ({
     cluster,

@@ -1,6 +1,8 @@
 import { readParameters, parametersSchema } from './parameters-schema.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
+import { checkAggregateLevel, checkMessageLevel } from './aggregate/fidelity-checks.ts';
+import { resolveAggregate } from './aggregate/resolve-aggregate.ts';
 import { faultSchema } from './faults/fault-schema.ts';
 import { MODEL, NAME, oneOf, REGION } from './fields.ts';
 import type { Problems } from './problems.ts';
@@ -78,6 +80,8 @@ export function resolveSections(
   const about = reader.required('about', shape.about);
   const seed = reader.required('seed', shape.seed);
   const duration = reader.required('duration', shape.duration);
+  problems.isAggregate = reader.required('fidelity', shape.fidelity) === 'aggregate';
+  if (!problems.isAggregate) checkMessageLevel(reader.main, duration, problems);
   const start = reader.required('start', shape.start);
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
   reader.required('include', shape.include);
@@ -124,14 +128,15 @@ export function resolveSections(
   const malice = resolveMalice(reader.listed('malice', maliceSchema), town);
   const audits = resolveAudits(reader.listed('audits', auditSchema), town);
   const vouches = resolveVouches(reader.listed('vouches', vouchSchema), town);
-  const swarm = resolveSwarm(reader.single('swarm', swarmSchema), { ...town, start: start ?? undefined });
+  const swarm = resolveSwarm(problems.isAggregate ? null : reader.single('swarm', swarmSchema), { ...town, start: start ?? undefined });
   const prospect = { durationUs, clusters, faults, swarm, problems };
   const expectations = resolveExpect(reader.single('expect', expectSchema), prospect);
   const calm = resolveCalm(reader.single('calm', calmSchema), prospect);
   const observers = resolveObservers(reader, problems);
   const routings = resolveRoutings(clusters, problems);
+  if (problems.isAggregate) checkAggregateLevel(reader.main, faults, problems);
   if (problems.list.length > 0) return null;
-  return {
+  const scenario: ResolvedScenario = {
     format: 1,
     name: name!,
     about: (about ?? '').trim(),
@@ -168,7 +173,9 @@ export function resolveSections(
     expectations,
     ...(calm === null ? {} : { calm }),
     ...observers,
+    ...(problems.notes.length > 0 ? { notes: problems.notes } : {}),
   };
+  return problems.isAggregate ? { ...scenario, aggregate: resolveAggregate(reader, scenario, problems) } : scenario;
 }
 
 function checkKeys(source: Source, known: readonly string[], problems: Problems): void {

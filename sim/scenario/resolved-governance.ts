@@ -1,6 +1,7 @@
 import type { ChangeName } from '../../core/governance/rules/changes.ts';
 import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { ResolvedUse } from '../extensions/definition.ts';
+import type { ResolvedTrigger } from './aggregate/resolved-aggregate.ts';
 import type { BEHAVIOURS, EXTRA_HABITS } from './governance-schema.ts';
 
 /**
@@ -20,6 +21,8 @@ export interface ResolvedGovernance {
   readonly tellers: readonly string[];
   /** Operators whose behaviour differs from always voting honestly. */
   readonly people: readonly ResolvedPeople[];
+  /** The voting rule in aggregate mode. Defaults to `majority`. */
+  readonly rule?: ResolvedUse;
   readonly tracks: readonly Track[];
   /** Sorted by time. */
   readonly proposals: readonly ResolvedProposal[];
@@ -55,6 +58,9 @@ export interface ResolvedPeople {
   readonly commentsPpm?: number;
   /** Interval between voluntary changes of validator. If absent, operators replace only failed validators. */
   readonly movesUs?: number;
+  /** In aggregate mode, each operator's number of votes, and the factor on its utilities. Both default to 1. */
+  readonly weight?: number;
+  readonly stake?: number;
 }
 
 export interface ResolvedProposal {
@@ -70,6 +76,9 @@ export interface ResolvedProposal {
   /** Operators who support or oppose the proposal regardless of its appeal. */
   readonly wantedBy: readonly number[];
   readonly unwantedBy: readonly number[];
+  /** In aggregate mode, the interval at which the proposal recurs, and the condition for submitting it. */
+  readonly everyUs?: number;
+  readonly when?: ResolvedTrigger;
 }
 
 /** One setting that a proposal changes, and its new value. See `changes.ts`. */
@@ -77,6 +86,7 @@ export interface ResolvedChange {
   readonly what: ChangeName;
   /** Depends on `what`: e.g. the confirmed proposal, a model version (`lifeos/summary-v1@2`) or a followed scope. */
   readonly name: string;
+  /** For a `tariff` without a name, the factor on all prices in ppm. */
   readonly value: number | null;
   /** The operator who is admitted, removed or nominated. */
   readonly operator?: number;

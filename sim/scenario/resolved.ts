@@ -2,6 +2,7 @@ import type { ResolvedProfile } from './profile-schema.ts';
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ExtensionId, ResolvedUse } from '../extensions/definition.ts';
+import type { ResolvedAggregate } from './aggregate/resolved-aggregate.ts';
 import type { ResolvedAudit } from './trust/resolved-audits.ts';
 import type { ResolvedVouch } from './trust/resolved-vouches.ts';
 import type { ResolvedAgents } from './agents/resolved-agents.ts';
@@ -44,6 +45,10 @@ export interface ResolvedScenario {
   readonly seed: number;
   /** The simulated duration. */
   readonly durationUs: number;
+  /** Present if the scenario has `fidelity: aggregate`. Run such a scenario with `simulateAggregate`. */
+  readonly aggregate?: ResolvedAggregate;
+  /** Remarks for the user, such as the keys that the chosen fidelity ignores. */
+  readonly notes?: readonly string[];
   /** `settled` nodes have already discovered each other at time 0. The default, `cold`, boots them at time 0. */
   readonly start?: StartKind;
   /** The extensions that the run needs, sorted by name. Reading a scenario never loads them. */

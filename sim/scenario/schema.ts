@@ -4,6 +4,8 @@ import { DETECTORS } from '../../core/schema/config.ts';
 import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
 import { MAX_DEADLINE_US, MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
+import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts';
+import { MAX_VOTERS } from './aggregate/resolved-aggregate.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { computerSchema, costsField } from './places/computer-schema.ts';
 import { economySchema } from './economy-schema.ts';
@@ -218,7 +220,7 @@ export const clusterSchema = mapField('A cluster.', {
     wordField('A cluster.', NAME, EXACT_NAME),
   ).optional(),
   operators: mapField('The operators, who admit nodes to the cluster.', {
-    count: countField('Number of operators. Default 1.', 1, MAX_OPERATORS).optional(),
+    count: countField(`Number of operators. Default 1. At most ${MAX_OPERATORS} at the message level.`, 1, MAX_VOTERS).optional(),
     threshold: countField(
       'Number of operators needed to admit a node. Default 1.',
       1,
@@ -315,7 +317,7 @@ export const usersSchema = mapField('A group of users who send inference request
   asks: listField('The mix of requests.', askSchema, 1),
 });
 
-/** A year. */
+/** A year, the longest run at the message level. */
 export const MAX_DURATION_US = 31_536_000_000_000;
 
 export const MAX_INCLUDED = 32;
@@ -342,7 +344,8 @@ export const scenarioSchema = mapField(
     scenario: wordField('The name of the scenario.', NAME, EXACT_NAME),
     about: text('A description for readers.').optional(),
     seed: countField('The random seed. Default 1.', 0, Number.MAX_SAFE_INTEGER).optional(),
-    duration: durationField('The simulated duration.', 1, MAX_DURATION_US, 'a time from 1us to 365d'),
+    fidelity: fidelityField.optional(),
+    duration: durationField('The simulated duration. At most 365d at the message level.', 1, 100 * MAX_DURATION_US, 'a time from 1us to 365d, or to 100y in aggregate mode'),
     start: choiceField(
       'cold: nodes boot at time 0. settled: nodes have already run for 10 s. Default cold; `fuzz` uses both.',
       START_KINDS,
@@ -369,6 +372,7 @@ export const scenarioSchema = mapField(
     ).optional(),
     governance: federationGovernanceSchema.optional(),
     economy: economySchema.optional(),
+    aggregate: aggregateSchema.optional(),
     peerings: peeringsSchema.optional(),
     rollouts: listField('Releases, withdrawals and orders for distributed models.', rolloutSchema).optional(),
     users: listField('Inference workloads.', usersSchema).optional(),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
+import { MAX_VOTERS } from './aggregate/resolved-aggregate.ts';
 import { choiceField, countField, listField, MODEL, REGION, wordField } from './fields.ts';
 
 /** Schema fields for trust levels, regions, models and operators, which several sections share. */
@@ -26,13 +26,13 @@ export const regionsField = (about: string) =>
     )
     .meta({ description: about });
 
-export const operatorField = (about: string) => countField(about, 1, MAX_OPERATORS);
+export const operatorField = (about: string) => countField(about, 1, MAX_VOTERS);
 export const operatorsField = (about: string) =>
   z
     .union(
       [operatorField('An operator.'), listField('A list of values.', operatorField('An operator.'), 1)],
       {
-        error: `the number of an operator, from 1 to ${MAX_OPERATORS}, or a list of them`,
+        error: `the number of an operator, counted from 1, or a list of them`,
       },
     )
     .transform((found) => (typeof found === 'number' ? [found] : found))

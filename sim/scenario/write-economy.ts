@@ -55,7 +55,7 @@ function writeEconomy({
   };
 }
 
-function writeTariff(tariff: ResolvedTariff, currency: string): Written {
+export function writeTariff(tariff: Omit<ResolvedTariff, 'fromUs' | 'announcedUs'>, currency: string): Written {
   return {
     fixed: writeAmount(tariff.fixedMicros, currency),
     lifeline: tariff.lifelineRequests,

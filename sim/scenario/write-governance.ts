@@ -104,7 +104,7 @@ function writePeople(people: ResolvedPeople): Written {
   };
 }
 
-function writeProposal(proposal: ResolvedProposal): Written {
+export function writeProposal(proposal: ResolvedProposal): Written {
   const { atUs, by, name, track, appeal, position, wantedBy, unwantedBy } = proposal;
   const written: Written = { at: writeDuration(atUs), by, name, track };
   for (const change of proposal.changes) {

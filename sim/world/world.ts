@@ -153,6 +153,8 @@ export class World extends DeprecatedWorldMembers {
     part: Part | null = null,
   ) {
     super();
+    if (scenario.aggregate !== undefined)
+      throw new Error(`${scenario.name} has "fidelity: aggregate"; run it with simulateAggregate()`);
     this.scenario = scenario;
     this.leadUs = scenario.start === 'settled' ? SETTLING_US : 0;
     this.nowUs = 0 - this.leadUs;

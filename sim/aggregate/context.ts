@@ -1,0 +1,43 @@
+import type { ResolvedAggregate } from '../scenario/aggregate/resolved-aggregate.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { Hook } from './hook.ts';
+
+export const MICROS = 1_000_000;
+
+/** The scenario, the calendar and the behaviours, which all parts of an aggregate run share. */
+export class RunContext {
+  readonly scenario: ResolvedScenario;
+  readonly settings: ResolvedAggregate;
+  readonly use: Hook<'useBehaviours'>;
+  readonly churn: Hook<'churnBehaviours'>;
+  readonly investment: Hook<'investmentBehaviours'>;
+  readonly opinion: Hook<'opinionBehaviours'>;
+  /** The current month, counted from 0. */
+  month = 0;
+
+  constructor(scenario: ResolvedScenario) {
+    const { aggregate } = scenario;
+    if (aggregate === undefined)
+      throw new Error(`${scenario.name} is a message-level scenario; set "fidelity: aggregate", or use simulate()`);
+    this.scenario = scenario;
+    this.settings = aggregate;
+    this.use = new Hook(this, 'useBehaviours', aggregate.use);
+    this.churn = new Hook(this, 'churnBehaviours', aggregate.churn);
+    this.investment = new Hook(this, 'investmentBehaviours', aggregate.investment);
+    this.opinion = new Hook(this, 'opinionBehaviours', aggregate.opinion);
+  }
+
+  /** The start of the current month. */
+  get nowUs(): number {
+    return this.month * this.settings.monthUs;
+  }
+
+  get endUs(): number {
+    return this.nowUs + this.settings.monthUs;
+  }
+
+  /** Returns the month that contains a time. */
+  monthAt(us: number): number {
+    return Math.floor(us / this.settings.monthUs);
+  }
+}

@@ -1,0 +1,59 @@
+import type { ElectionBallots } from '../../core/governance/councils/elections.ts';
+import { SITS, STANDS, WITHDRAWN, type Candidate, type Election } from '../../core/governance/councils/seats.ts';
+import { SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
+import { elect } from '../../core/governance/voting/election-methods.ts';
+import { keyOfName } from '../engine/seeds.ts';
+
+/** The ballots of an election. Candidates are operator names, e.g. `operator 2 of france`. */
+export interface Returns extends Pick<ElectionBallots, 'papers' | 'stands'> {
+  readonly candidates: readonly string[];
+  readonly rules: Omit<Election, 'seats'>;
+  readonly lot: number;
+}
+
+interface Term {
+  readonly holder: string;
+  readonly untilUs: number;
+}
+
+/** A region's elected council members. */
+export class CouncilSeats {
+  private readonly terms = new Array<Term | null>(SEATS_OF_REGION).fill(null);
+  private last: Returns | null = null;
+
+  /** Returns the elected holder of each seat, or null. */
+  holdersAt(us: number): (string | null)[] {
+    return this.terms.map((term) => (term !== null && us < term.untilUs ? term.holder : null));
+  }
+
+  /** Fills the vacant seats, and returns the winners. Terms are staggered: the first winner has the longest. */
+  fill(returns: Returns, fromUs: number, lastsUs: number): string[] {
+    return this.seat(returns, fromUs, (order) => fromUs + (lastsUs * (SEATS_OF_REGION - order)) / SEATS_OF_REGION);
+  }
+
+  /** Vacates a seat, counted from 1. The runner-up of the last election serves the rest of the term. */
+  recall(seat: number, us: number): string[] {
+    const { last } = this;
+    const term = this.terms[seat - 1];
+    if (term === null || term.untilUs <= us || last === null) return [];
+    this.terms[seat - 1] = null;
+    const stands = last.stands.map((one, place) => one && last.candidates[place] !== term.holder);
+    return this.seat({ ...last, stands }, us, () => term.untilUs);
+  }
+
+  private seat(returns: Returns, us: number, untilUs: (order: number) => number): string[] {
+    const { candidates, stands, papers, rules, lot } = returns;
+    const holders = this.holdersAt(us);
+    const all = [...new Set([...candidates, ...holders.flatMap((one) => one ?? [])])];
+    const options = all.map((name, place): Candidate => ({
+      standing: holders.includes(name) ? SITS : stands[place] ? STANDS : WITHDRAWN,
+      controller: place,
+      rank: keyOfName(name),
+    }));
+    const winners = elect({ ...rules, seats: SEATS_OF_REGION }, options, papers, lot).elected.map((place) => all[place]);
+    const vacant = holders.flatMap((one, i) => (one === null ? [i] : []));
+    winners.forEach((holder, order) => (this.terms[vacant[order]] = { holder, untilUs: untilUs(order) }));
+    this.last = returns;
+    return winners;
+  }
+}

@@ -1,0 +1,130 @@
+/** The kinds of definition that aggregate mode takes from extensions. Amounts are in units of the currency. */
+import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Definition, HookContext } from '../extensions/definition.ts';
+import type { Vote } from '../extensions/voter-behaviour.ts';
+import type { MonthRecord, RunRecords } from './records.ts';
+
+/** A price that one subscriber faces. */
+export interface PriceView {
+  /** The price of one request of average length. */
+  readonly price: number;
+  /** The scenario's `worth` of an answer, scaled by this subscriber's income. */
+  readonly worth: number;
+  /** Monthly income. */
+  readonly income: number;
+}
+
+export interface PriceResponse {
+  /** The share of wanted requests that the subscriber sends at this price, from 0 to 1. */
+  readonly share: number;
+  /** The mean value of these requests to the subscriber. */
+  readonly value: number;
+}
+
+/** A demand curve. Scenarios select it with `aggregate.use`. */
+export interface UseBehaviour extends Definition {
+  use(subscriber: PriceView, context: HookContext): PriceResponse;
+}
+
+/** One person's month. For a former subscriber, the figures are those that a subscription would have given. */
+export interface SubscriberView {
+  readonly isSubscribed: boolean;
+  readonly income: number;
+  readonly bill: number;
+  /** A moving average of the earlier bills, in which the latest has a weight of 1/6. */
+  readonly usualBill: number;
+  /** The value of the answers minus the bill. */
+  readonly surplus: number;
+  /** The share of sent requests that failed. */
+  readonly failed: number;
+}
+
+/** Decides who leaves and who returns. Scenarios select it with `aggregate.churn`. */
+export interface ChurnBehaviour extends Definition {
+  /** Returns the probability that a subscriber leaves, or a former subscriber returns, at the end of the month. */
+  churn(person: SubscriberView, context: HookContext): number;
+}
+
+export interface InvestorView {
+  /** The cluster's months so far. The last one has just ended. */
+  readonly months: readonly MonthRecord[];
+  /** The price of one node. */
+  readonly price: number;
+  /** Nodes that have been paid for but not delivered. */
+  readonly ordered: number;
+  /** The cluster's capacity without faults, in nodes of the kind that it buys. */
+  readonly capacity: number;
+}
+
+/** Decides on new hardware. Scenarios select it with `aggregate.investment`. */
+export interface InvestmentBehaviour extends Definition {
+  /** Returns the number of nodes to buy. The cluster pays for them even if that makes its cash negative. */
+  invest(cluster: InvestorView, context: HookContext): number;
+}
+
+export interface OpinionView {
+  /** The operator's number in the voting body, from 1. */
+  readonly operator: number;
+  readonly proposal: string;
+  /** The completed months of the operator's own cluster. */
+  readonly months: readonly MonthRecord[];
+  /** The forecast effects on monthly charges net of the levy and on consumer surplus, as shares of current charges. */
+  readonly revenueChange: number;
+  readonly surplusChange: number;
+}
+
+/** Lets outcomes change votes. Scenarios select it with `aggregate.opinion`. */
+export interface OpinionBehaviour extends Definition {
+  /** Returns the amount that is added to the proposal's appeal for this operator. */
+  shift(operator: OpinionView, context: HookContext): number;
+}
+
+/** An operator who is about to fill in a ballot. If another operator controls the vote, the utilities are that one's. */
+export interface BallotView {
+  readonly operator: number;
+  readonly proposal: string;
+  /** The vote that the operator's voter behaviour casts on a yes/no ballot. */
+  readonly vote: Vote;
+  /** The gain if the proposal passes, or the loss if negative. Its size is the intensity of the preference. */
+  readonly utility: number;
+  /** The utilities of all proposals that this body decides in this month, including this one. */
+  readonly agenda: readonly number[];
+}
+
+export interface PollView {
+  readonly proposal: string;
+  readonly track: Track;
+  /** The total weight of all eligible operators. */
+  readonly electorate: number;
+  /** Each `weight` includes delegated votes. */
+  // oxlint-disable-next-line typescript/no-explicit-any -- Each rule has its own ballot format.
+  readonly ballots: readonly { readonly operator: number; readonly weight: number; readonly ballot: any }[];
+}
+
+export interface Tally {
+  readonly yes: number;
+  readonly no: number;
+  readonly passed: boolean;
+}
+
+/** A rule for yes/no proposals. Scenarios select it with `governance.rule`. The track's quorum applies to every rule. */
+export interface VotingRule extends Definition {
+  /** Returns a ballot in any format. */
+  ballot(voter: BallotView, context: HookContext): unknown;
+  count(poll: PollView, context: HookContext): Tally;
+}
+
+/** A figure that is computed at the end of every aggregate run. */
+export interface AggregateMetric extends Definition {
+  /** Returns a number, null if there is nothing to measure, or a proportion, which is reported in percent. */
+  measure(
+    run: RunRecords,
+    context: HookContext,
+  ): number | null | { readonly numerator: number; readonly denominator: number };
+}
+
+/** A condition that is checked for every cluster after every month. */
+export interface AggregateInvariant extends Definition {
+  /** Returns a description of the violation, or null. The last of the cluster's months has just ended. */
+  check(months: readonly MonthRecord[], context: HookContext): string | null | undefined;
+}

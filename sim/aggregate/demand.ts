@@ -1,0 +1,71 @@
+/** One subscriber's requests in a month, as the expected result of deciding request by request. */
+import type { TariffTerms } from '../../core/economy/billing/tariffs.ts';
+import type { HookContext } from '../extensions/definition.ts';
+import { MICROS, type RunContext } from './context.ts';
+import type { PriceResponse, PriceView, UseBehaviour } from './definitions.ts';
+
+/** A range of a month's requests that have the same price. */
+export interface PriceStep {
+  readonly requests: number;
+  /** The price per request, in units of the currency. */
+  readonly price: number;
+}
+
+/** Converts the prepaid tokens and the blocks of a tariff to steps, for requests of `tokens` tokens. */
+export function priceSteps({ blocks }: TariffTerms, prepaidTokens: number, tokens: number): PriceStep[] {
+  const metered = blocks.map(({ upToTokens, microsPerThousand }, i) => ({
+    requests: i === blocks.length - 1 ? Infinity : (upToTokens - (blocks[i - 1]?.upToTokens ?? 0)) / tokens,
+    price: (microsPerThousand * tokens) / 1_000 / MICROS,
+  }));
+  return prepaidTokens === 0 ? metered : [{ requests: prepaidTokens / tokens, price: 0 }, ...metered];
+}
+
+export interface Buyer {
+  readonly key: number;
+  readonly income: number;
+  readonly worth: number;
+  /** The most that the subscriber spends on requests, after the fixed charge. */
+  readonly budget: number;
+  /** The wanted requests within the daily lifeline, and beyond it. */
+  readonly lifeline: number;
+  readonly others: number;
+}
+
+/** The requests that a subscriber sends, and their total value, within the lifeline and beyond it. */
+export interface Plan {
+  readonly lifeline: number;
+  readonly lifelineValue: number;
+  readonly others: number;
+  readonly othersValue: number;
+}
+
+const use = (behaviour: UseBehaviour, view: PriceView, context: HookContext): PriceResponse =>
+  behaviour.use(view, context);
+
+function expectResponse(result: unknown): string | null {
+  const { share, value } = (result ?? {}) as Partial<PriceResponse>;
+  const isValid = typeof share === 'number' && share >= 0 && share <= 1 && Number.isFinite(value);
+  return isValid ? null : '{ share, value }, with a share from 0 to 1 and a finite value';
+}
+
+/** At each step, the subscriber sends the demand curve's share of the wanted requests until the step or the budget ends. */
+export function planMonth(context: RunContext, steps: readonly PriceStep[], buyer: Buyer): Plan {
+  const { key, income, worth } = buyer;
+  const free = context.use.call(use, { price: 0, worth, income }, key, context.month, expectResponse);
+  let { others: wanted, budget } = buyer;
+  let others = 0;
+  let othersValue = 0;
+  for (let i = 0; i < steps.length && wanted > 0; i++) {
+    const { requests, price } = steps[i];
+    const { share, value } =
+      price === 0 ? free : context.use.call(use, { price, worth, income }, key, context.month, expectResponse);
+    const sent = Math.min(wanted * share, requests, price === 0 ? Infinity : Math.max(0, budget) / price);
+    others += sent;
+    othersValue += sent * value;
+    if (sent < requests) break;
+    wanted -= sent / share;
+    budget -= sent * price;
+  }
+  const lifeline = buyer.lifeline * free.share;
+  return { lifeline, lifelineValue: lifeline * free.value, others, othersValue };
+}

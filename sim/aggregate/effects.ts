@@ -1,0 +1,33 @@
+import type { ChangeName } from '../../core/governance/rules/changes.ts';
+import type { ResolvedChange } from '../scenario/resolved-governance.ts';
+
+interface Effect {
+  readonly change: ResolvedChange;
+  /** The name of the proposal in the scenario. */
+  readonly proposal: string;
+  readonly fromUs: number;
+  untilUs: number;
+}
+
+/** The changes that one voting body has decided, in order. */
+export class Effects {
+  private readonly all: Effect[] = [];
+
+  add(effect: Effect): void {
+    const { change, fromUs } = effect;
+    if (change.what !== 'confirm') this.all.push(effect);
+    else for (const one of this.all) if (one.proposal === change.name && one.untilUs > fromUs) one.untilUs = Infinity;
+  }
+
+  /** Returns the changes of the given kinds that are in force at a time. */
+  at(us: number, ...kinds: readonly ChangeName[]): ResolvedChange[] {
+    return this.all
+      .filter(({ change, fromUs, untilUs }) => kinds.includes(change.what) && fromUs <= us && us < untilUs)
+      .map(({ change }) => change);
+  }
+
+  /** Returns the decided value of a setting or a node's switch, or undefined. */
+  valueAt(us: number, what: ChangeName, name: string): number | undefined {
+    return this.at(us, what).findLast((change) => (change.node ?? change.name) === name)?.value ?? undefined;
+  }
+}

@@ -1,0 +1,36 @@
+import type { HookContext, ResolvedUse } from '../extensions/definition.ts';
+import { guard, type ResultCheck, type RunPosition } from '../extensions/guard.ts';
+import type { Definitions, Kind } from '../extensions/kinds.ts';
+import { KeyedRandom, randomRoot } from '../extensions/random.ts';
+import { findDefinition, type Found } from '../extensions/registry.ts';
+
+/** A definition together with its parameters and its random streams in one run. */
+export class Hook<K extends Kind> {
+  readonly name: string;
+  private readonly found: Found<K>;
+  private readonly run: RunPosition;
+  private readonly parameters: ResolvedUse['parameters'];
+  private readonly root: number;
+
+  constructor(run: RunPosition, kind: K, { name, parameters }: Pick<ResolvedUse, 'name'> & Partial<ResolvedUse>) {
+    this.name = name;
+    this.found = findDefinition(run.scenario, kind, name);
+    this.run = run;
+    this.parameters = Object.freeze({ ...this.found.definition.parameters, ...parameters });
+    this.root = randomRoot(run.scenario.seed, kind);
+  }
+
+  /** Calls the definition with the random stream of two keys, and checks the result if it comes from an extension. */
+  call<View, Result>(
+    invoke: (definition: Definitions[K], view: View, context: HookContext) => Result,
+    view: View,
+    first: number,
+    second: number,
+    check?: ResultCheck,
+  ): Result {
+    const { found } = this;
+    const context = { parameters: this.parameters, random: new KeyedRandom(this.root, first, second) };
+    if (found.extension === null) return invoke(found.definition, view, context);
+    return guard(found, this.run, () => invoke(found.definition, view, context), check);
+  }
+}

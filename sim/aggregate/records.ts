@@ -1,0 +1,114 @@
+/** The results of an aggregate run. Amounts are in units of the scenario's currency, and requests are rounded. */
+
+/** One month of one cluster. */
+export interface MonthRecord {
+  /** Counted from 1. */
+  readonly month: number;
+  readonly cluster: string;
+  /** The name of the tariff in force. */
+  readonly tariff: string;
+  /** Current and former subscribers. */
+  readonly people: number;
+  readonly subscribers: number;
+  /** Subscribers who left, and former subscribers who returned, at the end of the month. */
+  readonly left: number;
+  readonly returned: number;
+  /** Requests that the subscribers would send if all were free. */
+  readonly wanted: number;
+  readonly sent: number;
+  readonly answered: number;
+  /** Answers that other clusters computed. */
+  readonly answeredElsewhere: number;
+  /** Compute nodes, including those that are down. */
+  readonly nodes: number;
+  readonly nodesBought: number;
+  /** The work sent to the cluster's nodes, as a share of their capacity without faults. It exceeds 1 under overload. */
+  readonly load: number;
+  /** The share of that capacity that faults left. */
+  readonly availability: number;
+  readonly charged: number;
+  /** Payments from subscribers. */
+  readonly revenue: number;
+  /** Payments from other clusters, for their requests or from their levy. */
+  readonly fromOthers: number;
+  /** All payments by the cluster, including `invested` and `levy`. */
+  readonly spent: number;
+  readonly invested: number;
+  readonly levy: number;
+  /** Closing balances. Cash is negative after a deficit. */
+  readonly cash: number;
+  readonly reserve: number;
+  readonly debt: number;
+  readonly inArrears: number;
+  /** Consumer surplus: the value of the answers, minus charges, plus rebates. */
+  readonly surplus: number;
+}
+
+/** One submitted proposal and its result. */
+export interface VoteRecord {
+  /** The month in which voting closes. */
+  readonly month: number;
+  /** A cluster, a region such as `region eu`, or `council`. */
+  readonly body: string;
+  /** A recurring proposal is numbered from its second submission: `raise`, `raise-2` and so on. */
+  readonly proposal: string;
+  readonly track: string;
+  readonly outcome: 'passed' | 'rejected' | 'no quorum' | 'not counted';
+  /** Votes, in the units of the voting rule. */
+  readonly yes: number;
+  readonly no: number;
+  /** The total weight of the operators who voted or were represented, and of all eligible operators. */
+  readonly turnout: number;
+  readonly electorate: number;
+  /** The number of eligible operators. */
+  readonly operators: number;
+  /** The number of them who privately favour the proposal. Null for an election, or if there was no count. */
+  readonly wantedBy: number | null;
+  /** The sum of their utilities if the proposal passes. Null when `wantedBy` is. */
+  readonly utility: number | null;
+  /** The effect of the decision, or the reason why it has none. */
+  readonly note: string;
+}
+
+/** One income quintile of one cluster, over the whole run. */
+export interface QuintileRecord {
+  readonly cluster: string;
+  /** From 1 (lowest incomes) to 5. */
+  readonly quintile: number;
+  readonly people: number;
+  /** Subscribers at the end of the run. */
+  readonly subscribers: number;
+  /** The total income of these people in the months in which they subscribed. */
+  readonly income: number;
+  readonly wanted: number;
+  readonly answered: number;
+  readonly paid: number;
+  readonly surplus: number;
+}
+
+export interface RunRecords {
+  readonly months: readonly MonthRecord[];
+  readonly votes: readonly VoteRecord[];
+  readonly quintiles: readonly QuintileRecord[];
+}
+
+/** A cluster's recent outcomes, as shares from 0. */
+export type Experience = Readonly<Record<'failed' | 'deficit' | 'churn', number>>;
+
+/** Returns the share of requests that failed, of spending that was not covered, and of subscribers who left. */
+export function experienceOf(months: readonly MonthRecord[]): Experience {
+  let [sent, answered, spent, received, left, most] = [0, 0, 0, 0, 0, 0];
+  for (const month of months) {
+    sent += month.sent;
+    answered += month.answered;
+    spent += month.spent;
+    received += month.revenue + month.fromOthers;
+    left += month.left;
+    most = Math.max(most, month.subscribers);
+  }
+  return {
+    failed: sent === 0 ? 0 : 1 - answered / sent,
+    deficit: spent <= received ? 0 : 1 - received / spent,
+    churn: most === 0 ? 0 : left / most,
+  };
+}

@@ -1,0 +1,193 @@
+/** Computes the share of each group's requests that is answered in a month, from the load, the nodes and the faults. */
+import type { ResolvedPeering } from '../scenario/resolved.ts';
+import { clamp, sumOf } from './arithmetic.ts';
+import type { Cluster } from './cluster.ts';
+import type { RunContext } from './context.ts';
+import { canServe, capacityOf, Conditions, isMemberAt, type NodeState, type Outages } from './fleet.ts';
+import { answeredShare } from './queue.ts';
+import { ARREARS, type Stream, type UserGroup } from './user-group.ts';
+
+/** Requests from other clusters get the capacity that a cluster's own subscribers leave. */
+const FOREIGN = ARREARS + 1;
+
+/** A node during one period, with the work offered to it per second by priority. */
+interface Server extends NodeState {
+  readonly cluster: Cluster;
+  readonly work: number[];
+}
+
+interface Flow {
+  readonly cluster: Cluster;
+  readonly group: UserGroup;
+  readonly stream: Stream;
+  /** Requests per second by priority. */
+  readonly rates: readonly number[];
+  readonly home: readonly Server[];
+}
+
+/** A part of a month in which no fault, node, peering or group of users starts or ends. */
+export interface Period {
+  readonly fromUs: number;
+  readonly untilUs: number;
+  /** Requests by cluster. */
+  readonly totals: ReadonlyMap<Cluster, { sent: number; answered: number }>;
+}
+
+/** Sets the answered shares of all groups and the month's work of all clusters. Returns the periods of the month. */
+export function serveMonth(context: RunContext, clusters: readonly Cluster[], outages: Outages): Period[] {
+  const { nowUs, endUs, scenario } = context;
+  const faults = outages.during(nowUs, endUs);
+  const changes = [
+    ...faults.flatMap(({ fault, untilUs }) => [fault.atUs, untilUs]),
+    ...[...scenario.workloads, ...scenario.peerings].flatMap(({ fromUs, untilUs }) => [fromUs, untilUs ?? 0]),
+    ...scenario.nodes.flatMap(({ joinsUs = 0, leavesUs = 0 }) => [joinsUs, leavesUs]),
+  ];
+  const starts = [nowUs, ...new Set(changes.filter((us) => us > nowUs && us < endUs))].sort((a, b) => a - b);
+  for (const group of clusters.flatMap(({ groups }) => groups)) [group.answered, group.elsewhere] = [[0, 0, 0], 0];
+  return starts.map((fromUs, i) => {
+    const active = faults.filter(({ fault, untilUs }) => fault.atUs <= fromUs && fromUs < untilUs);
+    const conditions = new Conditions(active.map(({ fault }) => fault));
+    return new PeriodService(context, clusters, conditions, fromUs, starts[i + 1] ?? endUs).serve();
+  });
+}
+
+class PeriodService {
+  private readonly context: RunContext;
+  private readonly conditions: Conditions;
+  private readonly period: Period;
+  private readonly seconds: number;
+  private readonly servers: ReadonlyMap<Cluster, readonly Server[]>;
+
+  constructor(context: RunContext, clusters: readonly Cluster[], conditions: Conditions, fromUs: number, untilUs: number) {
+    this.context = context;
+    this.conditions = conditions;
+    this.period = { fromUs, untilUs, totals: new Map(clusters.map((one) => [one, { sent: 0, answered: 0 }])) };
+    this.seconds = (untilUs - fromUs) / 1e6;
+    const serversOf = (cluster: Cluster): Server[] =>
+      cluster.nodes
+        .filter((node) => isMemberAt(node, fromUs))
+        .map((node) => {
+          const { isUp, speed } = conditions.stateOf(node);
+          return { node, isUp, speed, cluster, work: [0, 0, 0, 0] };
+        });
+    this.servers = new Map(clusters.map((cluster) => [cluster, serversOf(cluster)]));
+  }
+
+  serve(): Period {
+    const flows = [...this.servers.keys()].flatMap((cluster) => this.flowsOf(cluster));
+    for (const { home, stream, rates } of flows)
+      rates.forEach((rate, priority) => offer(home, priority, rate * stream.seconds));
+    const overflows = flows.map((flow) => {
+      const atHome = flow.rates.map((_, priority) => shareAt(flow.home, flow, priority));
+      const rest = flow.rates.reduce((sum, rate, priority) => sum + rate * (1 - atHome[priority]), 0);
+      const abroad = this.serversAbroad(flow);
+      offer(abroad, FOREIGN, rest * flow.stream.seconds);
+      return { flow, atHome, rest, abroad };
+    });
+    for (const { flow, atHome, rest, abroad } of overflows) {
+      const there = shareAt(abroad, flow, FOREIGN);
+      this.record(flow, atHome, there);
+      const tokens = rest * there * this.seconds * flow.group.tokens;
+      const capacity = sumOf(abroad, rateOf);
+      for (const server of abroad) flow.cluster.work.buy(server.cluster, (tokens * rateOf(server)) / capacity);
+    }
+    for (const [{ work }, servers] of this.servers) {
+      work.offered += this.seconds * sumOf(servers, (server) => sumOf(server.work, (one) => one));
+      work.available += this.seconds * sumOf(servers, rateOf);
+      work.capacity += this.seconds * sumOf(servers, ({ node }) => capacityOf(node));
+    }
+    return this.period;
+  }
+
+  private has(cluster: Cluster, type: string): boolean {
+    return this.servers.get(cluster)!.some(({ node, isUp }) => isUp && node.types.includes(type));
+  }
+
+  private flowsOf(cluster: Cluster): Flow[] {
+    const { nowUs, endUs } = this.context;
+    const working = this.has(cluster, 'gateway') ? this.servers.get(cluster)!.filter(({ speed }) => speed > 0) : [];
+    return cluster.groups
+      .filter((group) => group.activeUs(this.period.fromUs, this.period.untilUs) > 0)
+      .flatMap((group) =>
+        group.streams.map((stream) => ({
+          cluster,
+          group,
+          stream,
+          rates: group.sent.map((sent) => (sent * stream.share * 1e6) / group.activeUs(nowUs, endUs)),
+          home: working.filter(({ node }) => canServe(node, stream.ask)),
+        })),
+      );
+  }
+
+  private serversAbroad({ cluster, stream: { ask } }: Flow): Server[] {
+    if (!this.has(cluster, 'gateway') || !this.has(cluster, 'bridge')) return [];
+    return cluster.peers.flatMap(({ peer, peering }) =>
+      this.isExported(peering, peer, cluster, ask.model)
+        ? this.servers.get(peer)!.filter(({ node, speed }) => speed > 0 && canServe(node, ask))
+        : [],
+    );
+  }
+
+  private isExported(peering: ResolvedPeering, seller: Cluster, buyer: Cluster, model: string): boolean {
+    const { fromUs } = this.period;
+    const models = peering.exports[peering.between.indexOf(seller.name)];
+    return (
+      (models.includes('*') || models.includes(model)) &&
+      peering.fromUs <= fromUs &&
+      fromUs < (peering.untilUs ?? Infinity) &&
+      this.has(seller, 'bridge') &&
+      !this.conditions.isCut(seller.name, buyer.name) &&
+      seller.allows('export', model) &&
+      seller.allows('peering', buyer.name) &&
+      buyer.allows('peering', seller.name)
+    );
+  }
+
+  private record({ cluster, group, stream, rates, home }: Flow, atHome: readonly number[], abroad: number): void {
+    const { nowUs, endUs } = this.context;
+    const weight = (stream.share * this.seconds * 1e6) / group.activeUs(nowUs, endUs);
+    const totals = this.period.totals.get(cluster)!;
+    rates.forEach((rate, priority) => {
+      const requests = rate * this.seconds;
+      const elsewhere = (1 - atHome[priority]) * abroad;
+      group.answered[priority] += weight * (atHome[priority] + elsewhere);
+      group.elsewhere += requests * elsewhere;
+      totals.sent += requests;
+      totals.answered += requests * (atHome[priority] + elsewhere);
+      cluster.work.ownTokens += requests * atHome[priority] * group.tokens;
+      // Work that no node was up to receive still counts as load.
+      if (home.length === 0 && cluster.nodes.some((node) => canServe(node, stream.ask)))
+        cluster.work.offered += requests * stream.seconds;
+    });
+  }
+}
+
+function rateOf({ node, speed }: Server): number {
+  return node.slots * speed;
+}
+
+/** Spreads work over nodes in proportion to their capacity. */
+function offer(servers: readonly Server[], priority: number, work: number): void {
+  const capacity = sumOf(servers, rateOf);
+  for (const server of servers) server.work[priority] += (work * rateOf(server)) / capacity;
+}
+
+/** The smallest load for which a priority's share is computed, so that a priority without requests has one too. */
+const PROBE = 1e-6;
+
+/** Returns the answered share of one priority: the throughput that it adds to that of the higher priorities. */
+function shareAt(servers: readonly Server[], { stream, group }: Flow, priority: number): number {
+  if (servers.length === 0) return 0;
+  const capacity = sumOf(servers, rateOf);
+  const slots = sumOf(servers, ({ node }) => node.slots);
+  const pool = {
+    slots,
+    queue: sumOf(servers, ({ node }) => node.queueLimit),
+    times: stream.times,
+    deadline: ((group.workload.deadlineUs / 1e6) * (capacity / slots)) / stream.seconds,
+  };
+  const higher = sumOf(servers, ({ work }) => sumOf(work.slice(0, priority), (one) => one)) / capacity;
+  const own = Math.max(PROBE, sumOf(servers, ({ work }) => work[priority]) / capacity);
+  const throughput = (load: number): number => (load === 0 ? 0 : load * answeredShare(pool, load));
+  return clamp((throughput(higher + own) - throughput(higher)) / own, 0, 1);
+}

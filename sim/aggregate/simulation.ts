@@ -1,0 +1,174 @@
+/**
+ * Aggregate mode steps through months instead of messages. In each month the voting bodies decide (voting-body.ts), the
+ * subscribers choose their use (subscribers.ts), a queueing model serves it (service.ts), and the clusters bill, spend
+ * and invest (cluster.ts). Bills, bookings, tallies and elections come from the protocol's functions in core/.
+ */
+import { Digest } from '../../core/kernel/digest.ts';
+import { VERSION } from '../../core/node/version.ts';
+import { keyOfName } from '../engine/seeds.ts';
+import { listDefinitions } from '../extensions/registry.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { Measurement } from '../study/metric.ts';
+import { Cluster } from './cluster.ts';
+import { RunContext } from './context.ts';
+import { Outages } from './fleet.ts';
+import { Hook } from './hook.ts';
+import { measureAggregate } from './measurements.ts';
+import type { MonthRecord, RunRecords } from './records.ts';
+import { serveMonth, type Period } from './service.ts';
+import { shareLevy } from './treasury.ts';
+import { createBodies, TARIFF_REFUSED, type Decided, type VotingBody } from './voting-body.ts';
+
+/** The result of an aggregate run. Apart from the records, a run folder stores it as summary.json. */
+export interface AggregateResult extends RunRecords {
+  readonly fidelity: 'aggregate';
+  readonly scenario: string;
+  readonly seed: number;
+  readonly version: string;
+  readonly digest: string;
+  /** `violated` if an invariant failed, and `unknown` if the run stopped early. */
+  readonly verdict: 'pass' | 'violated' | 'unknown';
+  readonly reasons: readonly string[];
+  /** Planned events that did not happen. */
+  readonly warnings: readonly string[];
+  readonly simulatedUs: number;
+  readonly currency: string;
+  readonly measurements: readonly Measurement[];
+}
+
+const expectViolation = (result: unknown): string | null =>
+  result === null || result === undefined || typeof result === 'string' ? null : 'a description of the violation, or null';
+
+/** An aggregate run that advances one month at a time. */
+export class AggregateSimulation {
+  /** @internal */
+  readonly context: RunContext;
+  /** @internal */
+  readonly clusters: readonly Cluster[];
+  /** @internal */
+  readonly outages: Outages;
+  /** @internal The periods and the decisions of the last completed month. */
+  last: { readonly periods: readonly Period[]; readonly decided: readonly Decided[] } = { periods: [], decided: [] };
+  private readonly bodies: readonly VotingBody[];
+  private readonly invariants: readonly Hook<'aggregateInvariants'>[];
+  private readonly months: MonthRecord[] = [];
+  private readonly decided: Decided[] = [];
+  private readonly violations: string[] = [];
+  private readonly warnings: string[] = [];
+  private hasOverflowed = false;
+
+  constructor(scenario: ResolvedScenario) {
+    const context = (this.context = new RunContext(scenario));
+    this.clusters = scenario.clusters.map((cluster) => new Cluster(context, cluster));
+    for (const peering of scenario.peerings) {
+      const [one, other] = peering.between.map((side) => this.clusters.find(({ name }) => name === side)!);
+      one.peers.push({ peer: other, peering });
+      other.peers.push({ peer: one, peering });
+    }
+    this.outages = new Outages(scenario.faults);
+    this.bodies = createBodies(context, this.clusters);
+    this.invariants = listDefinitions(scenario, 'aggregateInvariants').map(
+      ({ name }) => new Hook(context, 'aggregateInvariants', { name }),
+    );
+    this.clusters.forEach((cluster, i) => {
+      if (scenario.clusters[i].governance === undefined) this.adoptWithoutVote(cluster);
+    });
+  }
+
+  /** In a cluster without governance, later tariffs need no decision. */
+  private adoptWithoutVote({ name, economy, tariffs }: Cluster): void {
+    const { scenario, settings } = this.context;
+    for (const tariff of economy.tariffs.slice(1)) {
+      const fault = tariffs.adopt(tariff, Math.max(1, Math.round(tariff.fromUs / settings.monthUs)), scenario.parameters);
+      if (fault !== null) this.warnings.push(`${name}, ${tariff.name}: ${TARIFF_REFUSED}${fault}`);
+    }
+  }
+
+  /** The number of completed months. */
+  get month(): number {
+    return this.context.month;
+  }
+
+  /** The run ends after its last month, or after a month with a violation. */
+  get isDone(): boolean {
+    return this.month >= this.context.settings.months || this.violations.length > 0 || this.hasOverflowed;
+  }
+
+  /** Simulates the next month, and returns its record for each cluster. */
+  step(): MonthRecord[] {
+    if (this.isDone) throw new RangeError('the run has ended');
+    const { context, clusters } = this;
+    const decided = this.bodies.flatMap((body) => body.decideMonth());
+    for (const cluster of clusters) cluster.beginMonth();
+    this.last = { periods: serveMonth(context, clusters, this.outages), decided };
+    for (const cluster of clusters) {
+      const imbalance = cluster.settle();
+      if (cluster.hasExactBooks) this.note('books-balance', cluster, imbalance);
+      else this.hasOverflowed = true;
+    }
+    for (const cluster of clusters) cluster.payPeers();
+    shareLevy(clusters.map(({ treasury }) => treasury));
+    const records = clusters.map((cluster) => {
+      cluster.invest();
+      const record = cluster.endMonth();
+      for (const invariant of this.invariants) {
+        const key = keyOfName(cluster.name);
+        const found = invariant.call((one, ...rest) => one.check(...rest), cluster.months, key, context.month, expectViolation);
+        this.note(invariant.name, cluster, found ?? null);
+      }
+      return record;
+    });
+    for (const one of decided) this.decided.push(one);
+    this.months.push(...records);
+    context.month++;
+    return records;
+  }
+
+  private note(invariant: string, { name }: Cluster, violation: string | null): void {
+    if (violation !== null) this.violations.push(`${invariant} in ${name}, month ${this.month + 1}: ${violation}`);
+  }
+
+  /** Returns the results of the months so far. */
+  result(): AggregateResult {
+    const { context, clusters, bodies, violations } = this;
+    const { scenario, settings } = context;
+    const records: RunRecords = {
+      months: [...this.months],
+      votes: [...this.decided.map(({ record }) => record), ...bodies.flatMap(({ undecided }) => undecided)],
+      quintiles: clusters.flatMap(({ name, subscribers }) => subscribers.reportQuintiles(name)),
+    };
+    const digest = new Digest().text(JSON.stringify(records));
+    for (const { subscribers } of clusters) subscribers.addTo(digest);
+    const isComplete = this.month === settings.months && !this.hasOverflowed;
+    const unfinished = this.hasOverflowed
+      ? `in month ${this.month}, an amount exceeded 9 billion ${settings.currency}, the limit of exact arithmetic; use a larger currency unit`
+      : `the run stopped after ${this.month} of ${settings.months} months`;
+    return {
+      fidelity: 'aggregate',
+      scenario: scenario.name,
+      seed: scenario.seed,
+      version: VERSION,
+      digest: digest.hex(),
+      verdict: violations.length > 0 ? 'violated' : isComplete ? 'pass' : 'unknown',
+      reasons: violations.length > 0 || isComplete ? [...violations] : [unfinished],
+      warnings: [
+        ...this.warnings,
+        ...records.votes
+          .filter(({ outcome, note }) => outcome === 'not counted' || note.includes(TARIFF_REFUSED))
+          .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`),
+        ...bodies.flatMap(({ name, agenda }) => agenda.untriggered.map((one) => `${name}, ${one}: its condition never held`)),
+      ],
+      simulatedUs: Math.min(context.nowUs, scenario.durationUs),
+      currency: settings.currency,
+      measurements: measureAggregate(context, records),
+      ...records,
+    };
+  }
+}
+
+/** Runs a scenario that has `fidelity: aggregate`. With `untilUs`, it stops after the month that contains that time. */
+export function simulateAggregate(scenario: ResolvedScenario, untilUs = Infinity): AggregateResult {
+  const simulation = new AggregateSimulation(scenario);
+  while (!simulation.isDone && simulation.context.nowUs < untilUs) simulation.step();
+  return simulation.result();
+}

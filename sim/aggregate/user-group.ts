@@ -1,0 +1,69 @@
+import { valueAtQuantile } from '../engine/seeds.ts';
+import type { QuantileTable, ResolvedAsk, ResolvedModel, ResolvedWorkload } from '../scenario/resolved.ts';
+import { sumOf } from './arithmetic.ts';
+
+/** The priority classes of requests, in the order in which the protocol serves them. */
+export const LIFELINE = 0;
+export const PAID = 1;
+export const ARREARS = 2;
+export type ByPriority = [lifeline: number, paid: number, arrears: number];
+
+/** The number of prompt lengths, and of answer lengths, from which service times are computed. */
+const SAMPLES = 24;
+
+/** The requests of one group for one model. */
+export interface Stream {
+  readonly ask: ResolvedAsk;
+  /** The share of the group's requests. */
+  readonly share: number;
+  /** The mean service time at nominal speed, and the distribution in multiples of that mean. */
+  readonly seconds: number;
+  readonly times: readonly number[];
+}
+
+/** One entry of `users` in one cluster, with its totals for the current month. */
+export class UserGroup {
+  readonly workload: ResolvedWorkload;
+  /** The mean number of tokens of a request and its answer. */
+  readonly tokens: number;
+  readonly streams: readonly Stream[];
+  sent: ByPriority = [0, 0, 0];
+  /** The share of the sent requests that are answered, and of all sent requests that other clusters answer. */
+  answered: ByPriority = [0, 0, 0];
+  elsewhere = 0;
+
+  constructor(workload: ResolvedWorkload, models: readonly ResolvedModel[]) {
+    const { contextTokens, generatedTokens, asks } = workload;
+    this.workload = workload;
+    this.tokens = Math.max(1, meanOf(contextTokens) + meanOf(generatedTokens));
+    const weights = sumOf(asks, ({ weight }) => weight);
+    this.streams = asks.map((ask) => {
+      const model = models.find(({ name }) => name === ask.model)!;
+      const secondsOf = (read: number, written: number): number =>
+        Math.max(1, model.requestUs ?? 0) / 1e6 +
+        read / model.readTokensPerSecond +
+        written / model.writeTokensPerSecond;
+      const all = sample(contextTokens).flatMap((read) => sample(generatedTokens).map((written) => secondsOf(read, written)));
+      const mean = sumOf(all, (one) => one) / all.length;
+      return {
+        ask,
+        share: ask.weight / weights,
+        seconds: secondsOf(meanOf(contextTokens), meanOf(generatedTokens)),
+        times: all.map((one) => one / mean).sort((left, right) => left - right),
+      };
+    });
+  }
+
+  /** Returns the time within an interval during which the group sends requests. */
+  activeUs(fromUs: number, untilUs: number): number {
+    return Math.max(0, Math.min(untilUs, this.workload.untilUs) - Math.max(fromUs, this.workload.fromUs));
+  }
+}
+
+function meanOf(table: QuantileTable): number {
+  return (sumOf(table, (one) => one) - (table[0] + table.at(-1)!) / 2) / (table.length - 1);
+}
+
+function sample(table: QuantileTable): number[] {
+  return Array.from({ length: SAMPLES }, (_, i) => valueAtQuantile(table, ((i + 0.5) / SAMPLES) * 4294967296));
+}

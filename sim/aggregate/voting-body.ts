@@ -1,0 +1,251 @@
+import { TRANSFERABLE } from '../../core/governance/councils/seats.ts';
+import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
+import { changeTrack, type Track } from '../../core/governance/rules/tracks.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
+import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';
+import { expectNumber } from '../extensions/guard.ts';
+import { Opinions } from '../people/opinions.ts';
+import type { ResolvedAssembly, ResolvedGovernance, ResolvedProposal } from '../scenario/resolved-governance.ts';
+import { Agenda, type Submission } from './agenda.ts';
+import type { Cluster } from './cluster.ts';
+import { MICROS, type RunContext } from './context.ts';
+import { CouncilSeats } from './council-seats.ts';
+import { Effects } from './effects.ts';
+import { Hook } from './hook.ts';
+import { Poll, type PollResult } from './poll.ts';
+import { experienceOf, type VoteRecord } from './records.ts';
+import { scalePrices, type NamedTariff } from './tariff-schedule.ts';
+
+/** The number of months behind the `experience` of voter behaviours. */
+const MEMORY = 12;
+const NO_CHANGE = { revenueChange: 0, surplusChange: 0 };
+const NOT_COUNTED: PollResult = {
+  ...{ outcome: 'not counted', yes: 0, no: 0, turnout: 0, electorate: 0, operators: 0 },
+  ...{ wantedBy: null, utility: null },
+};
+const expectShift = expectNumber();
+
+interface OpenVote {
+  readonly submission: Submission;
+  readonly track: Track;
+  readonly closesUs: number;
+  readonly recent: number;
+}
+
+/** A count together with the proposal that it decided. */
+export interface Decided {
+  readonly record: VoteRecord;
+  readonly proposal: ResolvedProposal;
+  readonly track: Track;
+  /** The proposed tariff, or null. */
+  readonly tariff: NamedTariff | null;
+}
+
+/** Creates the voting bodies of all clusters, then those of the regions and the council. */
+export function createBodies(context: RunContext, clusters: readonly Cluster[]): VotingBody[] {
+  const { scenario } = context;
+  const bodies: VotingBody[] = [];
+  scenario.clusters.forEach(({ name, governance, operators }, i) => {
+    if (governance === undefined) return;
+    const members = Array.from({ length: operators?.count ?? 1 }, (_, at) => ({ cluster: name, number: at + 1 }));
+    bodies.push(new VotingBody(context, { ...governance, name, scope: '', members }, clusters[i], clusters, bodies));
+  });
+  for (const assembly of scenario.assemblies ?? []) bodies.push(new VotingBody(context, assembly, null, clusters, bodies));
+  return bodies;
+}
+
+/** The operators of a cluster, a region or the council. Their opinions are the same samples as at the message level. */
+export class VotingBody {
+  readonly name: string;
+  readonly governance: ResolvedGovernance;
+  readonly agenda: Agenda;
+  private readonly context: RunContext;
+  private readonly assembly: ResolvedAssembly;
+  /** Null for a region or the council. */
+  private readonly cluster: Cluster | null;
+  /** The cluster of each founder or candidate. */
+  private readonly homes: readonly Cluster[];
+  private readonly bodies: readonly VotingBody[];
+  private readonly effects: Effects;
+  private readonly opinions: Opinions;
+  private readonly rule: Hook<'votingRules'>;
+  private readonly seats = new CouncilSeats();
+  private readonly submittedUs: number[] = [];
+  private open: OpenVote[] = [];
+
+  constructor(context: RunContext, assembly: ResolvedAssembly, cluster: Cluster | null, clusters: readonly Cluster[], bodies: readonly VotingBody[]) {
+    this.name = assembly.name;
+    this.governance = assembly;
+    this.agenda = new Agenda(assembly.proposals);
+    this.context = context;
+    this.assembly = assembly;
+    this.cluster = cluster;
+    this.homes = assembly.members.map((member) => clusters.find(({ name }) => name === member.cluster)!);
+    this.bodies = bodies;
+    this.effects = cluster?.effects ?? new Effects();
+    this.opinions = new Opinions(createRoots(context.scenario.seed).users, this, context);
+    this.rule = new Hook(context, 'votingRules', assembly.rule ?? { name: 'majority' });
+  }
+
+  nameOf(operator: number): string {
+    const { cluster, number } = this.assembly.members[operator - 1] ?? { cluster: this.name, number: operator };
+    return `operator ${number} of ${cluster}`;
+  }
+
+  experienceOf(operator: number): Readonly<Record<string, number>> {
+    return experienceOf(this.homeOf(operator).months.slice(-MEMORY));
+  }
+
+  private homeOf(operator: number): Cluster {
+    return this.homes[operator - 1] ?? this.homes[0];
+  }
+
+  /** Submits this month's proposals, and decides those whose voting period ends in this month. */
+  decideMonth(): Decided[] {
+    const { context } = this;
+    for (const submission of this.agenda.submit(context, [...new Set(this.homes)])) {
+      const { atUs } = submission;
+      const track = this.trackAt(submission.track, atUs);
+      const recent = this.submittedUs.filter((us) => atUs < us + track.ballotUs).length;
+      this.open.push({ submission, track, closesUs: atUs + track.discussionUs + track.ballotUs, recent });
+      this.submittedUs.push(atUs);
+    }
+    const endUs = Math.min(context.endUs, context.scenario.durationUs);
+    const closing = this.open.filter(({ closesUs }) => closesUs < endUs).sort((a, b) => a.closesUs - b.closesUs);
+    this.open = this.open.filter(({ closesUs }) => closesUs >= endUs);
+    const agenda = closing.map((vote) => this.pollOf(vote)).filter(({ candidates }) => candidates.length === 0);
+    return closing.map((vote) => {
+ const tariff = this.tariffOf(vote.submission);
+ return { record: this.decide(vote, agenda), proposal: vote.submission, track: vote.track, tariff };
+});
+  }
+
+  /** The proposals whose voting period has not ended. */
+  get undecided(): VoteRecord[] {
+    return this.open.map((vote) => this.recordOf(vote, NOT_COUNTED, 'the run ends before voting closes'));
+  }
+
+  private recordOf({ submission, closesUs }: OpenVote, result: PollResult, note: string): VoteRecord {
+    const month = this.context.monthAt(closesUs) + 1;
+    return Object.freeze({ month, body: this.name, proposal: submission.name, track: submission.track, ...result, note });
+  }
+
+  private trackAt(name: string, us: number): Track {
+    let track = this.governance.tracks.find((one) => one.name === name)!;
+    for (const change of this.effects.at(us, 'track')) {
+      const [changed, field] = change.name.split('.');
+      if (changed === name) track = changeTrack(track, field, change.value!) ?? track;
+    }
+    return track;
+  }
+
+  private electorateAt(us: number): number[] {
+    const everyone = this.assembly.members.map((_, i) => i + 1);
+    if (this.assembly.scope.startsWith('council ')) {
+      // A seat without an elected holder belongs to its founder.
+      const holders = regionsOf(this.assembly.scope).flatMap(
+        (region) =>
+          this.bodies.find(({ name }) => name === `region ${region}`)?.seats.holdersAt(us) ??
+          new Array<null>(SEATS_OF_REGION).fill(null),
+      );
+      const numberOf = (holder: string | null, seat: number): number =>
+        holder === null ? seat + 1 : everyone.find((number) => this.nameOf(number) === holder)!;
+      return [...new Set(holders.map(numberOf))];
+    }
+    const operators = new Set(everyone);
+    for (const { what, operator } of this.effects.at(us, 'admit-operator', 'remove-operator'))
+      if (what === 'admit-operator') operators.add(operator!);
+      else operators.delete(operator!);
+    return [...operators];
+  }
+
+  private pollOf({ submission, track, closesUs, recent }: OpenVote): Poll {
+    const { context } = this;
+    const keyOf = (operator: number): number => keyOfName(this.nameOf(operator));
+    const key = keyOfName(submission.name);
+    let forecast: typeof NO_CHANGE | undefined;
+    const shiftOf = (operator: number): number => {
+      forecast ??= this.forecast(submission);
+      const view = { operator, proposal: submission.name, months: this.homeOf(operator).months, ...forecast };
+      return context.opinion.call((one, ...rest) => one.shift(...rest), view, keyOf(operator), key, expectShift);
+    };
+    const electorate = this.electorateAt(closesUs);
+    return new Poll({ opinions: this.opinions, proposal: submission, track, electorate, recent, keyOf, shiftOf });
+  }
+
+  /** Returns the tariff that a proposal would adopt, with its earliest start, or null. */
+  private tariffOf({ changes, name }: Submission): (NamedTariff & { readonly fromUs: number }) | null {
+    const change = changes.find(({ what }) => what === 'tariff');
+    if (change === undefined || this.cluster === null) return null;
+    const { economy, tariffs } = this.cluster;
+    if (change.name === '') return { ...scalePrices(tariffs.latest, change.value!, name), fromUs: 0 };
+    return economy.tariffs.find((one) => one.name === change.name)!;
+  }
+
+  private forecast(submission: Submission): typeof NO_CHANGE {
+    const proposed = this.tariffOf(submission);
+    if (proposed === null) return NO_CHANGE;
+    const { subscribers, tariffs } = this.cluster!;
+    const [before, after] = [tariffs.latest, proposed].map((tariff) => {
+      const { charged, surplus } = subscribers.forecast(tariff);
+      return { charged, surplus, kept: charged * (1 - tariff.levyPpm / MICROS) };
+    });
+    const base = before.charged || after.charged;
+    if (base === 0) return NO_CHANGE;
+    return { revenueChange: (after.kept - before.kept) / base, surplusChange: (after.surplus - before.surplus) / base };
+  }
+
+  private decide(vote: OpenVote, agenda: readonly Poll[]): VoteRecord {
+    const { submission, track, closesUs } = vote;
+    // An earlier decision of this month may have changed the electorate or the tariff, so the poll is set up anew.
+    const poll = this.pollOf(vote);
+    if (!poll.setup.electorate.includes(submission.by))
+      return this.recordOf(vote, NOT_COUNTED, `its author, operator ${submission.by}, has no vote`);
+    const fromUs = closesUs + track.timelockUs;
+    if (poll.candidates.length > 0) return this.elect(vote, poll, fromUs);
+    const result = poll.count(this.rule, agenda.map((one) => (one.setup.proposal === submission ? poll : one)));
+    return this.recordOf(vote, result, result.outcome === 'passed' ? this.enact(vote, fromUs) : '');
+  }
+
+  private elect(vote: OpenVote, poll: Poll, fromUs: number): VoteRecord {
+    const { papers, stands, ...result } = poll.countElection();
+    if (result.outcome !== 'passed') return this.recordOf(vote, result, '');
+    const method = this.effects.valueAt(fromUs, 'election', 'method') ?? TRANSFERABLE;
+    const returns = {
+      ...{ papers, stands, candidates: poll.candidates.map((operator) => this.nameOf(operator)) },
+      rules: { method, seatsOfController: SEATS_OF_REGION },
+      lot: drawKeyed(createRoots(this.context.scenario.seed).users, keyOfName(this.name), keyOfName(vote.submission.name)),
+    };
+    return this.recordOf(vote, result, describeWinners(this.seats.fill(returns, fromUs, lifetimeOf(vote.track))));
+  }
+
+  /** Applies a passed proposal, and returns a note on its effect. */
+  private enact({ submission, track }: OpenVote, fromUs: number): string {
+    const notes: string[] = [];
+    for (const change of submission.changes) {
+      const startUs = fromUs + (change.what === 'admit-operator' ? track.probationUs : 0);
+      this.effects.add({ change, proposal: submission.plannedAs, fromUs: startUs, untilUs: fromUs + lifetimeOf(track) });
+      if (change.what === 'recall') notes.push(describeWinners(this.seats.recall(Number(change.name.split('.')[1]), fromUs)));
+    }
+    const tariff = this.tariffOf(submission);
+    if (tariff !== null) {
+      const council = this.bodies.find(({ name, cluster }) => name === 'council' && cluster === null);
+      const parameters = this.cluster!.parametersAt(fromUs, council?.effects ?? null);
+      const startUs = Math.max(tariff.fromUs, fromUs + parameters.tariffNoticeUs);
+      const month = Math.max(this.context.month + 1, Math.round(startUs / this.context.settings.monthUs));
+      const fault = this.cluster!.tariffs.adopt(tariff, month, parameters);
+      notes.push(fault === null ? `tariff starts in month ${month + 1}` : `${TARIFF_REFUSED}${fault}`);
+    }
+    return notes.join('; ');
+  }
+}
+
+export const TARIFF_REFUSED = "the tariff breaks the protocol's limits and is not applied: ";
+
+function lifetimeOf({ lastsUs }: Track): number {
+  return lastsUs === NEVER_US ? Infinity : lastsUs;
+}
+
+function describeWinners(winners: readonly string[]): string {
+  return winners.length === 0 ? 'no seat was filled' : `elected ${winners.join(', ')}`;
+}

@@ -1,0 +1,60 @@
+import type { z } from 'zod';
+import { useField } from '../extension-use.ts';
+import { chanceField, choiceField, countField, durationField, mapField, numberField, shareField } from '../fields.ts';
+import { moneyField } from '../money.ts';
+import type { ResolvedTrigger } from './resolved-aggregate.ts';
+
+export const fidelityField = choiceField(
+  'message (default): simulates every message. aggregate: steps through months, for studies of years.',
+  ['message', 'aggregate'],
+);
+
+export const aggregateSchema = mapField('The behaviours and assumptions of aggregate mode.', {
+  use: useField('How subscribers respond to prices. Default willingness-to-pay.').optional(),
+  churn: useField('When subscribers leave and return. Default dissatisfaction.').optional(),
+  investment: useField('When clusters buy nodes. Needs `hardware`. Default headroom.').optional(),
+  opinion: useField("How a cluster's outcomes change its operators' votes. Default retrospective.").optional(),
+  growth: chanceField("Yearly growth of each person's demand. Default 0%.").optional(),
+  spread: chanceField('Gini coefficient of demand within a group of users. Default 0%.').optional(),
+  hardware: mapField('The costs of compute nodes. Default: they are free, and clusters buy none.', {
+    price: moneyField('The price of a new node.'),
+    upkeep: moneyField('The monthly cost of each compute node. Default 0.').optional(),
+    delivery: durationField('The time from an order until the node works. Default 0s.').optional(),
+  }).optional(),
+});
+export type WrittenAggregate = z.output<typeof aggregateSchema>;
+
+export const ruleField = useField('Aggregate mode: the voting rule for yes/no proposals. Default majority.');
+
+/** The keys of `governance.people` that only aggregate mode has. */
+export const aggregatePeopleFields = {
+  weight: countField('Aggregate mode: the number of votes of each operator. Default 1.', 1, 10_000).optional(),
+  stake: numberField(
+    'Aggregate mode: multiplies the gains and losses of each operator, i.e. the intensity of its preferences. Default 1.',
+    0,
+    1_000,
+  ).optional(),
+};
+
+const triggerSchema = mapField('Aggregate mode: delays the proposal until the previous month meets all these conditions.', {
+  answeredBelow: chanceField('The share of requests answered was lower than this.').optional(),
+  churnAbove: chanceField('The share of subscribers who left was higher than this.').optional(),
+  coveredBelow: shareField('Receipts were less than this share of spending.').optional(),
+  coveredAbove: shareField('Receipts were more than this share of spending.').optional(),
+});
+
+/** The keys of a proposal that only aggregate mode has. */
+export const aggregateProposalFields = {
+  every: durationField('Aggregate mode: repeats the proposal at this interval, and at most once a month.', 1_000_000).optional(),
+  when: triggerSchema.optional(),
+  prices: shareField(
+    'Aggregate mode: adopts the latest tariff with all prices multiplied by this share, e.g. 110%.',
+    0,
+    10_000_000,
+    'a share of at most 1000%',
+  ).optional(),
+};
+
+export function readTrigger(written: z.output<typeof triggerSchema>): ResolvedTrigger {
+  return Object.fromEntries(Object.entries(written).map(([key, ppm]) => [`${key}Ppm`, ppm]));
+}

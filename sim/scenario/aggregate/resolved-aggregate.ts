@@ -1,0 +1,42 @@
+import type { ResolvedUse } from '../../extensions/definition.ts';
+
+/** The limits of aggregate mode. */
+export const MAX_MONTHS = 1_200;
+export const MAX_VOTERS = 1_000;
+export const MAX_PEOPLE = 2_000_000;
+/** The nodes that one cluster can buy. */
+export const MAX_BOUGHT = 10_000;
+
+/** The protocol parameters that limit a new tariff. Decisions can change them. */
+export const TARIFF_PARAMETERS = ['tariffRisePpm', 'tariffNoticeUs', 'lifelineRequests'] as const;
+
+/** The calendar and the behaviours of a scenario with `fidelity: aggregate`. */
+export interface ResolvedAggregate {
+  readonly months: number;
+  readonly monthUs: number;
+  readonly dayUs: number;
+  /** The currency of all clusters. */
+  readonly currency: string;
+  /** The yearly growth of each person's demand. */
+  readonly growthPpm: number;
+  /** The Gini coefficient of demand within a group of users. */
+  readonly spreadPpm: number;
+  readonly use: ResolvedUse;
+  readonly churn: ResolvedUse;
+  readonly investment: ResolvedUse;
+  readonly opinion: ResolvedUse;
+  /** If absent, nodes cost nothing and no cluster buys any. */
+  readonly hardware?: {
+    readonly priceMicros: number;
+    readonly upkeepMicros: number;
+    readonly deliveryUs: number;
+  };
+}
+
+/** The conditions on the previous month under which a proposal is submitted. All must hold. */
+export interface ResolvedTrigger {
+  readonly answeredBelowPpm?: number;
+  readonly churnAbovePpm?: number;
+  readonly coveredBelowPpm?: number;
+  readonly coveredAbovePpm?: number;
+}

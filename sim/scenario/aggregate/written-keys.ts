@@ -1,0 +1,29 @@
+import { SourcePath, type Source } from '../source.ts';
+
+export interface WrittenKey {
+  readonly place: SourcePath;
+  readonly value: unknown;
+}
+
+/** Returns the values in a file that match a path such as `clusters.*.economy`, in which `*` is any key or index. */
+export function findKeys(source: Source, pattern: string): WrittenKey[] {
+  let found: WrittenKey[] = [{ place: new SourcePath(source, []), value: source.data }];
+  for (const step of pattern.split('.'))
+    found = found.flatMap(({ place, value }) =>
+      Object.entries(typeof value === 'object' && value !== null ? value : {})
+        .filter(([key]) => step === '*' || key === step)
+        .map(([key, inner]) => ({ place: place.at(Array.isArray(value) ? Number(key) : key), value: inner as unknown })),
+    );
+  return found;
+}
+
+const SECTIONS: Readonly<Record<string, readonly string[]>> = {
+  economy: ['economy', 'clusters.*.economy'],
+  governance: ['governance', 'clusters.*.governance', 'governance.regions.*', 'governance.council'],
+};
+
+/** Like `findKeys`, but a path that starts with `economy` or `governance` also matches the nested sections of that kind. */
+export function findEverywhere(source: Source, pattern: string): WrittenKey[] {
+  const [section, ...rest] = pattern.split('.');
+  return (SECTIONS[section] ?? [section]).flatMap((start) => findKeys(source, [start, ...rest].join('.')));
+}
