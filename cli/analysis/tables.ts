@@ -2,7 +2,7 @@ import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { partOf } from '../../sim/study/part.ts';
+import { partOf, runPart } from '../../sim/study/part.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
 import { nameRun, RunRecord } from '../../sim/tables/record.ts';
 import { timelineOf } from '../../sim/tables/timeline.ts';
@@ -61,7 +61,8 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
     return reportFailure(error);
   }
   printLine(`${counted(sources.length, 'run')} written to ${folder}/`);
-  printLine('columns.csv describes each column. Open .timeline.json in Perfetto, and .graphml in Gephi.');
+  const timelines = sources.some(({ scenario }) => scenario.aggregate === undefined) ? '.timeline.json in Perfetto, and ' : '';
+  printLine(`columns.csv describes each column. Open ${timelines}.graphml in Gephi.`);
   return 0;
 }
 
@@ -72,10 +73,11 @@ function* simulateEach(
   results: VariantResults[],
 ): Generator<LabelledTables> {
   for (const { name, scenario, hash, summary } of sources) {
-    const record = new RunRecord(scenario, hash, summary?.simulatedUs);
-    const part = partOf(record);
+    const untilUs = summary?.simulatedUs;
+    const record = scenario.aggregate === undefined ? new RunRecord(scenario, hash, untilUs) : null;
+    const part = record === null ? runPart(scenario, untilUs) : partOf(record);
     const { run, digest } = part;
-    writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
+    if (record !== null) writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
     if (summary !== null && summary.digest !== digest)
       printError(

@@ -9,6 +9,7 @@ const COMMANDS = [
   'validate',
   'resolve',
   'tables',
+  'zoom',
   'compare',
   'sweep',
   'worker',

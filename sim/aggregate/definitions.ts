@@ -1,6 +1,8 @@
 /** The kinds of definition that aggregate mode takes from extensions. Amounts are in units of the currency. */
 import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { Definition, HookContext } from '../extensions/definition.ts';
+import type { InvariantResult } from '../extensions/invariant.ts';
+import type { MetricDefinition, MetricResult } from '../extensions/metric.ts';
 import type { Vote } from '../extensions/voter-behaviour.ts';
 import type { MonthRecord, RunRecords } from './records.ts';
 
@@ -115,16 +117,14 @@ export interface VotingRule extends Definition {
 }
 
 /** A figure that is computed at the end of every aggregate run. */
-export interface AggregateMetric extends Definition {
-  /** Returns a number, null if there is nothing to measure, or a proportion, which is reported in percent. */
-  measure(
-    run: RunRecords,
-    context: HookContext,
-  ): number | null | { readonly numerator: number; readonly denominator: number };
+export interface AggregateMetric extends Omit<MetricDefinition, 'measure'> {
+  measure(run: RunRecords, context: HookContext): MetricResult;
 }
 
-/** A condition that is checked for every cluster after every month. */
+/** A property that is checked for every cluster after every month. */
 export interface AggregateInvariant extends Definition {
-  /** Returns a description of the violation, or null. The last of the cluster's months has just ended. */
-  check(months: readonly MonthRecord[], context: HookContext): string | null | undefined;
+  /** The property, as one sentence. It describes the violation if `check` returns false. */
+  readonly statement?: string;
+  /** `months` are the cluster's months so far. The last one has just ended. */
+  check(months: readonly MonthRecord[], context: HookContext): InvariantResult;
 }

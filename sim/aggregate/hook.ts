@@ -7,6 +7,7 @@ import { findDefinition, type Found } from '../extensions/registry.ts';
 /** A definition together with its parameters and its random streams in one run. */
 export class Hook<K extends Kind> {
   readonly name: string;
+  readonly definition: Definitions[K];
   private readonly found: Found<K>;
   private readonly run: RunPosition;
   private readonly parameters: ResolvedUse['parameters'];
@@ -15,6 +16,7 @@ export class Hook<K extends Kind> {
   constructor(run: RunPosition, kind: K, { name, parameters }: Pick<ResolvedUse, 'name'> & Partial<ResolvedUse>) {
     this.name = name;
     this.found = findDefinition(run.scenario, kind, name);
+    this.definition = this.found.definition;
     this.run = run;
     this.parameters = Object.freeze({ ...this.found.definition.parameters, ...parameters });
     this.root = randomRoot(run.scenario.seed, kind);

@@ -1,6 +1,6 @@
-import { listDefinitions } from '../extensions/registry.ts';
 import { keyOfName } from '../engine/seeds.ts';
-import { measureVotes } from '../study/measures.ts';
+import { expectMetric, metricValueOf } from '../extensions/measure.ts';
+import { fromExtension, measureVotes } from '../study/measures.ts';
 import { count, mean, proportion, type Measurement } from '../study/metric.ts';
 import { sumOf } from './arithmetic.ts';
 import type { RunContext } from './context.ts';
@@ -97,20 +97,12 @@ function measureDecisions(votes: readonly VoteRecord[]): Measurement[] {
   ];
 }
 
-function expectFigure(result: unknown): string | null {
-  if (result === null || Number.isFinite(result)) return null;
-  const { numerator = NaN, denominator = NaN } = (result ?? {}) as Partial<Record<string, number>>;
-  const isProportion = Number.isFinite(numerator) && Number.isFinite(denominator) && numerator >= 0 && numerator <= denominator;
-  return isProportion ? null : 'a finite number, null, or { numerator, denominator } with 0 <= numerator <= denominator';
-}
-
 function measureExtensions(context: RunContext, { months, votes, quintiles }: RunRecords): Measurement[] {
-  return listDefinitions(context.scenario, 'aggregateMetrics').map(({ name, extension }) => {
+  return context.settings.metrics.map((use) => {
     const view = { months: [...months], votes: [...votes], quintiles: quintiles.map((one) => ({ ...one })) };
-    const hook = new Hook(context, 'aggregateMetrics', { name });
-    const figure = hook.call((one, ...rest) => one.measure(...rest), view, keyOfName(name), 0, expectFigure);
-    const meaning = `Defined by ${extension!.name}`;
-    if (figure === null || typeof figure === 'number') return mean(name, figure, { meaning });
-    return proportion(`${name}, %`, figure.numerator, figure.denominator, { meaning });
+    const hook = new Hook(context, 'aggregateMetrics', use);
+    const check = expectMetric(hook.definition);
+    const result = hook.call((one, ...rest) => one.measure(...rest), view, keyOfName(use.name), 0, check);
+    return fromExtension(metricValueOf(use.name, hook.definition, result));
   });
 }

@@ -6,7 +6,6 @@
 import { Digest } from '../../core/kernel/digest.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { keyOfName } from '../engine/seeds.ts';
-import { listDefinitions } from '../extensions/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Measurement } from '../study/metric.ts';
 import { Cluster } from './cluster.ts';
@@ -37,7 +36,7 @@ export interface AggregateResult extends RunRecords {
 }
 
 const expectViolation = (result: unknown): string | null =>
-  result === null || result === undefined || typeof result === 'string' ? null : 'a description of the violation, or null';
+  ['undefined', 'boolean', 'string'].includes(typeof result) ? null : 'true, false or a description of the violation';
 
 /** An aggregate run that advances one month at a time. */
 export class AggregateSimulation {
@@ -67,9 +66,7 @@ export class AggregateSimulation {
     }
     this.outages = new Outages(scenario.faults);
     this.bodies = createBodies(context, this.clusters);
-    this.invariants = listDefinitions(scenario, 'aggregateInvariants').map(
-      ({ name }) => new Hook(context, 'aggregateInvariants', { name }),
-    );
+    this.invariants = context.settings.invariants.map((use) => new Hook(context, 'aggregateInvariants', use));
     this.clusters.forEach((cluster, i) => {
       if (scenario.clusters[i].governance === undefined) this.adoptWithoutVote(cluster);
     });
@@ -114,7 +111,8 @@ export class AggregateSimulation {
       for (const invariant of this.invariants) {
         const key = keyOfName(cluster.name);
         const found = invariant.call((one, ...rest) => one.check(...rest), cluster.months, key, context.month, expectViolation);
-        this.note(invariant.name, cluster, found ?? null);
+        if (found === false) this.note(invariant.name, cluster, invariant.definition.statement ?? 'it does not hold');
+        else if (typeof found === 'string') this.note(invariant.name, cluster, found);
       }
       return record;
     });

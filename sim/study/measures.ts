@@ -31,7 +31,7 @@ export function measureRun(summary: Summary): Measurement[] {
   ];
 }
 
-function fromExtension({ name, value, ...details }: MetricValue): Measurement {
+export function fromExtension({ name, value, ...details }: MetricValue): Measurement {
   const { unit, meaning, numerator = 0, denominator = 0 } = details;
   if (unit === '%') return proportion(`${name}, %`, numerator, denominator, { meaning });
   return mean(unit === '' ? name : `${name}, ${unit}`, value, details);

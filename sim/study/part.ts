@@ -1,6 +1,8 @@
+import { simulateAggregate } from '../aggregate/simulation.ts';
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { RunRecord } from '../tables/record.ts';
+import { aggregatePart } from './aggregate-part.ts';
 import { measureRun } from './measures.ts';
 import type { Measurement } from './metric.ts';
 import { builtInTables, type PartTable } from './part-table.ts';
@@ -22,6 +24,7 @@ export interface Part extends RunResult {
 }
 
 export function runPart(scenario: ResolvedScenario, untilUs?: number): Part {
+  if (scenario.aggregate !== undefined) return aggregatePart(scenario, simulateAggregate(scenario, untilUs));
   return partOf(new RunRecord(scenario, hashScenario(scenario), untilUs));
 }
 

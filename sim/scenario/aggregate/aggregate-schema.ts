@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { useField } from '../extension-use.ts';
-import { chanceField, choiceField, countField, durationField, mapField, numberField, shareField } from '../fields.ts';
+import { chanceField, choiceField, countField, durationField, listField, mapField, numberField, shareField } from '../fields.ts';
 import { moneyField } from '../money.ts';
 import type { ResolvedTrigger } from './resolved-aggregate.ts';
 
@@ -9,11 +9,15 @@ export const fidelityField = choiceField(
   ['message', 'aggregate'],
 );
 
+const observersField = (about: string) => listField(about, useField('A name, or a map of name and parameters.')).optional();
+
 export const aggregateSchema = mapField('The behaviours and assumptions of aggregate mode.', {
   use: useField('How subscribers respond to prices. Default willingness-to-pay.').optional(),
   churn: useField('When subscribers leave and return. Default dissatisfaction.').optional(),
   investment: useField('When clusters buy nodes. Needs `hardware`. Default headroom.').optional(),
   opinion: useField("How a cluster's outcomes change its operators' votes. Default retrospective.").optional(),
+  metrics: observersField('Parameters of the aggregate metrics that extensions define.'),
+  invariants: observersField('Parameters of the aggregate invariants that extensions define.'),
   growth: chanceField("Yearly growth of each person's demand. Default 0%.").optional(),
   spread: chanceField('Gini coefficient of demand within a group of users. Default 0%.').optional(),
   hardware: mapField('The costs of compute nodes. Default: they are free, and clusters buy none.', {

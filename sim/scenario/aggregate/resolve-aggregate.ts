@@ -1,6 +1,7 @@
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import { BUILT_INS } from '../../extensions/built-ins.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
+import { listDefinitions } from '../../extensions/registry.ts';
 import { resolveUse } from '../extension-use.ts';
 import type { Problems } from '../problems.ts';
 import { CURRENCY } from '../resolve-economy.ts';
@@ -38,6 +39,10 @@ export function resolveAggregate(reader: SectionReader, scenario: ResolvedScenar
       if (typeof value === 'number' && value < 0) problems.add(place.at(key, name), `${name} is ${value}`, 'a number of at least 0');
     return use;
   };
+  const observers = (key: 'metrics' | 'invariants', kind: 'aggregateMetrics' | 'aggregateInvariants'): ResolvedUse[] => {
+    const named = (written[key] ?? []).map((use, i) => resolveUse(kind, use, place.at(key, i), problems));
+    return listDefinitions(problems, kind).map(({ name }) => named.findLast((use) => use.name === name) ?? resolveUse(kind, name, place, problems));
+  };
   const { billingMonthUs, billingDayUs } = scenario.parameters;
   const monthUs = billingMonthUs === 0 ? MONTH_US : billingMonthUs;
   const months = Math.ceil(scenario.durationUs / monthUs);
@@ -59,6 +64,8 @@ export function resolveAggregate(reader: SectionReader, scenario: ResolvedScenar
     churn: behaviour('churn'),
     investment: behaviour('investment'),
     opinion: behaviour('opinion'),
+    metrics: observers('metrics', 'aggregateMetrics'),
+    invariants: observers('invariants', 'aggregateInvariants'),
     ...(hardware === undefined
       ? {}
       : { hardware: { priceMicros: hardware.price.micros, upkeepMicros: hardware.upkeep?.micros ?? 0, deliveryUs: hardware.delivery ?? 0 } }),

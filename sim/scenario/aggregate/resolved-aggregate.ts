@@ -25,6 +25,9 @@ export interface ResolvedAggregate {
   readonly churn: ResolvedUse;
   readonly investment: ResolvedUse;
   readonly opinion: ResolvedUse;
+  /** All aggregate metrics and invariants that the extensions define, with their parameters. */
+  readonly metrics: readonly ResolvedUse[];
+  readonly invariants: readonly ResolvedUse[];
   /** If absent, nodes cost nothing and no cluster buys any. */
   readonly hardware?: {
     readonly priceMicros: number;
