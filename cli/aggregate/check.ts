@@ -25,7 +25,8 @@ function findDifference(first: AggregateResult, second: AggregateResult): string
   const differs = (one: unknown, other: unknown): boolean => JSON.stringify(one) !== JSON.stringify(other);
   const month = first.months.find((one, i) => differs(one, second.months[i]));
   const vote = first.votes.find((one, i) => differs(one, second.votes[i]));
-  if (vote !== undefined && vote.month <= (month?.month ?? Infinity)) return `month ${vote.month}, in the vote on ${vote.proposal}`;
+  if (vote !== undefined && vote.month <= (month?.month ?? Infinity))
+    return `month ${vote.month}, in the vote on ${vote.proposal}`;
   if (month !== undefined) return `month ${month.month}, in ${month.cluster}`;
   return differs(first, second) ? 'the end, in the metrics or the balances' : null;
 }

@@ -11,13 +11,24 @@ const MOST_ROWS = 12;
 export function describeAggregate({ aggregate, clusters, workloads }: ResolvedScenario): string {
   return [
     counted(aggregate!.months, 'month'),
-    counted(sumOf(workloads, ({ users }) => users), 'subscriber'),
-    counted(sumOf(clusters, ({ operators }) => operators?.count ?? 1), 'operator'),
+    counted(
+      sumOf(workloads, ({ users }) => users),
+      'subscriber',
+    ),
+    counted(
+      sumOf(clusters, ({ operators }) => operators?.count ?? 1),
+      'operator',
+    ),
     counted(clusters.length, 'cluster'),
   ].join(', ');
 }
 
-export function printAggregate(result: AggregateResult, scenario: ResolvedScenario, path: string, wallMs: number): void {
+export function printAggregate(
+  result: AggregateResult,
+  scenario: ResolvedScenario,
+  path: string,
+  wallMs: number,
+): void {
   printLine(`\n${scenario.name}, seed ${scenario.seed}: ${describeAggregate(scenario)}\n`);
   if (scenario.about !== '') printLine(`${scenario.about}\n`);
   if (scenario.workloads.length > 0 && result.months.length > 0) {
@@ -25,10 +36,14 @@ export function printAggregate(result: AggregateResult, scenario: ResolvedScenar
     printQuintiles(result);
   }
   printVotes(result.votes);
-  printTable('Metrics', result.measurements.map(({ metric, value }) => [labelOf(metric), value === null ? '-' : figure(value)]));
+  printTable(
+    'Metrics',
+    result.measurements.map(({ metric, value }) => [labelOf(metric), value === null ? '-' : figure(value)]),
+  );
   const { warnings, reasons } = result;
   for (const warning of warnings.slice(0, MOST_ROWS)) printLine(`warning  ${warning}`);
-  if (warnings.length > MOST_ROWS) printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
+  if (warnings.length > MOST_ROWS)
+    printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
   printLine(`verdict  ${result.verdict}`);
   for (const reason of reasons.slice(0, MOST_ROWS)) printLine(`       · ${reason}`);
   printLine(`digest   ${result.digest}`);
@@ -37,7 +52,9 @@ export function printAggregate(result: AggregateResult, scenario: ResolvedScenar
 }
 
 function figure(value: number): string {
-  return Number.isInteger(value) || Math.abs(value) >= 1_000 ? formatNumber(Math.round(value)) : value.toFixed(2);
+  return Number.isInteger(value) || Math.abs(value) >= 1_000
+    ? formatNumber(Math.round(value))
+    : value.toFixed(2);
 }
 
 function percent(part: number, whole: number): string {
@@ -59,13 +76,16 @@ function printPeriods({ months, currency }: AggregateResult): void {
     const [from, to] = [i * length + 1, Math.min(last, (i + 1) * length)];
     const own = months.filter(({ month }) => month >= from && month <= to);
     const closing = own.filter(({ month }) => month === to);
-    const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>, rows = own): number => sumOf(rows, (one) => one[field]);
+    const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>, rows = own): number =>
+      sumOf(rows, (one) => one[field]);
     return [
       from === to ? String(from) : `${from}-${to}`,
       formatNumber(sum('subscribers', closing)),
       formatNumber(sum('nodes', closing)),
       percent(sum('answered'), sum('sent')),
-      ...[sum('revenue'), sum('spent'), sum('cash', closing)].map((amount) => formatNumber(Math.round(amount))),
+      ...[sum('revenue'), sum('spent'), sum('cash', closing)].map((amount) =>
+        formatNumber(Math.round(amount)),
+      ),
     ];
   });
   const header = ['months', 'subscribers', 'nodes', 'answered', 'revenue', 'spent', 'cash'];
@@ -75,23 +95,42 @@ function printPeriods({ months, currency }: AggregateResult): void {
 function printQuintiles({ quintiles }: AggregateResult): void {
   const rows = ['1 (poorest)', '2', '3', '4', '5 (richest)'].map((label, i) => {
     const own = quintiles.filter(({ quintile }) => quintile === i + 1);
-    const sum = (field: 'people' | 'subscribers' | 'answered' | 'wanted' | 'paid' | 'income'): number => sumOf(own, (one) => one[field]);
+    const sum = (field: 'people' | 'subscribers' | 'answered' | 'wanted' | 'paid' | 'income'): number =>
+      sumOf(own, (one) => one[field]);
     const burden = sum('income') === 0 ? '-' : `${((100 * sum('paid')) / sum('income')).toFixed(2)} %`;
-    return [label, percent(sum('subscribers'), sum('people')), percent(sum('answered'), sum('wanted')), burden];
+    return [
+      label,
+      percent(sum('subscribers'), sum('people')),
+      percent(sum('answered'), sum('wanted')),
+      burden,
+    ];
   });
-  printTable('Income quintiles', [['quintile', 'still subscribed', 'demand served', 'share of income paid'], ...rows]);
+  printTable('Income quintiles', [
+    ['quintile', 'still subscribed', 'demand served', 'share of income paid'],
+    ...rows,
+  ]);
 }
 
 function printVotes(votes: readonly VoteRecord[]): void {
   if (votes.length === 0) return;
   const shown = votes.slice(0, MOST_ROWS);
-  const rows = shown.map(({ month, body, proposal, outcome, yes, no }) => [`${body}: ${proposal}`, String(month), figure(yes), figure(no), outcome]);
-  const [header, ...lines] = alignColumns([['proposal', 'month', 'yes', 'no', 'outcome'], ...rows], COLUMNS - 2);
+  const rows = shown.map(({ month, body, proposal, outcome, yes, no }) => [
+    `${body}: ${proposal}`,
+    String(month),
+    figure(yes),
+    figure(no),
+    outcome,
+  ]);
+  const [header, ...lines] = alignColumns(
+    [['proposal', 'month', 'yes', 'no', 'outcome'], ...rows],
+    COLUMNS - 2,
+  );
   printLine(`Votes\n  ${header}`);
   lines.forEach((line, i) => {
     console.log(`  ${line}`);
     if (shown[i].note !== '') console.log(`    ${clip(shown[i].note, COLUMNS - 4)}`);
   });
-  if (votes.length > shown.length) printLine(`  and ${formatNumber(votes.length - shown.length)} more, in votes.csv`);
+  if (votes.length > shown.length)
+    printLine(`  and ${formatNumber(votes.length - shown.length)} more, in votes.csv`);
   printLine();
 }

@@ -16,7 +16,12 @@ import { refusesAggregate } from './refusal.ts';
 import { printAggregate } from './report.ts';
 
 /** `watershed run` for a scenario with `fidelity: aggregate`. Returns the exit code of the verdict. */
-export async function runAggregate(scenario: ResolvedScenario, untilUs: number | undefined, wanted: string, options: RunOptions): Promise<number> {
+export async function runAggregate(
+  scenario: ResolvedScenario,
+  untilUs: number | undefined,
+  wanted: string,
+  options: RunOptions,
+): Promise<number> {
   if (options.trace === true && refusesAggregate('--trace', scenario)) return USAGE;
   const { months, monthUs } = scenario.aggregate!;
   const startMs = performance.now();
@@ -34,7 +39,9 @@ export async function runAggregate(scenario: ResolvedScenario, untilUs: number |
     writeFolder(place.path, scenario, result, summary);
   } catch (error) {
     const before = place?.giveUp() ?? '';
-    printError(`the run cannot be written to ${wanted}: ${(error as Error).message}; choose another folder with --out${before}`);
+    printError(
+      `the run cannot be written to ${wanted}: ${(error as Error).message}; choose another folder with --out${before}`,
+    );
     return USAGE;
   }
   const before = place.settle();
@@ -46,10 +53,16 @@ export async function runAggregate(scenario: ResolvedScenario, untilUs: number |
 }
 
 /** Writes summary.json last, so that its presence shows that the folder is complete. */
-function writeFolder(path: string, scenario: ResolvedScenario, result: AggregateResult, summary: object): void {
+function writeFolder(
+  path: string,
+  scenario: ResolvedScenario,
+  result: AggregateResult,
+  summary: object,
+): void {
   const resolved = { hash: wrapResolved(scenario).hash, version: VERSION, scenario };
   writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(resolved, null, 1)}\n`);
   for (const { name, columns, csv } of aggregatePart(scenario, result).tables)
-    if (columns !== undefined) writeFileSync(join(path, `${name}.csv`), lineOf(columns.map((column) => column.name)) + csv);
+    if (columns !== undefined)
+      writeFileSync(join(path, `${name}.csv`), lineOf(columns.map((column) => column.name)) + csv);
   writeFileSync(join(path, 'summary.json'), `${JSON.stringify(summary, null, 1)}\n`);
 }

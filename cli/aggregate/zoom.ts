@@ -23,15 +23,19 @@ export async function zoomRun(run: string, options: ZoomCommandOptions): Promise
   const isFolder = existsSync(run) && statSync(run).isDirectory();
   const scenario = loadForCli(isFolder ? join(run, 'scenario.json') : run);
   if (scenario === null) return USAGE;
-  if (scenario.aggregate === undefined) return refuse(`${run} is at the message level already; zoom needs "fidelity: aggregate"`);
-  if (month > scenario.aggregate.months) return refuse(`--month ${month}: expected a month from 1 to ${scenario.aggregate.months}`);
+  if (scenario.aggregate === undefined)
+    return refuse(`${run} is at the message level already; zoom needs "fidelity: aggregate"`);
+  if (month > scenario.aggregate.months)
+    return refuse(`--month ${month}: expected a month from 1 to ${scenario.aggregate.months}`);
   const atUs = at === undefined ? undefined : parseDuration(at);
   if (atUs === null) return refuse(`--at ${at}: expected a time with a unit, e.g. 12d or 90h`);
   const out = options.out ?? `${scenario.name}-month-${month}.yaml`;
-  if (options.out === undefined && existsSync(out)) return refuse(`${out} exists; name it with --out to replace it, or choose another file`);
+  if (options.out === undefined && existsSync(out))
+    return refuse(`${out} exists; name it with --out to replace it, or choose another file`);
   const simulation = new AggregateSimulation(scenario);
   if (!(await advance(simulation, month, true))) return EXIT_CODES.unknown;
-  if (simulation.month < month) return refuse(`the run ends in month ${simulation.month}: ${simulation.result().reasons[0]}`);
+  if (simulation.month < month)
+    return refuse(`the run ends in month ${simulation.month}: ${simulation.result().reasons[0]}`);
   let zoom: Zoom;
   try {
     zoom = zoomIn(simulation, {
@@ -45,7 +49,9 @@ export async function zoomRun(run: string, options: ZoomCommandOptions): Promise
   }
   const lines = [
     `The hour starts ${formatDuration(zoom.atUs)} into month ${month}.`,
-    ...(zoom.answered === null ? [] : [`The aggregate model answers ${(100 * zoom.answered).toFixed(1)} % of its requests.`]),
+    ...(zoom.answered === null
+      ? []
+      : [`The aggregate model answers ${(100 * zoom.answered).toFixed(1)} % of its requests.`]),
     ...zoom.notes.map((note) => `Note: ${note}.`),
   ];
   writeFileSync(out, formatScenarioYaml(zoom.scenario, lines.flatMap((line) => wrap(line, 96)).join('\n')));

@@ -61,7 +61,9 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
     return reportFailure(error);
   }
   printLine(`${counted(sources.length, 'run')} written to ${folder}/`);
-  const timelines = sources.some(({ scenario }) => scenario.aggregate === undefined) ? '.timeline.json in Perfetto, and ' : '';
+  const timelines = sources.some(({ scenario }) => scenario.aggregate === undefined)
+    ? '.timeline.json in Perfetto, and '
+    : '';
   printLine(`columns.csv describes each column. Open ${timelines}.graphml in Gephi.`);
   return 0;
 }

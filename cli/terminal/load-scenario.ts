@@ -21,7 +21,9 @@ export function loadForCli(
   settings: readonly Setting[] = [],
 ): ResolvedScenario | null {
   const options = seed === undefined ? { settings } : { settings, seed };
-  const scenario = reportProblems(file, () => loadScenario(file, { ...options, extensions: cliExtensions() }));
+  const scenario = reportProblems(file, () =>
+    loadScenario(file, { ...options, extensions: cliExtensions() }),
+  );
   for (const note of scenario?.notes ?? []) {
     if (!printedNotes.has(note)) printError(`note: ${note}`);
     printedNotes.add(note);

@@ -33,19 +33,27 @@ export class Agenda {
       const atUs = Math.max(nowUs, item.nextUs);
       item.nextUs = atUs + everyUs;
       item.count++;
-      submitted.push({ ...item.proposal, name: item.count === 1 ? name : `${name}-${item.count}`, plannedAs: name, atUs });
+      submitted.push({
+        ...item.proposal,
+        name: item.count === 1 ? name : `${name}-${item.count}`,
+        plannedAs: name,
+        atUs,
+      });
     }
     return submitted.sort((left, right) => left.atUs - right.atUs);
   }
 
   /** The names of the proposals whose trigger has never held. */
   get untriggered(): string[] {
-    return this.items.flatMap(({ proposal, count }) => (count === 0 && proposal.when !== undefined ? proposal.name : []));
+    return this.items.flatMap(({ proposal, count }) =>
+      count === 0 && proposal.when !== undefined ? proposal.name : [],
+    );
   }
 }
 
 function isTriggered(when: ResolvedTrigger, months: readonly MonthRecord[]): boolean {
-  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number => sumOf(months, (one) => one[field]);
+  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number =>
+    sumOf(months, (one) => one[field]);
   const { answeredBelowPpm, churnAbovePpm, coveredBelowPpm, coveredAbovePpm } = when;
   const received = (sum('revenue') + sum('fromOthers')) * MICROS;
   return (

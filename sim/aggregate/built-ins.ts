@@ -64,7 +64,8 @@ export const OPINION_BEHAVIOURS: Readonly<Record<string, OpinionBehaviour>> = {
     parameters: { failure: 50, deficit: 5, churn: 5, surplus: 0, memory: 12 },
     shift({ months, revenueChange, surplusChange }, { parameters }) {
       const { failed, deficit, churn } = experienceOf(months.slice(-Math.max(1, parameters['memory'])));
-      const need = parameters['failure'] * failed + parameters['deficit'] * deficit - parameters['churn'] * churn;
+      const need =
+        parameters['failure'] * failed + parameters['deficit'] * deficit - parameters['churn'] * churn;
       return clamp(revenueChange / LARGE_CHANGE, -1, 1) * need + parameters['surplus'] * surplusChange;
     },
   },

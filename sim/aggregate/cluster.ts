@@ -73,7 +73,9 @@ export class Cluster {
     this.context = context;
     this.name = name;
     this.economy = economy ?? freeEconomy(context.settings.currency);
-    this.groups = workloads.filter(({ cluster }) => cluster === name).map((one) => new UserGroup(one, models));
+    this.groups = workloads
+      .filter(({ cluster }) => cluster === name)
+      .map((one) => new UserGroup(one, models));
     this.subscribers = new Subscribers(context, name, this.economy, this.groups);
     this.tariffs = new TariffSchedule(this.economy, context.settings.monthUs);
     this.treasury = new Treasury(this.economy.spending);
@@ -94,7 +96,8 @@ export class Cluster {
     const parameters = { ...this.context.scenario.parameters };
     for (const name of TARIFF_PARAMETERS) {
       const [least, most] = ['least', 'most'].map((end) => council?.valueAt(us, 'limit', `${name}.${end}`));
-      parameters[name] = this.effects.valueAt(us, 'parameter', name) ?? clamp(parameters[name], least ?? 0, most ?? Infinity);
+      parameters[name] =
+        this.effects.valueAt(us, 'parameter', name) ?? clamp(parameters[name], least ?? 0, most ?? Infinity);
     }
     return parameters;
   }
@@ -122,7 +125,8 @@ export class Cluster {
     treasury.reserveMicros += totals.renewalMicros;
     treasury.spend(context, tariff, totals.paidMicros, this.work.ownTokens);
     treasury.pay('operations', (context.settings.hardware?.upkeepMicros ?? 0) * this.computeNodes.length);
-    const rebateMicros = treasury.month.rebateMicros === 0 ? 0 : this.subscribers.rebate(treasury.month.rebateMicros);
+    const rebateMicros =
+      treasury.month.rebateMicros === 0 ? 0 : this.subscribers.rebate(treasury.month.rebateMicros);
     this.receivableMicros -= rebateMicros;
     totals.surplus += rebateMicros / MICROS;
     return gapMicros === 0 ? null : `the subscribers' balances differ from the books by ${gapMicros} micros`;
@@ -160,12 +164,24 @@ export class Cluster {
       capacity: sumOf(this.computeNodes, capacityOf) / capacityOf(model),
     };
     const key = keyOfName(this.name);
-    const wanted = context.investment.call((one, ...rest) => one.invest(...rest), view, key, context.month, expectNodes);
+    const wanted = context.investment.call(
+      (one, ...rest) => one.invest(...rest),
+      view,
+      key,
+      context.month,
+      expectNodes,
+    );
     this.nodesBought = Math.min(wanted, MAX_BOUGHT - bought.length);
     const joinsUs = context.endUs + Math.ceil(hardware.deliveryUs / monthUs) * monthUs;
     const { leavesUs: _, ...kind } = model;
     for (let i = 0; i < this.nodesBought; i++)
-      bought.push({ ...kind, name: `${this.name}/${BOUGHT}-${bought.length + 1}`, types: ['compute'], podStorage: null, joinsUs });
+      bought.push({
+        ...kind,
+        name: `${this.name}/${BOUGHT}-${bought.length + 1}`,
+        types: ['compute'],
+        podStorage: null,
+        joinsUs,
+      });
     this.treasury.pay('infrastructure', this.nodesBought * hardware.priceMicros);
   }
 

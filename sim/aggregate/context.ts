@@ -18,7 +18,9 @@ export class RunContext {
   constructor(scenario: ResolvedScenario) {
     const { aggregate } = scenario;
     if (aggregate === undefined)
-      throw new Error(`${scenario.name} is a message-level scenario; set "fidelity: aggregate", or use simulate()`);
+      throw new Error(
+        `${scenario.name} is a message-level scenario; set "fidelity: aggregate", or use simulate()`,
+      );
     this.scenario = scenario;
     this.settings = aggregate;
     this.use = new Hook(this, 'useBehaviours', aggregate.use);

@@ -1,5 +1,11 @@
 import type { ElectionBallots } from '../../core/governance/councils/elections.ts';
-import { SITS, STANDS, WITHDRAWN, type Candidate, type Election } from '../../core/governance/councils/seats.ts';
+import {
+  SITS,
+  STANDS,
+  WITHDRAWN,
+  type Candidate,
+  type Election,
+} from '../../core/governance/councils/seats.ts';
 import { SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
 import { elect } from '../../core/governance/voting/election-methods.ts';
 import { keyOfName } from '../engine/seeds.ts';
@@ -28,7 +34,11 @@ export class CouncilSeats {
 
   /** Fills the vacant seats, and returns the winners. Terms are staggered: the first winner has the longest. */
   fill(returns: Returns, fromUs: number, lastsUs: number): string[] {
-    return this.seat(returns, fromUs, (order) => fromUs + (lastsUs * (SEATS_OF_REGION - order)) / SEATS_OF_REGION);
+    return this.seat(
+      returns,
+      fromUs,
+      (order) => fromUs + (lastsUs * (SEATS_OF_REGION - order)) / SEATS_OF_REGION,
+    );
   }
 
   /** Vacates a seat, counted from 1. The runner-up of the last election serves the rest of the term. */
@@ -50,7 +60,9 @@ export class CouncilSeats {
       controller: place,
       rank: keyOfName(name),
     }));
-    const winners = elect({ ...rules, seats: SEATS_OF_REGION }, options, papers, lot).elected.map((place) => all[place]);
+    const winners = elect({ ...rules, seats: SEATS_OF_REGION }, options, papers, lot).elected.map(
+      (place) => all[place],
+    );
     const vacant = holders.flatMap((one, i) => (one === null ? [i] : []));
     winners.forEach((holder, order) => (this.terms[vacant[order]] = { holder, untilUs: untilUs(order) }));
     this.last = returns;

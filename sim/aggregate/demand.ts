@@ -58,7 +58,9 @@ export function planMonth(context: RunContext, steps: readonly PriceStep[], buye
   for (let i = 0; i < steps.length && wanted > 0; i++) {
     const { requests, price } = steps[i];
     const { share, value } =
-      price === 0 ? free : context.use.call(use, { price, worth, income }, key, context.month, expectResponse);
+      price === 0
+        ? free
+        : context.use.call(use, { price, worth, income }, key, context.month, expectResponse);
     const sent = Math.min(wanted * share, requests, price === 0 ? Infinity : Math.max(0, budget) / price);
     others += sent;
     othersValue += sent * value;

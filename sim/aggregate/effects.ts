@@ -16,7 +16,9 @@ export class Effects {
   add(effect: Effect): void {
     const { change, fromUs } = effect;
     if (change.what !== 'confirm') this.all.push(effect);
-    else for (const one of this.all) if (one.proposal === change.name && one.untilUs > fromUs) one.untilUs = Infinity;
+    else
+      for (const one of this.all)
+        if (one.proposal === change.name && one.untilUs > fromUs) one.untilUs = Infinity;
   }
 
   /** Returns the changes of the given kinds that are in force at a time. */

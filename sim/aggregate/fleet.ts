@@ -51,9 +51,11 @@ export class Conditions {
   constructor(active: readonly ResolvedFault[]) {
     for (const fault of active) {
       const { kind } = fault;
-      if (kind === 'crash' || kind === 'wipe' || kind === 'pause') for (const name of fault.nodes) this.down.add(name);
+      if (kind === 'crash' || kind === 'wipe' || kind === 'pause')
+        for (const name of fault.nodes) this.down.add(name);
       else if (kind === 'outOfMemory') this.slow(fault.nodes, 0);
-      else if (kind === 'slowNode' || kind === 'slowAccelerator') this.slow(fault.nodes, fault.toPpm / MILLION);
+      else if (kind === 'slowNode' || kind === 'slowAccelerator')
+        this.slow(fault.nodes, fault.toPpm / MILLION);
       else if (kind === 'cut' && fault.only === undefined) this.cuts.push(fault, ...(fault.more ?? []));
     }
   }
@@ -71,11 +73,15 @@ export class Conditions {
   /** A cut in either direction stops the request or its answer. */
   isCut(one: string, other: string): boolean {
     return this.cuts.some(
-      ({ from, to }) => (from.includes(one) && to.includes(other)) || (from.includes(other) && to.includes(one)),
+      ({ from, to }) =>
+        (from.includes(one) && to.includes(other)) || (from.includes(other) && to.includes(one)),
     );
   }
 }
 
-export function isMemberAt({ joinsUs = 0, leavesUs = Infinity, isAdmitted }: ResolvedNode, us: number): boolean {
+export function isMemberAt(
+  { joinsUs = 0, leavesUs = Infinity, isAdmitted }: ResolvedNode,
+  us: number,
+): boolean {
   return isAdmitted !== false && joinsUs <= us && us < leavesUs;
 }

@@ -13,7 +13,11 @@ export class Hook<K extends Kind> {
   private readonly parameters: ResolvedUse['parameters'];
   private readonly root: number;
 
-  constructor(run: RunPosition, kind: K, { name, parameters }: Pick<ResolvedUse, 'name'> & Partial<ResolvedUse>) {
+  constructor(
+    run: RunPosition,
+    kind: K,
+    { name, parameters }: Pick<ResolvedUse, 'name'> & Partial<ResolvedUse>,
+  ) {
     this.name = name;
     this.found = findDefinition(run.scenario, kind, name);
     this.definition = this.found.definition;

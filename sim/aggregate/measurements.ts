@@ -11,9 +11,10 @@ import type { MonthRecord, QuintileRecord, RunRecords, VoteRecord } from './reco
 export function measureAggregate(context: RunContext, records: RunRecords): Measurement[] {
   const { workloads, clusters } = context.scenario;
   const hasPeople = workloads.length > 0;
-  const hasVotes = [...clusters.flatMap(({ governance }) => governance ?? []), ...(context.scenario.assemblies ?? [])].some(
-    ({ proposals }) => proposals.length > 0,
-  );
+  const hasVotes = [
+    ...clusters.flatMap(({ governance }) => governance ?? []),
+    ...(context.scenario.assemblies ?? []),
+  ].some(({ proposals }) => proposals.length > 0);
   return [
     ...(hasPeople ? measureService(records) : []),
     ...(hasPeople ? measureMoney(records, context.settings.currency) : []),
@@ -23,53 +24,114 @@ export function measureAggregate(context: RunContext, records: RunRecords): Meas
 }
 
 /** Returns a ratio that is not a proportion. A unit of `%` multiplies it by 100. */
-function ratio(name: string, unit: string, numerator: number, denominator: number, meaning: string, per: string): Measurement {
+function ratio(
+  name: string,
+  unit: string,
+  numerator: number,
+  denominator: number,
+  meaning: string,
+  per: string,
+): Measurement {
   const value = denominator === 0 ? null : ((unit === '%' ? 100 : 1) * numerator) / denominator;
   return mean(name, value, { unit, numerator, denominator, meaning, per });
 }
 
 function measureService({ months, quintiles }: RunRecords): Measurement[] {
-  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number => sumOf(months, (one) => one[field]);
-  const served = (name: string, who: string, rows: readonly Pick<MonthRecord, 'answered' | 'wanted'>[]): Measurement =>
-    proportion(name, sumOf(rows, ({ answered }) => answered), sumOf(rows, ({ wanted }) => wanted), {
-      meaning: `Answered requests of ${who}, as a share of those that they would send if all were free`,
-      per: 'requests wanted',
-    });
+  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number =>
+    sumOf(months, (one) => one[field]);
+  const served = (
+    name: string,
+    who: string,
+    rows: readonly Pick<MonthRecord, 'answered' | 'wanted'>[],
+  ): Measurement =>
+    proportion(
+      name,
+      sumOf(rows, ({ answered }) => answered),
+      sumOf(rows, ({ wanted }) => wanted),
+      {
+        meaning: `Answered requests of ${who}, as a share of those that they would send if all were free`,
+        per: 'requests wanted',
+      },
+    );
   return [
-    proportion('answered, %', sum('answered'), sum('sent'), { meaning: 'Requests that were answered', per: 'requests sent' }),
+    proportion('answered, %', sum('answered'), sum('sent'), {
+      meaning: 'Requests that were answered',
+      per: 'requests sent',
+    }),
     served('served, %', 'all subscribers', months),
-    served('poorest served, %', 'the poorest quintile', quintiles.filter(({ quintile }) => quintile === 1)),
-    served('richest served, %', 'the richest quintile', quintiles.filter(({ quintile }) => quintile === 5)),
+    served(
+      'poorest served, %',
+      'the poorest quintile',
+      quintiles.filter(({ quintile }) => quintile === 1),
+    ),
+    served(
+      'richest served, %',
+      'the richest quintile',
+      quintiles.filter(({ quintile }) => quintile === 5),
+    ),
     proportion('monthly churn, %', sum('left'), sum('subscribers'), {
       meaning: 'Subscribers who leave in a month',
       per: 'subscriber-months',
     }),
-    proportion('subscribed at the end, %', sumOf(quintiles, (one) => one.subscribers), sumOf(quintiles, (one) => one.people), {
-      meaning: 'People who have a subscription at the end of the run',
-      per: 'people',
-    }),
+    proportion(
+      'subscribed at the end, %',
+      sumOf(quintiles, (one) => one.subscribers),
+      sumOf(quintiles, (one) => one.people),
+      {
+        meaning: 'People who have a subscription at the end of the run',
+        per: 'people',
+      },
+    ),
   ];
 }
 
 function measureMoney({ months, quintiles }: RunRecords, currency: string): Measurement[] {
-  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number => sumOf(months, (one) => one[field]);
+  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number =>
+    sumOf(months, (one) => one[field]);
   const burden = (who: string, quintile: number): Measurement => {
     const own = quintiles.filter((one) => one.quintile === quintile);
-    const total = (field: keyof Pick<QuintileRecord, 'paid' | 'income'>): number => sumOf(own, (one) => one[field]);
-    return ratio(`${who} pay, % of income`, '%', total('paid'), total('income'), `Payments of the ${who} quintile`, 'income while subscribed');
+    const total = (field: keyof Pick<QuintileRecord, 'paid' | 'income'>): number =>
+      sumOf(own, (one) => one[field]);
+    return ratio(
+      `${who} pay, % of income`,
+      '%',
+      total('paid'),
+      total('income'),
+      `Payments of the ${who} quintile`,
+      'income while subscribed',
+    );
   };
   const last = months.filter(({ month }) => month === months.at(-1)!.month);
   const surplus = 'Value of the answers minus charges, per person and month. Former subscribers count as 0';
   return [
     ratio(`consumer surplus, ${currency}`, currency, sum('surplus'), sum('people'), surplus, 'person-months'),
-    ratio(`monthly bill, ${currency}`, currency, sum('charged'), sum('subscribers'), 'Mean monthly bill', 'subscriber-months'),
+    ratio(
+      `monthly bill, ${currency}`,
+      currency,
+      sum('charged'),
+      sum('subscribers'),
+      'Mean monthly bill',
+      'subscriber-months',
+    ),
     burden('poorest', 1),
     burden('richest', 5),
-    proportion('in arrears, %', sumOf(last, (one) => one.inArrears), sumOf(last, (one) => one.subscribers), {
-      meaning: 'Subscribers who have debt at the end of the run',
-      per: 'subscribers in the last month',
-    }),
-    ratio('costs covered, %', '%', sum('revenue') + sum('fromOthers'), sum('spent'), 'Cost recovery: receipts as a share of spending', 'spending'),
+    proportion(
+      'in arrears, %',
+      sumOf(last, (one) => one.inArrears),
+      sumOf(last, (one) => one.subscribers),
+      {
+        meaning: 'Subscribers who have debt at the end of the run',
+        per: 'subscribers in the last month',
+      },
+    ),
+    ratio(
+      'costs covered, %',
+      '%',
+      sum('revenue') + sum('fromOthers'),
+      sum('spent'),
+      'Cost recovery: receipts as a share of spending',
+      'spending',
+    ),
     count('nodes bought', sum('nodesBought'), { meaning: 'Compute nodes that the clusters bought' }),
   ];
 }
@@ -83,12 +145,22 @@ function measureDecisions(votes: readonly VoteRecord[]): Measurement[] {
   const lost = sumOf(yesOrNo, (one) => (isPassed(one) === one.utility! > 0 ? 0 : Math.abs(one.utility!)));
   const efficiency = 'Utility gained, on a scale from the worst possible decisions (0) to the best (100)';
   return [
-    ratio('welfare', '', gained, sumOf(yesOrNo, ({ operators }) => operators), "Operators' utility from the passed proposals", 'operators times proposals'),
+    ratio(
+      'welfare',
+      '',
+      gained,
+      sumOf(yesOrNo, ({ operators }) => operators),
+      "Operators' utility from the passed proposals",
+      'operators times proposals',
+    ),
     mean('welfare efficiency, %', atStake === 0 ? null : 100 * (1 - lost / atStake), {
       ...{ unit: '%', range: [0, 100], numerator: atStake - lost, denominator: atStake },
       ...{ meaning: efficiency, per: 'utility at stake' },
     }),
-    proportion('passed, %', counted.filter(isPassed).length, counted.length, { meaning: 'Proposals that passed', per: 'proposals voted on' }),
+    proportion('passed, %', counted.filter(isPassed).length, counted.length, {
+      meaning: 'Proposals that passed',
+      per: 'proposals voted on',
+    }),
     // A majority is a majority of operators, whatever their weights.
     ...measureVotes(
       counted.map((one) => ({ ...one, electorate: one.operators })),

@@ -43,7 +43,9 @@ export class Poll {
 
   constructor(setup: PollSetup) {
     this.setup = setup;
-    this.candidates = setup.proposal.changes.flatMap(({ what, operator }) => (what === 'stand' ? operator! : []));
+    this.candidates = setup.proposal.changes.flatMap(({ what, operator }) =>
+      what === 'stand' ? operator! : [],
+    );
   }
 
   private seenBy(operator: number): ResolvedProposal {
@@ -58,17 +60,24 @@ export class Poll {
     if (!this.utilities.has(operator)) {
       const { opinions } = this.setup;
       const proposal = this.seenBy(operator);
-      const size = Math.abs(opinions.utilityOf(operator, proposal)) * (opinions.peopleOf(operator).stake ?? 1);
+      const size =
+        Math.abs(opinions.utilityOf(operator, proposal)) * (opinions.peopleOf(operator).stake ?? 1);
       this.utilities.set(operator, opinions.wants(operator, proposal) ? size : -size);
     }
     return this.utilities.get(operator)!;
   }
 
   /** Returns one paper per valid ballot, with delegated votes added. Its choice holds only the operator's number. */
-  private weigh(): { readonly papers: WeightedBallot[]; readonly turnout: number; readonly electorate: number } {
+  private weigh(): {
+    readonly papers: WeightedBallot[];
+    readonly turnout: number;
+    readonly electorate: number;
+  } {
     const { opinions, electorate, recent } = this.setup;
     const ballots = electorate
-      .filter((operator) => opinions.takesPart(operator, this.seenBy(opinions.controllerOf(operator)), recent))
+      .filter((operator) =>
+        opinions.takesPart(operator, this.seenBy(opinions.controllerOf(operator)), recent),
+      )
       // The thief of a captured key casts a second, conflicting ballot.
       .flatMap((operator) => [
         { operator, choice: [operator] },
@@ -76,7 +85,9 @@ export class Poll {
       ]);
     const delegations = electorate.flatMap((operator) => {
       const { are, whom } = opinions.peopleOf(operator);
-      return are === 'delegating' && !opinions.hasHabit(operator, 'captured') ? [{ operator, to: whom!, version: 1 }] : [];
+      return are === 'delegating' && !opinions.hasHabit(operator, 'captured')
+        ? [{ operator, to: whom!, version: 1 }]
+        : [];
     });
     const weights = electorate.map((operator) => opinions.peopleOf(operator).weight ?? 1);
     const papers = weighBallots(electorate, ballots, delegations, weights);
@@ -100,7 +111,12 @@ export class Poll {
       const ballot = rule.call((one, ...rest) => one.ballot(...rest), voter, this.setup.keyOf(operator), key);
       return { operator, weight: votes, ballot };
     });
-    const poll = { proposal: proposal.name, track: { ...track, decides: [...track.decides] }, electorate, ballots };
+    const poll = {
+      proposal: proposal.name,
+      track: { ...track, decides: [...track.decides] },
+      electorate,
+      ballots,
+    };
     const { yes, no, passed } = rule.call((one, ...rest) => one.count(...rest), poll, 0, key, expectTally);
     return {
       outcome: hasQuorum(track, turnout, electorate) ? (passed ? 'passed' : 'rejected') : 'no quorum',
@@ -115,7 +131,10 @@ export class Poll {
     const { opinions, track } = this.setup;
     const { papers: cast, turnout, electorate } = this.weigh();
     const stands = this.candidates.map((candidate) => cast.some(({ choice }) => choice[0] === candidate));
-    const papers = cast.map(({ choice, votes }) => ({ choice: opinions.prefer(choice[0], this.candidates), votes }));
+    const papers = cast.map(({ choice, votes }) => ({
+      choice: opinions.prefer(choice[0], this.candidates),
+      votes,
+    }));
     const { outcome, yes, no } = countElection(electorate, track, { papers, stands });
     return {
       outcome: OUTCOMES[outcome] as VoteRecord['outcome'],

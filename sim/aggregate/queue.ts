@@ -35,7 +35,8 @@ export function answeredShare({ slots, queue, times, deadline }: Pool, load: num
     const held = Math.max(0, work + (times.length - inTime) * left) / times.length;
     probability *= (arrivals * held) / Math.min(slots, present + 1);
     if (present + 1 >= slots) wait += held / slots;
-    if (probability > LARGE) [probability, total, answered] = [1, total / probability, answered / probability];
+    if (probability > LARGE)
+      [probability, total, answered] = [1, total / probability, answered / probability];
   }
   return answered / (total + probability);
 }

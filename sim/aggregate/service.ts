@@ -43,7 +43,8 @@ export function serveMonth(context: RunContext, clusters: readonly Cluster[], ou
     ...scenario.nodes.flatMap(({ joinsUs = 0, leavesUs = 0 }) => [joinsUs, leavesUs]),
   ];
   const starts = [nowUs, ...new Set(changes.filter((us) => us > nowUs && us < endUs))].sort((a, b) => a - b);
-  for (const group of clusters.flatMap(({ groups }) => groups)) [group.answered, group.elsewhere] = [[0, 0, 0], 0];
+  for (const group of clusters.flatMap(({ groups }) => groups))
+    [group.answered, group.elsewhere] = [[0, 0, 0], 0];
   return starts.map((fromUs, i) => {
     const active = faults.filter(({ fault, untilUs }) => fault.atUs <= fromUs && fromUs < untilUs);
     const conditions = new Conditions(active.map(({ fault }) => fault));
@@ -58,10 +59,20 @@ class PeriodService {
   private readonly seconds: number;
   private readonly servers: ReadonlyMap<Cluster, readonly Server[]>;
 
-  constructor(context: RunContext, clusters: readonly Cluster[], conditions: Conditions, fromUs: number, untilUs: number) {
+  constructor(
+    context: RunContext,
+    clusters: readonly Cluster[],
+    conditions: Conditions,
+    fromUs: number,
+    untilUs: number,
+  ) {
     this.context = context;
     this.conditions = conditions;
-    this.period = { fromUs, untilUs, totals: new Map(clusters.map((one) => [one, { sent: 0, answered: 0 }])) };
+    this.period = {
+      fromUs,
+      untilUs,
+      totals: new Map(clusters.map((one) => [one, { sent: 0, answered: 0 }])),
+    };
     this.seconds = (untilUs - fromUs) / 1e6;
     const serversOf = (cluster: Cluster): Server[] =>
       cluster.nodes
@@ -89,7 +100,8 @@ class PeriodService {
       this.record(flow, atHome, there);
       const tokens = rest * there * this.seconds * flow.group.tokens;
       const capacity = sumOf(abroad, rateOf);
-      for (const server of abroad) flow.cluster.work.buy(server.cluster, (tokens * rateOf(server)) / capacity);
+      for (const server of abroad)
+        flow.cluster.work.buy(server.cluster, (tokens * rateOf(server)) / capacity);
     }
     for (const [{ work }, servers] of this.servers) {
       work.offered += this.seconds * sumOf(servers, (server) => sumOf(server.work, (one) => one));
@@ -105,7 +117,9 @@ class PeriodService {
 
   private flowsOf(cluster: Cluster): Flow[] {
     const { nowUs, endUs } = this.context;
-    const working = this.has(cluster, 'gateway') ? this.servers.get(cluster)!.filter(({ speed }) => speed > 0) : [];
+    const working = this.has(cluster, 'gateway')
+      ? this.servers.get(cluster)!.filter(({ speed }) => speed > 0)
+      : [];
     return cluster.groups
       .filter((group) => group.activeUs(this.period.fromUs, this.period.untilUs) > 0)
       .flatMap((group) =>
@@ -143,7 +157,11 @@ class PeriodService {
     );
   }
 
-  private record({ cluster, group, stream, rates, home }: Flow, atHome: readonly number[], abroad: number): void {
+  private record(
+    { cluster, group, stream, rates, home }: Flow,
+    atHome: readonly number[],
+    abroad: number,
+  ): void {
     const { nowUs, endUs } = this.context;
     const weight = (stream.share * this.seconds * 1e6) / group.activeUs(nowUs, endUs);
     const totals = this.period.totals.get(cluster)!;

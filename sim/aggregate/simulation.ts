@@ -36,7 +36,9 @@ export interface AggregateResult extends RunRecords {
 }
 
 const expectViolation = (result: unknown): string | null =>
-  ['undefined', 'boolean', 'string'].includes(typeof result) ? null : 'true, false or a description of the violation';
+  ['undefined', 'boolean', 'string'].includes(typeof result)
+    ? null
+    : 'true, false or a description of the violation';
 
 /** An aggregate run that advances one month at a time. */
 export class AggregateSimulation {
@@ -47,7 +49,10 @@ export class AggregateSimulation {
   /** @internal */
   readonly outages: Outages;
   /** @internal The periods and the decisions of the last completed month. */
-  last: { readonly periods: readonly Period[]; readonly decided: readonly Decided[] } = { periods: [], decided: [] };
+  last: { readonly periods: readonly Period[]; readonly decided: readonly Decided[] } = {
+    periods: [],
+    decided: [],
+  };
   private readonly bodies: readonly VotingBody[];
   private readonly invariants: readonly Hook<'aggregateInvariants'>[];
   private readonly months: MonthRecord[] = [];
@@ -76,7 +81,11 @@ export class AggregateSimulation {
   private adoptWithoutVote({ name, economy, tariffs }: Cluster): void {
     const { scenario, settings } = this.context;
     for (const tariff of economy.tariffs.slice(1)) {
-      const fault = tariffs.adopt(tariff, Math.max(1, Math.round(tariff.fromUs / settings.monthUs)), scenario.parameters);
+      const fault = tariffs.adopt(
+        tariff,
+        Math.max(1, Math.round(tariff.fromUs / settings.monthUs)),
+        scenario.parameters,
+      );
       if (fault !== null) this.warnings.push(`${name}, ${tariff.name}: ${TARIFF_REFUSED}${fault}`);
     }
   }
@@ -110,8 +119,15 @@ export class AggregateSimulation {
       const record = cluster.endMonth();
       for (const invariant of this.invariants) {
         const key = keyOfName(cluster.name);
-        const found = invariant.call((one, ...rest) => one.check(...rest), cluster.months, key, context.month, expectViolation);
-        if (found === false) this.note(invariant.name, cluster, invariant.definition.statement ?? 'it does not hold');
+        const found = invariant.call(
+          (one, ...rest) => one.check(...rest),
+          cluster.months,
+          key,
+          context.month,
+          expectViolation,
+        );
+        if (found === false)
+          this.note(invariant.name, cluster, invariant.definition.statement ?? 'it does not hold');
         else if (typeof found === 'string') this.note(invariant.name, cluster, found);
       }
       return record;
@@ -123,7 +139,8 @@ export class AggregateSimulation {
   }
 
   private note(invariant: string, { name }: Cluster, violation: string | null): void {
-    if (violation !== null) this.violations.push(`${invariant} in ${name}, month ${this.month + 1}: ${violation}`);
+    if (violation !== null)
+      this.violations.push(`${invariant} in ${name}, month ${this.month + 1}: ${violation}`);
   }
 
   /** Returns the results of the months so far. */
@@ -154,7 +171,9 @@ export class AggregateSimulation {
         ...records.votes
           .filter(({ outcome, note }) => outcome === 'not counted' || note.includes(TARIFF_REFUSED))
           .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`),
-        ...bodies.flatMap(({ name, agenda }) => agenda.untriggered.map((one) => `${name}, ${one}: its condition never held`)),
+        ...bodies.flatMap(({ name, agenda }) =>
+          agenda.untriggered.map((one) => `${name}, ${one}: its condition never held`),
+        ),
       ],
       simulatedUs: Math.min(context.nowUs, scenario.durationUs),
       currency: settings.currency,

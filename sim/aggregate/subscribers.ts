@@ -81,7 +81,13 @@ export class Subscribers {
   private readonly economy: ResolvedEconomy;
   private readonly spans: Span[] = [];
   private readonly appetites: readonly number[];
-  private readonly quintiles = Array.from({ length: 5 }, () => ({ income: 0, wanted: 0, answered: 0, paid: 0, surplus: 0 }));
+  private readonly quintiles = Array.from({ length: 5 }, () => ({
+    income: 0,
+    wanted: 0,
+    answered: 0,
+    paid: 0,
+    surplus: 0,
+  }));
   private readonly keys: Int32Array;
   private readonly incomeMicros: Float64Array;
   private readonly quintile: Uint8Array;
@@ -125,9 +131,13 @@ export class Subscribers {
       this.shuffle(from, until, APPETITE).forEach((i, rank) => {
         this.level[i] = Math.floor((LEVELS * (rank + 0.5)) / (until - from));
       });
-    this.neverPays = new Uint8Array(count).map((_, i) => Number(this.draw(i, HABIT) * MICROS < people.neverPpm));
+    this.neverPays = new Uint8Array(count).map((_, i) =>
+      Number(this.draw(i, HABIT) * MICROS < people.neverPpm),
+    );
     this.lastMonth = new Int16Array(count).map((_, i) =>
-      this.draw(i, CLOSES) * MICROS < people.closesPpm ? Math.floor(this.draw(i, WHEN) * context.settings.months) : -1,
+      this.draw(i, CLOSES) * MICROS < people.closesPpm
+        ? Math.floor(this.draw(i, WHEN) * context.settings.months)
+        : -1,
     );
     this.status = new Uint8Array(count);
     this.balanceMicros = new Float64Array(count);
@@ -142,7 +152,9 @@ export class Subscribers {
 
   /** Returns a range of indexes in random order. */
   private shuffle(from: number, until: number, what: number): Float64Array {
-    const packed = new Float64Array(until - from).map((_, i) => this.draw(from + i, what) * WORDS * INDEXES + from + i);
+    const packed = new Float64Array(until - from).map(
+      (_, i) => this.draw(from + i, what) * WORDS * INDEXES + from + i,
+    );
     // eslint-disable-next-line no-restricted-syntax -- Typed arrays sort numerically, and much faster without a comparator.
     return packed.sort().map((one) => one % INDEXES);
   }
@@ -154,16 +166,23 @@ export class Subscribers {
   }
 
   /** Calls `visit` with the plan of each person of a group under a tariff. */
-  private planSpan({ group, from, until }: Span, tariff: TariffTerms, visit: (i: number, wanted: number, plan: Plan) => void): void {
+  private planSpan(
+    { group, from, until }: Span,
+    tariff: TariffTerms,
+    visit: (i: number, wanted: number, plan: Plan) => void,
+  ): void {
     const { context, economy, appetites } = this;
     const { dayUs, growthPpm } = context.settings;
     const activeUs = group.activeUs(context.nowUs, context.endUs);
     const days = activeUs / dayUs;
     let appetite = 0;
     for (let i = from; i < until; i++) appetite += appetites[this.level[i]];
-    const requests = (activeUs / group.workload.meanGapUs) * power(1 + growthPpm / MICROS, context.month / 12);
+    const requests =
+      (activeUs / group.workload.meanGapUs) * power(1 + growthPpm / MICROS, context.month / 12);
     const wanted = appetites.map((one) => (requests * one) / appetite);
-    const lifelines = wanted.map((one) => Math.min(one, days * meanCapped(one / days, tariff.lifelineRequests)));
+    const lifelines = wanted.map((one) =>
+      Math.min(one, days * meanCapped(one / days, tariff.lifelineRequests)),
+    );
     const steps = priceSteps(tariff, economy.prepaidTokens, group.tokens);
     const { worthMicros, incomeMicros, spendsPpm } = economy.people;
     const worthPerIncome = incomeMicros === 0 ? 0 : worthMicros / incomeMicros;

@@ -43,7 +43,12 @@ export class TariffSchedule {
   /** Adopts a tariff from the start of a month, if it is within the protocol's limits. Otherwise returns the reason. */
   adopt(terms: NamedTariff, month: number, parameters: Parameters): string | null {
     const next = this.inForce(terms, month, parameters.tariffNoticeUs);
-    const fault = findTariffFault(next.tariff, this.adopted, { ...parameters, billingMonthUs: this.monthUs }, true);
+    const fault = findTariffFault(
+      next.tariff,
+      this.adopted,
+      { ...parameters, billingMonthUs: this.monthUs },
+      true,
+    );
     if (fault !== null) return fault;
     this.adopted.push(next);
     this.terms.push(terms);
@@ -57,6 +62,9 @@ export function scalePrices(tariff: TariffTerms, ppm: number, name: string): Nam
     ...tariff,
     name,
     fixedMicros: shareOf(tariff.fixedMicros, ppm),
-    blocks: tariff.blocks.map((block) => ({ ...block, microsPerThousand: shareOf(block.microsPerThousand, ppm) })),
+    blocks: tariff.blocks.map((block) => ({
+      ...block,
+      microsPerThousand: shareOf(block.microsPerThousand, ppm),
+    })),
   };
 }

@@ -43,7 +43,8 @@ export class Treasury {
       const times = timesBefore(one.spending, context.endUs) - timesBefore(one.spending, context.nowUs);
       if (times === 0) continue;
       if (micros !== null) this.pay(purpose, times * micros);
-      else if (microsPerThousand !== undefined) this.pay(purpose, priceOfTokens(one.tokens, microsPerThousand));
+      else if (microsPerThousand !== undefined)
+        this.pay(purpose, priceOfTokens(one.tokens, microsPerThousand));
       else this.pay(purpose, shareOf(one.paidMicros, sharePpm ?? 0));
       [one.paidMicros, one.tokens] = [0, 0];
     }
@@ -89,6 +90,7 @@ export function shareLevy(treasuries: readonly Treasury[]): void {
     const needy = treasuries.filter((other) => other !== giver && other.cashMicros < 0);
     const needMicros = needy.reduce((sum, { cashMicros }) => sum - cashMicros, 0);
     const covered = Math.min(1, giver.levyFundMicros / needMicros);
-    for (const other of needy) other.receiveFromOthers(giver.takeLevy(Math.floor(-other.cashMicros * covered)));
+    for (const other of needy)
+      other.receiveFromOthers(giver.takeLevy(Math.floor(-other.cashMicros * covered)));
   }
 }

@@ -43,7 +43,9 @@ export class UserGroup {
         Math.max(1, model.requestUs ?? 0) / 1e6 +
         read / model.readTokensPerSecond +
         written / model.writeTokensPerSecond;
-      const all = sample(contextTokens).flatMap((read) => sample(generatedTokens).map((written) => secondsOf(read, written)));
+      const all = sample(contextTokens).flatMap((read) =>
+        sample(generatedTokens).map((written) => secondsOf(read, written)),
+      );
       const mean = sumOf(all, (one) => one) / all.length;
       return {
         ask,
@@ -65,5 +67,7 @@ function meanOf(table: QuantileTable): number {
 }
 
 function sample(table: QuantileTable): number[] {
-  return Array.from({ length: SAMPLES }, (_, i) => valueAtQuantile(table, ((i + 0.5) / SAMPLES) * 4294967296));
+  return Array.from({ length: SAMPLES }, (_, i) =>
+    valueAtQuantile(table, ((i + 0.5) / SAMPLES) * 4294967296),
+  );
 }

@@ -5,7 +5,11 @@ import { NEVER_US } from '../../core/kernel/time.ts';
 import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';
 import { expectNumber } from '../extensions/guard.ts';
 import { Opinions } from '../people/opinions.ts';
-import type { ResolvedAssembly, ResolvedGovernance, ResolvedProposal } from '../scenario/resolved-governance.ts';
+import type {
+  ResolvedAssembly,
+  ResolvedGovernance,
+  ResolvedProposal,
+} from '../scenario/resolved-governance.ts';
 import { Agenda, type Submission } from './agenda.ts';
 import type { Cluster } from './cluster.ts';
 import { MICROS, type RunContext } from './context.ts';
@@ -47,10 +51,16 @@ export function createBodies(context: RunContext, clusters: readonly Cluster[]):
   const bodies: VotingBody[] = [];
   scenario.clusters.forEach(({ name, governance, operators }, i) => {
     if (governance === undefined) return;
-    const members = Array.from({ length: operators?.count ?? 1 }, (_, at) => ({ cluster: name, number: at + 1 }));
-    bodies.push(new VotingBody(context, { ...governance, name, scope: '', members }, clusters[i], clusters, bodies));
+    const members = Array.from({ length: operators?.count ?? 1 }, (_, at) => ({
+      cluster: name,
+      number: at + 1,
+    }));
+    bodies.push(
+      new VotingBody(context, { ...governance, name, scope: '', members }, clusters[i], clusters, bodies),
+    );
   });
-  for (const assembly of scenario.assemblies ?? []) bodies.push(new VotingBody(context, assembly, null, clusters, bodies));
+  for (const assembly of scenario.assemblies ?? [])
+    bodies.push(new VotingBody(context, assembly, null, clusters, bodies));
   return bodies;
 }
 
@@ -73,7 +83,13 @@ export class VotingBody {
   private readonly submittedUs: number[] = [];
   private open: OpenVote[] = [];
 
-  constructor(context: RunContext, assembly: ResolvedAssembly, cluster: Cluster | null, clusters: readonly Cluster[], bodies: readonly VotingBody[]) {
+  constructor(
+    context: RunContext,
+    assembly: ResolvedAssembly,
+    cluster: Cluster | null,
+    clusters: readonly Cluster[],
+    bodies: readonly VotingBody[],
+  ) {
     this.name = assembly.name;
     this.governance = assembly;
     this.agenda = new Agenda(assembly.proposals);
@@ -88,7 +104,10 @@ export class VotingBody {
   }
 
   nameOf(operator: number): string {
-    const { cluster, number } = this.assembly.members[operator - 1] ?? { cluster: this.name, number: operator };
+    const { cluster, number } = this.assembly.members[operator - 1] ?? {
+      cluster: this.name,
+      number: operator,
+    };
     return `operator ${number} of ${cluster}`;
   }
 
@@ -111,13 +130,17 @@ export class VotingBody {
       this.submittedUs.push(atUs);
     }
     const endUs = Math.min(context.endUs, context.scenario.durationUs);
-    const closing = this.open.filter(({ closesUs }) => closesUs < endUs).sort((a, b) => a.closesUs - b.closesUs);
+    const closing = this.open
+      .filter(({ closesUs }) => closesUs < endUs)
+      .sort((a, b) => a.closesUs - b.closesUs);
     this.open = this.open.filter(({ closesUs }) => closesUs >= endUs);
-    const agenda = closing.map((vote) => this.pollOf(vote)).filter(({ candidates }) => candidates.length === 0);
+    const agenda = closing
+      .map((vote) => this.pollOf(vote))
+      .filter(({ candidates }) => candidates.length === 0);
     return closing.map((vote) => {
- const tariff = this.tariffOf(vote.submission);
- return { record: this.decide(vote, agenda), proposal: vote.submission, track: vote.track, tariff };
-});
+      const tariff = this.tariffOf(vote.submission);
+      return { record: this.decide(vote, agenda), proposal: vote.submission, track: vote.track, tariff };
+    });
   }
 
   /** The proposals whose voting period has not ended. */
@@ -127,7 +150,14 @@ export class VotingBody {
 
   private recordOf({ submission, closesUs }: OpenVote, result: PollResult, note: string): VoteRecord {
     const month = this.context.monthAt(closesUs) + 1;
-    return Object.freeze({ month, body: this.name, proposal: submission.name, track: submission.track, ...result, note });
+    return Object.freeze({
+      month,
+      body: this.name,
+      proposal: submission.name,
+      track: submission.track,
+      ...result,
+      note,
+    });
   }
 
   private trackAt(name: string, us: number): Track {
@@ -167,10 +197,24 @@ export class VotingBody {
     const shiftOf = (operator: number): number => {
       forecast ??= this.forecast(submission);
       const view = { operator, proposal: submission.name, months: this.homeOf(operator).months, ...forecast };
-      return context.opinion.call((one, ...rest) => one.shift(...rest), view, keyOf(operator), key, expectShift);
+      return context.opinion.call(
+        (one, ...rest) => one.shift(...rest),
+        view,
+        keyOf(operator),
+        key,
+        expectShift,
+      );
     };
     const electorate = this.electorateAt(closesUs);
-    return new Poll({ opinions: this.opinions, proposal: submission, track, electorate, recent, keyOf, shiftOf });
+    return new Poll({
+      opinions: this.opinions,
+      proposal: submission,
+      track,
+      electorate,
+      recent,
+      keyOf,
+      shiftOf,
+    });
   }
 
   /** Returns the tariff that a proposal would adopt, with its earliest start, or null. */
@@ -192,7 +236,10 @@ export class VotingBody {
     });
     const base = before.charged || after.charged;
     if (base === 0) return NO_CHANGE;
-    return { revenueChange: (after.kept - before.kept) / base, surplusChange: (after.surplus - before.surplus) / base };
+    return {
+      revenueChange: (after.kept - before.kept) / base,
+      surplusChange: (after.surplus - before.surplus) / base,
+    };
   }
 
   private decide(vote: OpenVote, agenda: readonly Poll[]): VoteRecord {
@@ -203,7 +250,10 @@ export class VotingBody {
       return this.recordOf(vote, NOT_COUNTED, `its author, operator ${submission.by}, has no vote`);
     const fromUs = closesUs + track.timelockUs;
     if (poll.candidates.length > 0) return this.elect(vote, poll, fromUs);
-    const result = poll.count(this.rule, agenda.map((one) => (one.setup.proposal === submission ? poll : one)));
+    const result = poll.count(
+      this.rule,
+      agenda.map((one) => (one.setup.proposal === submission ? poll : one)),
+    );
     return this.recordOf(vote, result, result.outcome === 'passed' ? this.enact(vote, fromUs) : '');
   }
 
@@ -214,9 +264,17 @@ export class VotingBody {
     const returns = {
       ...{ papers, stands, candidates: poll.candidates.map((operator) => this.nameOf(operator)) },
       rules: { method, seatsOfController: SEATS_OF_REGION },
-      lot: drawKeyed(createRoots(this.context.scenario.seed).users, keyOfName(this.name), keyOfName(vote.submission.name)),
+      lot: drawKeyed(
+        createRoots(this.context.scenario.seed).users,
+        keyOfName(this.name),
+        keyOfName(vote.submission.name),
+      ),
     };
-    return this.recordOf(vote, result, describeWinners(this.seats.fill(returns, fromUs, lifetimeOf(vote.track))));
+    return this.recordOf(
+      vote,
+      result,
+      describeWinners(this.seats.fill(returns, fromUs, lifetimeOf(vote.track))),
+    );
   }
 
   /** Applies a passed proposal, and returns a note on its effect. */
@@ -224,8 +282,14 @@ export class VotingBody {
     const notes: string[] = [];
     for (const change of submission.changes) {
       const startUs = fromUs + (change.what === 'admit-operator' ? track.probationUs : 0);
-      this.effects.add({ change, proposal: submission.plannedAs, fromUs: startUs, untilUs: fromUs + lifetimeOf(track) });
-      if (change.what === 'recall') notes.push(describeWinners(this.seats.recall(Number(change.name.split('.')[1]), fromUs)));
+      this.effects.add({
+        change,
+        proposal: submission.plannedAs,
+        fromUs: startUs,
+        untilUs: fromUs + lifetimeOf(track),
+      });
+      if (change.what === 'recall')
+        notes.push(describeWinners(this.seats.recall(Number(change.name.split('.')[1]), fromUs)));
     }
     const tariff = this.tariffOf(submission);
     if (tariff !== null) {

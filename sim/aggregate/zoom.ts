@@ -68,7 +68,9 @@ class Hour {
     const { scenario, settings, nowUs } = simulation.context;
     const unknown = clusters?.find((name) => !scenario.clusters.some((one) => one.name === name));
     if (unknown !== undefined)
-      throw new RangeError(`there is no cluster ${unknown}; expected one of ${scenario.clusters.map(({ name }) => name).join(', ')}`);
+      throw new RangeError(
+        `there is no cluster ${unknown}; expected one of ${scenario.clusters.map(({ name }) => name).join(', ')}`,
+      );
     this.simulation = simulation;
     this.scenario = scenario;
     this.clusters = simulation.clusters.filter(({ name }) => clusters?.includes(name) ?? true);
@@ -77,7 +79,9 @@ class Hour {
     this.lengthUs = Math.min(HOUR_US, settings.monthUs);
     const lastUs = settings.monthUs - this.lengthUs;
     if (atUs !== undefined && atUs > lastUs)
-      throw new RangeError(`the hour would end after the month; start it at ${formatDuration(lastUs)} or earlier`);
+      throw new RangeError(
+        `the hour would end after the month; start it at ${formatDuration(lastUs)} or earlier`,
+      );
     this.fromUs = this.monthStartUs + (atUs ?? Math.min(lastUs, this.findCriticalUs()));
     for (const node of this.clusters.flatMap(({ nodes }) => nodes))
       if (isMemberAt(node, this.fromUs)) this.nodes.set(node.name, node);
@@ -90,14 +94,19 @@ class Hour {
   /** Starts a sixth of the hour before the worst period, so that the run shows its onset. */
   private findCriticalUs(): number {
     const failures = (one: Period): number =>
-      Math.round(((this.totalOf(one, 'sent') - this.totalOf(one, 'answered')) * HOUR_US) / (one.untilUs - one.fromUs));
-    const worst = this.simulation.last.periods.reduce((best, one) => (failures(one) > failures(best) ? one : best));
+      Math.round(
+        ((this.totalOf(one, 'sent') - this.totalOf(one, 'answered')) * HOUR_US) / (one.untilUs - one.fromUs),
+      );
+    const worst = this.simulation.last.periods.reduce((best, one) =>
+      failures(one) > failures(best) ? one : best,
+    );
     return Math.max(0, worst.fromUs - this.monthStartUs - Math.floor(this.lengthUs / 6));
   }
 
   private inHour(field: 'sent' | 'answered'): number {
     return sumOf(this.simulation.last.periods, (period) => {
-      const overlapUs = Math.min(period.untilUs, this.fromUs + this.lengthUs) - Math.max(period.fromUs, this.fromUs);
+      const overlapUs =
+        Math.min(period.untilUs, this.fromUs + this.lengthUs) - Math.max(period.fromUs, this.fromUs);
       return (this.totalOf(period, field) * Math.max(0, overlapUs)) / (period.untilUs - period.fromUs);
     });
   }
@@ -106,13 +115,18 @@ class Hour {
     const { scenario, clusters, simulation, fromUs, lengthUs } = this;
     const groups = clusters.flatMap((cluster) =>
       cluster.groups
-        .filter((group) => group.activeUs(fromUs, fromUs + lengthUs) > lengthUs / 2 && sumOf(group.sent, (one) => one) > 0)
+        .filter(
+          (group) =>
+            group.activeUs(fromUs, fromUs + lengthUs) > lengthUs / 2 && sumOf(group.sent, (one) => one) > 0,
+        )
         .map((group) => ({ group, subscribers: Math.max(1, cluster.subscribers.countSubscribed(group)) })),
     );
     const standIns = sumOf(groups, ({ subscribers }) => Math.min(subscribers, this.people));
     const scale = groups.length === 0 ? 1 : standIns / sumOf(groups, ({ subscribers }) => subscribers);
     if (scale < 1)
-      this.notes.push(`${standIns} people send the requests of all subscribers, and billing days and months are shortened in proportion`);
+      this.notes.push(
+        `${standIns} people send the requests of all subscribers, and billing days and months are shortened in proportion`,
+      );
     const demands = groups.map(({ group }) => JSON.stringify(writeDemand(group)));
     const demandName = (i: number): string => `demand-${demands.indexOf(demands[i]) + 1}`;
     const written = {
@@ -146,7 +160,9 @@ class Hour {
       billingDayUs: scaled(dayUs),
       billingMonthUs: scaled(monthUs),
       tariffNoticeUs: SECOND_US,
-      lifelineRequests: Math.min(...this.clusters.map(({ tariffs }) => tariffs.at(this.fromUs).lifelineRequests)),
+      lifelineRequests: Math.min(
+        ...this.clusters.map(({ tariffs }) => tariffs.at(this.fromUs).lifelineRequests),
+      ),
     });
   }
 
@@ -169,7 +185,13 @@ class Hour {
         ...tariff,
         prepaid: prepaidTokens,
         people: { income: rich, worth: rich, inequality: '0%', spends: '100%' },
-        ...(proposed === null ? {} : { tariffs: { proposed: { from: writeDuration(this.lengthUs - SECOND_US), announced: '0s', ...proposed } } }),
+        ...(proposed === null
+          ? {}
+          : {
+              tariffs: {
+                proposed: { from: writeDuration(this.lengthUs - SECOND_US), announced: '0s', ...proposed },
+              },
+            }),
       },
     };
   }
@@ -180,12 +202,15 @@ class Hour {
     return this.scenario.peerings.flatMap((peering) => {
       const sides = peering.between.map((name) => this.clusters.find((one) => one.name === name));
       if (peering.fromUs > fromUs || (peering.untilUs ?? Infinity) <= fromUs) return [];
-      if (sides.filter(Boolean).length === 1) this.notes.push('peerings with clusters that are not included are left out');
+      if (sides.filter(Boolean).length === 1)
+        this.notes.push('peerings with clusters that are not included are left out');
       const isOn = (side: Cluster | undefined, what: 'peering' | 'export', name: string): boolean =>
         side !== undefined && side.effects.valueAt(nowUs, what, name) !== 0;
       if (!sides.every((side, i) => isOn(side, 'peering', peering.between[1 - i]))) return [];
       const [left, right] = peering.exports.map((models, i) =>
-        (models.includes('*') ? this.scenario.models.map(({ name }) => name) : models).filter((model) => isOn(sides[i], 'export', model)),
+        (models.includes('*') ? this.scenario.models.map(({ name }) => name) : models).filter((model) =>
+          isOn(sides[i], 'export', model),
+        ),
       );
       const { pays: _, ...terms } = peering;
       return [writePeering({ ...terms, exports: [left, right], fromUs: 0, untilUs: null })];
@@ -221,12 +246,19 @@ class Hour {
     const targets = { nodes: [...this.nodes.values()].map((node) => ({ ...node, name: `${node.name}-1` })) };
     return this.simulation.outages.during(fromUs, fromUs + lengthUs).flatMap(({ fault, untilUs }) => {
       const { name: _, ...unnamed } = fault;
-      const times = { atUs: Math.max(0, fault.atUs - fromUs), untilUs: untilUs < fromUs + lengthUs ? untilUs - fromUs : null };
+      const times = {
+        atUs: Math.max(0, fault.atUs - fromUs),
+        untilUs: untilUs < fromUs + lengthUs ? untilUs - fromUs : null,
+      };
       const places =
         'nodes' in fault
           ? [{ nodes: rename(fault.nodes) }]
           : 'from' in fault
-            ? [fault, ...(fault.more ?? [])].map(({ from, to }) => ({ from: rename(from), to: rename(to), more: [] }))
+            ? [fault, ...(fault.more ?? [])].map(({ from, to }) => ({
+                from: rename(from),
+                to: rename(to),
+                more: [],
+              }))
             : [];
       return places
         .filter((one) => ('nodes' in one ? one.nodes.length > 0 : one.from.length > 0 && one.to.length > 0))
@@ -243,7 +275,11 @@ function writeGeography({ regions, network }: ResolvedScenario): Written {
     regions: Object.fromEntries(regions.map(({ path, ...place }) => [path, place])),
     insideRegion: roundTrip(0, 0),
     roundTrips: Object.fromEntries(regions.map(({ path }, from) => [path, fromRegion(from)])),
-    network: { fixed: writeShare(network.fixedPpm), loss: writeShare(network.lossPpm), duplicate: writeShare(network.duplicatePpm) },
+    network: {
+      fixed: writeShare(network.fixedPpm),
+      loss: writeShare(network.lossPpm),
+      duplicate: writeShare(network.duplicatePpm),
+    },
   };
 }
 
@@ -256,15 +292,29 @@ function writeModel(model: ResolvedScenario['models'][number]): Written {
   };
 }
 
-function writeDemand({ workload: { gapQuantiles, contextTokens, generatedTokens, bytesPerToken } }: UserGroup): Written {
+function writeDemand({
+  workload: { gapQuantiles, contextTokens, generatedTokens, bytesPerToken },
+}: UserGroup): Written {
   return { gaps: gapQuantiles.map(writeShare), contextTokens, generatedTokens, bytesPerToken };
 }
 
 function writeNode(node: ResolvedNode): Written {
   const { types, region, compute, podStorage, slots, queueLimit, speedPpm } = node;
-  const common = { types: [...types], region, trust: TRUST_LEVELS[Math.min(node.claimedTrust, node.attestedTrust) - 1] };
+  const common = {
+    types: [...types],
+    region,
+    trust: TRUST_LEVELS[Math.min(node.claimedTrust, node.attestedTrust) - 1],
+  };
   const storage = podStorage === null ? {} : { podStorage: writeSize(podStorage.availableBytes) };
   if (compute === null) return { ...common, ...storage };
   const models = [...node.installedModels, ...(node.wantedModels ?? [])];
-  return { ...common, ...storage, gpuMemory: writeSize(compute.gpuMemoryBytes), models, slots, queue: queueLimit, speed: writeShare(speedPpm) };
+  return {
+    ...common,
+    ...storage,
+    gpuMemory: writeSize(compute.gpuMemoryBytes),
+    models,
+    slots,
+    queue: queueLimit,
+    speed: writeShare(speedPpm),
+  };
 }

@@ -1,5 +1,11 @@
 import type { Definitions, Kind } from './kinds.ts';
-import { CHURN_BEHAVIOURS, INVESTMENT_BEHAVIOURS, OPINION_BEHAVIOURS, USE_BEHAVIOURS, VOTING_RULES } from '../aggregate/built-ins.ts';
+import {
+  CHURN_BEHAVIOURS,
+  INVESTMENT_BEHAVIOURS,
+  OPINION_BEHAVIOURS,
+  USE_BEHAVIOURS,
+  VOTING_RULES,
+} from '../aggregate/built-ins.ts';
 import { VOTER_BEHAVIOURS } from '../people/voter-behaviours.ts';
 import { DEFAULT_DEMAND, SAMPLED } from './demand-model.ts';
 import { DEFAULT_ROUTING, TWO_CHOICES } from './routing-policy.ts';

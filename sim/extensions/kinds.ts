@@ -3,7 +3,15 @@
  * definitions that a scenario names, `guard.ts` calls them, and `sim/explore/extensions/` loads modules.
  */
 import type { VoterBehaviour } from './voter-behaviour.ts';
-import type { AggregateInvariant, AggregateMetric, ChurnBehaviour, InvestmentBehaviour, OpinionBehaviour, UseBehaviour, VotingRule } from '../aggregate/definitions.ts';
+import type {
+  AggregateInvariant,
+  AggregateMetric,
+  ChurnBehaviour,
+  InvestmentBehaviour,
+  OpinionBehaviour,
+  UseBehaviour,
+  VotingRule,
+} from '../aggregate/definitions.ts';
 import type { DemandModel } from './demand-model.ts';
 import type { InvariantDefinition } from './invariant.ts';
 import type { MetricDefinition } from './metric.ts';
@@ -56,8 +64,18 @@ export const KINDS: Readonly<Record<Kind, KindRules>> = {
   churnBehaviours: { label: 'churn behaviour', required: ['churn'], optional: [] },
   investmentBehaviours: { label: 'investment behaviour', required: ['invest'], optional: [] },
   opinionBehaviours: { label: 'opinion behaviour', required: ['shift'], optional: [] },
-  aggregateMetrics: { label: 'aggregate metric', required: ['measure'], optional: [], fields: ['meaning', 'unit'] },
-  aggregateInvariants: { label: 'aggregate invariant', required: ['check'], optional: [], fields: ['statement'] },
+  aggregateMetrics: {
+    label: 'aggregate metric',
+    required: ['measure'],
+    optional: [],
+    fields: ['meaning', 'unit'],
+  },
+  aggregateInvariants: {
+    label: 'aggregate invariant',
+    required: ['check'],
+    optional: [],
+    fields: ['statement'],
+  },
 };
 
 /** Returns its argument. Use it for the default export of an extension, so that editors know the types. */

@@ -24,7 +24,11 @@ export function measureExtensions(world: World, summary: Summary): MetricValue[]
 
 type Described = Pick<MetricDefinition, 'unit' | 'meaning'>;
 
-export function metricValueOf(name: string, { unit = '', meaning = '' }: Described, result: MetricResult): MetricValue {
+export function metricValueOf(
+  name: string,
+  { unit = '', meaning = '' }: Described,
+  result: MetricResult,
+): MetricValue {
   if (result === null || typeof result === 'number') return { name, unit, meaning, value: result };
   const { numerator, denominator } = result;
   const value = denominator === 0 ? null : ((unit === '%' ? 100 : 1) * numerator) / denominator;

@@ -118,9 +118,7 @@ function findFault(
     if (members.length === 0)
       return [`${regions[0]} has no operators with governance`, 'a region with clusters'];
     const most = common.problems.isAggregate ? MAX_VOTERS : MAX_OPERATORS;
-    return members.length > most
-      ? [`${members.length} operators in ${regions[0]}`, `at most ${most}`]
-      : null;
+    return members.length > most ? [`${members.length} operators in ${regions[0]}`, `at most ${most}`] : null;
   }
   const expected = `${LEAST_REGIONS} regions, each with ${SEATS_OF_REGION} operators: operators: { count: ${SEATS_OF_REGION} }`;
   if (regions.length < LEAST_REGIONS) return [`the council covers only ${regions.join(' and ')}`, expected];

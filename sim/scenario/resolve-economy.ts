@@ -171,7 +171,9 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Tariff
       `a lifeline of ${last.lifelineRequests} requests a day`,
       `at least ${ground.leastLifeline}, or a lower lifelineRequests parameter`,
     );
-  const falls = last.blocks.some((block, i, all) => i > 0 && block.microsPerThousand < all[i - 1].microsPerThousand);
+  const falls = last.blocks.some(
+    (block, i, all) => i > 0 && block.microsPerThousand < all[i - 1].microsPerThousand,
+  );
   if (falls && !ground.problems.isAggregate)
     ground.problems.add(place, 'a block that costs less than the one before', 'prices that do not fall');
   const tariffs = [last];

@@ -72,7 +72,9 @@ export function resolveScope(
   const operators = body.homes.length + admitted.length;
   const ruled = all.findLast(({ value }) => value.rule !== undefined);
   return {
-    ...(ruled === undefined ? {} : { rule: resolveUse('votingRules', ruled.value.rule!, ruled.place.at('rule'), body.problems) }),
+    ...(ruled === undefined
+      ? {}
+      : { rule: resolveUse('votingRules', ruled.value.rule!, ruled.place.at('rule'), body.problems) }),
     fromUs,
     lookUs: merged.looks ?? Math.max(SECOND_US, Math.floor(shortestUs / LOOKS_A_BALLOT)),
     replaceUs: merged.replaces ?? Math.floor(shortestUs / 2),

@@ -128,7 +128,10 @@ export function resolveSections(
   const malice = resolveMalice(reader.listed('malice', maliceSchema), town);
   const audits = resolveAudits(reader.listed('audits', auditSchema), town);
   const vouches = resolveVouches(reader.listed('vouches', vouchSchema), town);
-  const swarm = resolveSwarm(problems.isAggregate ? null : reader.single('swarm', swarmSchema), { ...town, start: start ?? undefined });
+  const swarm = resolveSwarm(problems.isAggregate ? null : reader.single('swarm', swarmSchema), {
+    ...town,
+    start: start ?? undefined,
+  });
   const prospect = { durationUs, clusters, faults, swarm, problems };
   const expectations = resolveExpect(reader.single('expect', expectSchema), prospect);
   const calm = resolveCalm(reader.single('calm', calmSchema), prospect);
@@ -175,7 +178,9 @@ export function resolveSections(
     ...observers,
     ...(problems.notes.length > 0 ? { notes: problems.notes } : {}),
   };
-  return problems.isAggregate ? { ...scenario, aggregate: resolveAggregate(reader, scenario, problems) } : scenario;
+  return problems.isAggregate
+    ? { ...scenario, aggregate: resolveAggregate(reader, scenario, problems) }
+    : scenario;
 }
 
 function checkKeys(source: Source, known: readonly string[], problems: Problems): void {

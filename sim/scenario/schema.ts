@@ -220,7 +220,11 @@ export const clusterSchema = mapField('A cluster.', {
     wordField('A cluster.', NAME, EXACT_NAME),
   ).optional(),
   operators: mapField('The operators, who admit nodes to the cluster.', {
-    count: countField(`Number of operators. Default 1. At most ${MAX_OPERATORS} at the message level.`, 1, MAX_VOTERS).optional(),
+    count: countField(
+      `Number of operators. Default 1. At most ${MAX_OPERATORS} at the message level.`,
+      1,
+      MAX_VOTERS,
+    ).optional(),
     threshold: countField(
       'Number of operators needed to admit a node. Default 1.',
       1,
@@ -345,7 +349,12 @@ export const scenarioSchema = mapField(
     about: text('A description for readers.').optional(),
     seed: countField('The random seed. Default 1.', 0, Number.MAX_SAFE_INTEGER).optional(),
     fidelity: fidelityField.optional(),
-    duration: durationField('The simulated duration. At most 365d at the message level.', 1, 100 * MAX_DURATION_US, 'a time from 1us to 365d, or to 100y in aggregate mode'),
+    duration: durationField(
+      'The simulated duration. At most 365d at the message level.',
+      1,
+      100 * MAX_DURATION_US,
+      'a time from 1us to 365d, or to 100y in aggregate mode',
+    ),
     start: choiceField(
       'cold: nodes boot at time 0. settled: nodes have already run for 10 s. Default cold; `fuzz` uses both.',
       START_KINDS,

@@ -26,7 +26,16 @@ export const MONTH_US = 730 * HOUR_US;
 export const DURATION = quantity(
   'a time with its unit, e.g. 250ms, 30s, 20min or 2h',
   'whole microseconds',
-  { us: 1, ms: MS_US, s: SECOND_US, min: MINUTE_US, h: HOUR_US, d: 24 * HOUR_US, mo: MONTH_US, y: 12 * MONTH_US },
+  {
+    us: 1,
+    ms: MS_US,
+    s: SECOND_US,
+    min: MINUTE_US,
+    h: HOUR_US,
+    d: 24 * HOUR_US,
+    mo: MONTH_US,
+    y: 12 * MONTH_US,
+  },
   ['ms', 's', 'min'],
   [MS_US, 1],
 );
@@ -107,7 +116,8 @@ export function parseDuration(text: string): number | null {
 
 /** Formats a duration in the largest unit that needs at most two decimals, e.g. `30s` or `1.5min`. */
 export function formatDuration(us: number): string {
-  if (us > 0 && us % MONTH_US === 0) return us % (12 * MONTH_US) === 0 ? `${us / 12 / MONTH_US}y` : `${us / MONTH_US}mo`;
+  if (us > 0 && us % MONTH_US === 0)
+    return us % (12 * MONTH_US) === 0 ? `${us / 12 / MONTH_US}y` : `${us / MONTH_US}mo`;
   for (const [unit, factor] of [
     ['h', HOUR_US],
     ['min', MINUTE_US],

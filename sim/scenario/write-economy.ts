@@ -55,7 +55,10 @@ function writeEconomy({
   };
 }
 
-export function writeTariff(tariff: Omit<ResolvedTariff, 'fromUs' | 'announcedUs'>, currency: string): Written {
+export function writeTariff(
+  tariff: Omit<ResolvedTariff, 'fromUs' | 'announcedUs'>,
+  currency: string,
+): Written {
   return {
     fixed: writeAmount(tariff.fixedMicros, currency),
     lifeline: tariff.lifelineRequests,

@@ -7,7 +7,9 @@ import type { Cell } from '../tables/table.ts';
 import { customTable, runsTable, type ColumnInfo, type PartTable } from './part-table.ts';
 import type { Part } from './part.ts';
 
-type Columns<Row> = Readonly<Record<keyof Row, readonly [ColumnInfo['type'] | 'money', meaning: string, empty?: string]>>;
+type Columns<Row> = Readonly<
+  Record<keyof Row, readonly [ColumnInfo['type'] | 'money', meaning: string, empty?: string]>
+>;
 
 const MONTHS: Columns<MonthRecord> = {
   month: ['integer', 'Month of the run, from 1'],
@@ -27,7 +29,7 @@ const MONTHS: Columns<MonthRecord> = {
   availability: ['number', 'Share of that capacity that faults left'],
   charged: ['money', 'Total of the bills'],
   revenue: ['money', 'Payments from subscribers'],
-  fromOthers: ['money', "Payments from other clusters and from levy funds"],
+  fromOthers: ['money', 'Payments from other clusters and from levy funds'],
   spent: ['money', 'All payments by the cluster, including invested and levy'],
   invested: ['money', 'Spent on infrastructure'],
   levy: ['money', 'Paid into the levy fund'],
@@ -86,11 +88,20 @@ export function aggregatePart(scenario: ResolvedScenario, result: AggregateResul
   const { seed, version, digest, verdict, reasons, simulatedUs, measurements, months } = result;
   const hash = hashScenario(scenario);
   const run = nameRun(scenario, hash, simulatedUs);
-  const [asked, ok] = (['sent', 'answered'] as const).map((field) => months.reduce((sum, one) => sum + one[field], 0));
+  const [asked, ok] = (['sent', 'answered'] as const).map((field) =>
+    months.reduce((sum, one) => sum + one[field], 0),
+  );
   const runs = runsTable({
     ...{ run, scenario: scenario.name, scenario_hash: `x${hash.slice(0, 16)}`, seed, version },
     ...{ digest: `x${digest}`, verdict, planned_us: scenario.durationUs, simulated_us: simulatedUs },
-    ...{ nodes: scenario.nodes.length, clusters: scenario.clusters.length, asked, ok, failed: asked - ok, open: 0 },
+    ...{
+      nodes: scenario.nodes.length,
+      clusters: scenario.clusters.length,
+      asked,
+      ok,
+      failed: asked - ok,
+      open: 0,
+    },
   });
   const tables = [
     runs,

@@ -121,7 +121,10 @@ function measureDecisions(all: readonly DecisionReport[], fates: readonly Propos
 type Vote = Pick<DecisionReport, 'outcome' | 'wantedBy' | 'electorate'>;
 
 /** Returns the share of votes whose result contradicted the operators' private majority, with the number of such votes. */
-export function measureVotes(votes: readonly Vote[], fates: readonly Pick<ProposalFate, 'fate'>[]): Measurement[] {
+export function measureVotes(
+  votes: readonly Vote[],
+  fates: readonly Pick<ProposalFate, 'fate'>[],
+): Measurement[] {
   const ended = (some: readonly Vote[], how: string): number =>
     some.filter(({ outcome }) => outcome === how).length;
   const wanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy > electorate);

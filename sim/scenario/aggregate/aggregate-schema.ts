@@ -1,6 +1,15 @@
 import type { z } from 'zod';
 import { useField } from '../extension-use.ts';
-import { chanceField, choiceField, countField, durationField, listField, mapField, numberField, shareField } from '../fields.ts';
+import {
+  chanceField,
+  choiceField,
+  countField,
+  durationField,
+  listField,
+  mapField,
+  numberField,
+  shareField,
+} from '../fields.ts';
 import { moneyField } from '../money.ts';
 import type { ResolvedTrigger } from './resolved-aggregate.ts';
 
@@ -9,13 +18,16 @@ export const fidelityField = choiceField(
   ['message', 'aggregate'],
 );
 
-const observersField = (about: string) => listField(about, useField('A name, or a map of name and parameters.')).optional();
+const observersField = (about: string) =>
+  listField(about, useField('A name, or a map of name and parameters.')).optional();
 
 export const aggregateSchema = mapField('The behaviours and assumptions of aggregate mode.', {
   use: useField('How subscribers respond to prices. Default willingness-to-pay.').optional(),
   churn: useField('When subscribers leave and return. Default dissatisfaction.').optional(),
   investment: useField('When clusters buy nodes. Needs `hardware`. Default headroom.').optional(),
-  opinion: useField("How a cluster's outcomes change its operators' votes. Default retrospective.").optional(),
+  opinion: useField(
+    "How a cluster's outcomes change its operators' votes. Default retrospective.",
+  ).optional(),
   metrics: observersField('Parameters of the aggregate metrics that extensions define.'),
   invariants: observersField('Parameters of the aggregate invariants that extensions define.'),
   growth: chanceField("Yearly growth of each person's demand. Default 0%.").optional(),
@@ -32,7 +44,11 @@ export const ruleField = useField('Aggregate mode: the voting rule for yes/no pr
 
 /** The keys of `governance.people` that only aggregate mode has. */
 export const aggregatePeopleFields = {
-  weight: countField('Aggregate mode: the number of votes of each operator. Default 1.', 1, 10_000).optional(),
+  weight: countField(
+    'Aggregate mode: the number of votes of each operator. Default 1.',
+    1,
+    10_000,
+  ).optional(),
   stake: numberField(
     'Aggregate mode: multiplies the gains and losses of each operator, i.e. the intensity of its preferences. Default 1.',
     0,
@@ -40,16 +56,22 @@ export const aggregatePeopleFields = {
   ).optional(),
 };
 
-const triggerSchema = mapField('Aggregate mode: delays the proposal until the previous month meets all these conditions.', {
-  answeredBelow: chanceField('The share of requests answered was lower than this.').optional(),
-  churnAbove: chanceField('The share of subscribers who left was higher than this.').optional(),
-  coveredBelow: shareField('Receipts were less than this share of spending.').optional(),
-  coveredAbove: shareField('Receipts were more than this share of spending.').optional(),
-});
+const triggerSchema = mapField(
+  'Aggregate mode: delays the proposal until the previous month meets all these conditions.',
+  {
+    answeredBelow: chanceField('The share of requests answered was lower than this.').optional(),
+    churnAbove: chanceField('The share of subscribers who left was higher than this.').optional(),
+    coveredBelow: shareField('Receipts were less than this share of spending.').optional(),
+    coveredAbove: shareField('Receipts were more than this share of spending.').optional(),
+  },
+);
 
 /** The keys of a proposal that only aggregate mode has. */
 export const aggregateProposalFields = {
-  every: durationField('Aggregate mode: repeats the proposal at this interval, and at most once a month.', 1_000_000).optional(),
+  every: durationField(
+    'Aggregate mode: repeats the proposal at this interval, and at most once a month.',
+    1_000_000,
+  ).optional(),
   when: triggerSchema.optional(),
   prices: shareField(
     'Aggregate mode: adopts the latest tariff with all prices multiplied by this share, e.g. 110%.',

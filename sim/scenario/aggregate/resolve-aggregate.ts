@@ -28,20 +28,32 @@ const BEHAVIOURS = {
 } as const;
 
 /** Resolves the `aggregate` section of an otherwise resolved scenario, and checks the limits of aggregate mode. */
-export function resolveAggregate(reader: SectionReader, scenario: ResolvedScenario, problems: Problems): ResolvedAggregate {
+export function resolveAggregate(
+  reader: SectionReader,
+  scenario: ResolvedScenario,
+  problems: Problems,
+): ResolvedAggregate {
   const root = new SourcePath(reader.main, []);
   const place = root.at('aggregate');
   const written: WrittenAggregate = reader.single('aggregate', aggregateSchema)?.value ?? {};
   const behaviour = (key: keyof typeof BEHAVIOURS): ResolvedUse => {
     const [kind, usual] = BEHAVIOURS[key];
     const use = resolveUse(kind, written[key] ?? usual, place.at(key), problems);
-    for (const [name, value] of Object.entries(Object.hasOwn(BUILT_INS[kind], use.name) ? use.parameters : {}))
-      if (typeof value === 'number' && value < 0) problems.add(place.at(key, name), `${name} is ${value}`, 'a number of at least 0');
+    for (const [name, value] of Object.entries(
+      Object.hasOwn(BUILT_INS[kind], use.name) ? use.parameters : {},
+    ))
+      if (typeof value === 'number' && value < 0)
+        problems.add(place.at(key, name), `${name} is ${value}`, 'a number of at least 0');
     return use;
   };
-  const observers = (key: 'metrics' | 'invariants', kind: 'aggregateMetrics' | 'aggregateInvariants'): ResolvedUse[] => {
+  const observers = (
+    key: 'metrics' | 'invariants',
+    kind: 'aggregateMetrics' | 'aggregateInvariants',
+  ): ResolvedUse[] => {
     const named = (written[key] ?? []).map((use, i) => resolveUse(kind, use, place.at(key, i), problems));
-    return listDefinitions(problems, kind).map(({ name }) => named.findLast((use) => use.name === name) ?? resolveUse(kind, name, place, problems));
+    return listDefinitions(problems, kind).map(
+      ({ name }) => named.findLast((use) => use.name === name) ?? resolveUse(kind, name, place, problems),
+    );
   };
   const { billingMonthUs, billingDayUs } = scenario.parameters;
   const monthUs = billingMonthUs === 0 ? MONTH_US : billingMonthUs;
@@ -49,7 +61,8 @@ export function resolveAggregate(reader: SectionReader, scenario: ResolvedScenar
   const { hardware } = written;
   if (hardware === undefined && (written.investment ?? 'none') !== 'none')
     problems.addOfKey(place.at('investment'), 'clusters cannot invest without a price', '"hardware" as well');
-  if (hardware?.price.micros === 0) problems.add(place.at('hardware', 'price'), 'the price is 0', 'an amount above 0');
+  if (hardware?.price.micros === 0)
+    problems.add(place.at('hardware', 'price'), 'the price is 0', 'an amount above 0');
   for (const { place: at } of findEverywhere(reader.main, 'governance.proposals.*.prices'))
     checkPrices(at, scenario, problems);
   checkSize(root, scenario, months, monthUs, problems);
@@ -68,7 +81,13 @@ export function resolveAggregate(reader: SectionReader, scenario: ResolvedScenar
     invariants: observers('invariants', 'aggregateInvariants'),
     ...(hardware === undefined
       ? {}
-      : { hardware: { priceMicros: hardware.price.micros, upkeepMicros: hardware.upkeep?.micros ?? 0, deliveryUs: hardware.delivery ?? 0 } }),
+      : {
+          hardware: {
+            priceMicros: hardware.price.micros,
+            upkeepMicros: hardware.upkeep?.micros ?? 0,
+            deliveryUs: hardware.delivery ?? 0,
+          },
+        }),
   };
 }
 
@@ -76,37 +95,81 @@ function checkPrices(place: SourcePath, { clusters }: ResolvedScenario, problems
   const [section, name] = place.path;
   const concerned = clusters.filter((cluster) => section === 'governance' || cluster.name === name);
   const free = concerned.find(({ economy }) => economy === undefined);
-  if (free !== undefined) problems.addOfKey(place, `${free.name} has no prices to change`, 'an "economy" section');
+  if (free !== undefined)
+    problems.addOfKey(place, `${free.name} has no prices to change`, 'an "economy" section');
 }
 
-function resolveCurrency(root: SourcePath, { clusters, peerings }: ResolvedScenario, { hardware }: WrittenAggregate, problems: Problems): string {
-  const priced = [...clusters.map(({ economy }) => economy), ...peerings.map(({ price }) => price), hardware?.price, hardware?.upkeep];
+function resolveCurrency(
+  root: SourcePath,
+  { clusters, peerings }: ResolvedScenario,
+  { hardware }: WrittenAggregate,
+  problems: Problems,
+): string {
+  const priced = [
+    ...clusters.map(({ economy }) => economy),
+    ...peerings.map(({ price }) => price),
+    hardware?.price,
+    hardware?.upkeep,
+  ];
   const currencies = [...new Set(priced.flatMap((one) => one?.currency ?? []))];
   if (currencies.length > 1)
-    problems.add(root.at('fidelity'), `the scenario has amounts in ${currencies.join(' and ')}`, 'one currency in aggregate mode');
+    problems.add(
+      root.at('fidelity'),
+      `the scenario has amounts in ${currencies.join(' and ')}`,
+      'one currency in aggregate mode',
+    );
   return currencies[0] ?? CURRENCY;
 }
 
-function checkSize(root: SourcePath, scenario: ResolvedScenario, months: number, monthUs: number, problems: Problems): void {
+function checkSize(
+  root: SourcePath,
+  scenario: ResolvedScenario,
+  months: number,
+  monthUs: number,
+  problems: Problems,
+): void {
   const people = scenario.workloads.reduce((sum, { users }) => sum + users, 0);
   if (months > MAX_MONTHS)
-    problems.add(root.at('duration'), `the run has ${months} billing months`, `at most ${MAX_MONTHS}`, 'Shorten it, or set a longer parameters.billingMonth.');
-  else if (people > MAX_PEOPLE) problems.addOfKey(root.at('users'), `there are ${people} people`, `at most ${MAX_PEOPLE}`);
+    problems.add(
+      root.at('duration'),
+      `the run has ${months} billing months`,
+      `at most ${MAX_MONTHS}`,
+      'Shorten it, or set a longer parameters.billingMonth.',
+    );
+  else if (people > MAX_PEOPLE)
+    problems.addOfKey(root.at('users'), `there are ${people} people`, `at most ${MAX_PEOPLE}`);
   else if (people * months > MAX_PERSON_MONTHS)
-    problems.addOfKey(root.at('users'), `${people} people for ${months} months`, `at most ${MAX_PERSON_MONTHS / 1e6} million person-months`);
+    problems.addOfKey(
+      root.at('users'),
+      `${people} people for ${months} months`,
+      `at most ${MAX_PERSON_MONTHS / 1e6} million person-months`,
+    );
   const bodies: (ResolvedGovernance & { readonly name: string })[] = [
-    ...scenario.clusters.flatMap(({ name, governance }) => (governance === undefined ? [] : [{ ...governance, name }])),
+    ...scenario.clusters.flatMap(({ name, governance }) =>
+      governance === undefined ? [] : [{ ...governance, name }],
+    ),
     ...(scenario.assemblies ?? []),
   ];
   let ballots = 0;
   for (const { name, tellers, people, proposals } of bodies) {
-    const weights = new Map(people.flatMap(({ operators, weight = 1 }) => operators.map((one) => [one, weight] as const)));
+    const weights = new Map(
+      people.flatMap(({ operators, weight = 1 }) => operators.map((one) => [one, weight] as const)),
+    );
     const total = [...weights.values()].reduce((sum, weight) => sum + weight - 1, tellers.length);
     if (total > MAX_WEIGHT)
-      problems.add(root.at('fidelity'), `the operators of ${name} have ${total} votes`, `weights that sum to at most ${MAX_WEIGHT}`);
+      problems.add(
+        root.at('fidelity'),
+        `the operators of ${name} have ${total} votes`,
+        `weights that sum to at most ${MAX_WEIGHT}`,
+      );
     for (const { everyUs = Infinity } of proposals)
       ballots += tellers.length * Math.max(1, scenario.durationUs / Math.max(everyUs, monthUs));
   }
   if (ballots > MAX_BALLOTS)
-    problems.add(root.at('fidelity'), `the proposals need up to ${Math.ceil(ballots)} ballots`, `at most ${MAX_BALLOTS}`, 'Use fewer operators or proposals.');
+    problems.add(
+      root.at('fidelity'),
+      `the proposals need up to ${Math.ceil(ballots)} ballots`,
+      `at most ${MAX_BALLOTS}`,
+      'Use fewer operators or proposals.',
+    );
 }

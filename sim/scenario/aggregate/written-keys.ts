@@ -12,7 +12,10 @@ export function findKeys(source: Source, pattern: string): WrittenKey[] {
     found = found.flatMap(({ place, value }) =>
       Object.entries(typeof value === 'object' && value !== null ? value : {})
         .filter(([key]) => step === '*' || key === step)
-        .map(([key, inner]) => ({ place: place.at(Array.isArray(value) ? Number(key) : key), value: inner as unknown })),
+        .map(([key, inner]) => ({
+          place: place.at(Array.isArray(value) ? Number(key) : key),
+          value: inner as unknown,
+        })),
     );
   return found;
 }
