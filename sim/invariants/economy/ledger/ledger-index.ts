@@ -1,6 +1,5 @@
 import type { LedgerDocument, Subscription, Tariff } from '../../../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
-import { append } from '../../../../core/kernel/lists.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 
@@ -73,6 +72,12 @@ function addDocument(
     subscription.subscriber,
     all.sort((left, right) => left.fromWallUs - right.fromWallUs),
   );
+}
+
+function append<K>(groups: Map<K, string[]>, key: K, name: string): void {
+  const names = groups.get(key);
+  if (names === undefined) groups.set(key, [name]);
+  else names.push(name);
 }
 
 const LAST_BUCKET = 0xff;
