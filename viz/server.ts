@@ -1,47 +1,52 @@
-/** The dashboard server. It serves the bundle from page/, and a JSON API over the sources in data/ and why/. */
+/** The dashboard server. It serves the bundle from page/, and a JSON API that queries.ts answers. */
 import express, { type NextFunction, type Request, type RequestHandler, type Response } from 'express';
-import { existsSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { fileURLToPath } from 'node:url';
 import { createGzip } from 'node:zlib';
 import { Server as SocketServer } from 'socket.io';
 import type { Frame } from '../sim/record/frame.ts';
-import { viewStatus } from './data/status-view.ts';
 import type { FrameSource } from './data/frame-source.ts';
 import { LiveView } from './data/live-view.ts';
 import { isHostAllowed } from '../live/base/host-check.ts';
-import { RunView } from './data/run-view.ts';
-import { explainIn, SUBJECTS } from './why/why.ts';
-import { rowOf, ViewError, type RequestRow, type View } from './data/view.ts';
+import { openRun } from './data/run-folder.ts';
+import type { RunView } from './data/run-view.ts';
+import { NotFound, rowOf, ViewError, type RequestRow, type View } from './data/view.ts';
+import { answerQuery, isFrameStream } from './queries.ts';
+import { findPageFolder } from './page-folder.ts';
 
 export interface ViewOptions {
-  /** The path of a run folder, or a live source. */
-  readonly source: string | FrameSource;
+  /** The path of a run folder, or a live source, to serve at the root. Omit it if `page` needs none. */
+  readonly source?: string | FrameSource;
   /** 0 to 65535; 0 picks a free port. */
   readonly port: number;
   /** The address to listen on. Default: 127.0.0.1. */
   readonly host?: string;
   /** The folder of the built dashboard. Default: dist/viz/page. */
   readonly pageFolder?: string;
+  /** The entry point in page/entries/ to serve at the root. Default: `main`, the dashboard. */
+  readonly page?: string;
+  /** Additional routes for `page`. They are behind the same host check and headers as the other routes. */
+  readonly routes?: RequestHandler;
 }
 
 export interface ServedView {
   /** E.g. `http://127.0.0.1:4173/`. */
   readonly url: string;
+  /**
+   * Serves another run, with its own dashboard and API, and returns its relative URL: `runs/NAME/`.
+   * A name that is already in use keeps its run.
+   * @throws ViewError if the run is unreadable
+   */
+  addRun(name: string, folder: string): Promise<string>;
   close(): Promise<void>;
 }
 
 /** The requested port is already in use. */
 export class PortTaken extends ViewError {}
 
-/** Maximum number of requests in one response. */
-const MAX_REQUESTS = 1_000;
-/** Maximum number of latency buckets, which exceeds the pixel width of a screen. */
-const MAX_PARTS = 5_000;
 /** Interval at which completed live requests are sent to the dashboard in a batch. */
 const BUNDLE_MS = 250;
 const MAX_BUNDLE = 500;
@@ -51,13 +56,22 @@ const MAX_BUNDLE = 500;
  * @throws ViewError if the run is unreadable, the dashboard is not built, or the port is unavailable
  */
 export async function serveView(options: ViewOptions): Promise<ServedView> {
-  const pageFolder = checkBuilt(options.pageFolder ?? findPageFolder());
-  const { source } = options;
-  const run = typeof source === 'string' ? await RunView.open(source) : null;
-  const view: View = run ?? new LiveView(source as FrameSource);
+  const { source, page = 'main' } = options;
+  const pageFolder = findPageFolder(page, options.pageFolder);
+  const run = typeof source === 'string' ? await openRun(source) : null;
+  const view = typeof source === 'object' ? new LiveView(source) : run;
+  const added = new Map<string, { readonly view: RunView; readonly router: RequestHandler }>();
   const host = options.host ?? '127.0.0.1';
   const names = [hostname(), host];
-  const server = createServer(createApp(view, pageFolder, hostGuard(names)));
+  const router = express.Router();
+  if (options.routes !== undefined) router.use(options.routes);
+  router.use('/runs/:name', (request, response, next) => {
+    const one = added.get(request.params.name);
+    if (one === undefined) next();
+    else void one.router(request, response, next);
+  });
+  router.use(routerOf(view, pageFolder, page));
+  const server = createServer(createApp(hostGuard(names), router));
   const sockets = new SocketServer(server, {
     serveClient: false,
     allowRequest: (request, decide) => {
@@ -67,7 +81,7 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
       decide(null, isOfSite && isHostAllowed(request, names));
     },
   });
-  const stop = typeof source === 'string' ? () => undefined : broadcastUpdates(source, sockets);
+  const stop = typeof source === 'object' ? broadcastUpdates(source, sockets) : () => undefined;
   try {
     await listen(server, options.port, host);
   } catch (error) {
@@ -78,10 +92,17 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
   const { port } = server.address() as AddressInfo;
   return {
     url: `http://${host.includes(':') ? `[${host}]` : host}:${port}/`,
+    addRun: async (name, folder) => {
+      const opened = await openRun(folder);
+      if (added.has(name)) await opened.close();
+      else added.set(name, { view: opened, router: routerOf(opened, pageFolder, 'main') });
+      return `runs/${encodeURIComponent(name)}/`;
+    },
     close: async () => {
       stop();
       server.closeAllConnections();
       await sockets.close();
+      for (const one of added.values()) await one.view.close();
       await run?.close();
     },
   };
@@ -102,7 +123,7 @@ export function mountLiveView(
   source: FrameSource,
   isAllowed: (opener: IncomingMessage) => boolean,
 ): MountedView {
-  const pageFolder = checkBuilt(findPageFolder());
+  const pageFolder = findPageFolder('main');
   // socket.io needs a server to attach to. This one never listens.
   const sockets = new SocketServer(createServer(), {
     serveClient: false,
@@ -113,10 +134,13 @@ export function mountLiveView(
     for (const socket of sockets.sockets.sockets.values())
       if (!isAllowed(socket.request)) socket.conn.close(true);
   });
-  const app = createApp(new LiveView(source), pageFolder, (request, response, next) => {
-    if (request.path === '/socket.io/') sockets.engine.handleRequest(request as never, response);
-    else next();
-  });
+  const app = createApp(
+    (request, response, next) => {
+      if (request.path === '/socket.io/') sockets.engine.handleRequest(request as never, response);
+      else next();
+    },
+    routerOf(new LiveView(source), pageFolder, 'main'),
+  );
   return {
     app,
     close: () => {
@@ -126,21 +150,8 @@ export function mountLiveView(
   };
 }
 
-function checkBuilt(pageFolder: string): string {
-  if (existsSync(`${pageFolder}/main.js`)) return pageFolder;
-  throw new ViewError(`${pageFolder}: the dashboard is not built; run npm run build`);
-}
-
 function hostOf(origin: string): string | null {
   return URL.canParse(origin) ? new URL(origin).host : null;
-}
-
-function findPageFolder(): string {
-  // The bundle is next to this file in a build, and in dist/ when running from source.
-  const beside = fileURLToPath(new URL('page', import.meta.url));
-  return existsSync(`${beside}/main.js`)
-    ? beside
-    : fileURLToPath(new URL('../dist/viz/page', import.meta.url));
 }
 
 function listen(server: Server, port: number, host: string): Promise<void> {
@@ -191,7 +202,7 @@ function hostGuard(names: readonly string[]): RequestHandler {
 }
 
 /** Creates the Express app. The `first` handler sees every request before the routes do. */
-function createApp(view: View, pageFolder: string, first: RequestHandler): express.Express {
+function createApp(first: RequestHandler, router: RequestHandler): express.Express {
   const app = express();
   app.disable('x-powered-by');
   app.use(first);
@@ -203,115 +214,33 @@ function createApp(view: View, pageFolder: string, first: RequestHandler): expre
     });
     next();
   });
-  app.use('/api', (_request, response, next) => {
-    response.set('Watershed-Run', view.id);
-    next();
-  });
-  app.get('/api/header', (_request, response) => {
-    response.json({ ...view.header, frameCount: view.frameCount });
-  });
-  app.get('/api/frames', async (request, response) => {
-    const query = {
-      ...spanOf(request),
-      every: numberIn(request, 'every', 1, 1, Number.MAX_SAFE_INTEGER),
-    };
-    await sendArray(request, response, view.frames(query));
-  });
-  app.get('/api/requests', async (request, response) => {
-    const rows = await view.requests({
-      ...spanOf(request),
-      isOpen: textIn(request, 'open') === 'true',
-      outcome: textIn(request, 'outcome'),
-      cluster: textIn(request, 'cluster'),
-      model: textIn(request, 'model'),
-      isSlowestFirst: textIn(request, 'order') === 'slowest',
-      limit: numberIn(request, 'limit', 100, 1, MAX_REQUESTS),
-    });
-    response.json(rows);
-  });
-  app.get('/api/latencies', (request, response) => {
-    const [{ p50Us, p95Us }] = view.latencies({ ...spanOf(request), parts: 1, cluster: null, model: null });
-    response.json({ p50Us, p95Us });
-  });
-  app.get('/api/latencies/parts', (request, response) => {
-    const parts = view.latencies({
-      ...spanOf(request),
-      parts: numberIn(request, 'parts', 100, 1, MAX_PARTS),
-      cluster: textIn(request, 'cluster'),
-      model: textIn(request, 'model'),
-    });
-    response.json(parts);
-  });
-  app.get('/api/requests/:id', async (request, response) => {
-    const story = await view.story(request.params.id);
-    if (story === null) response.status(404).json({ error: `there is no request ${request.params.id}` });
-    else response.json(story);
-  });
-  app.get('/api/decisions', async (_request, response) => {
-    response.json(await view.decisions());
-  });
-  app.get('/api/money', async (_request, response) => {
-    if (!(view instanceof LiveView))
-      throw new QueryError('for a recorded run, billing data is in api/summary');
-    response.json(await view.money());
-  });
-  app.get('/api/affairs', async (request, response) => {
-    if (!(view instanceof RunView)) throw new QueryError('explanations are only available for recorded runs');
-    response.json(viewStatus(await view.histories(spanOf(request).untilUs), view.header));
-  });
-  app.get('/api/events', async (_request, response) => {
-    response.json(view instanceof RunView ? await view.events() : []);
-  });
-  app.get('/api/why', async (request, response) => {
-    if (!(view instanceof RunView)) throw new QueryError('explanations are only available for recorded runs');
-    const subject = SUBJECTS.find((one) => one === textIn(request, 'subject'));
-    if (subject === undefined) throw new QueryError(`subject: expected one of ${SUBJECTS.join(', ')}`);
-    const { untilUs } = spanOf(request);
-    const reasons = await explainIn(view, { subject, name: textIn(request, 'name') ?? '', atUs: untilUs });
-    if ('names' in reasons) response.status(404).json({ error: `there is no such ${subject}` });
-    else response.json(reasons);
-  });
-  app.get('/api/summary', (_request, response) => {
-    if (view.summary === null) response.status(404).json({ error: 'no summary: the run has not ended' });
-    else response.json(view.summary);
-  });
-  app.use('/api', (request, response) => {
-    response.status(404).json({ error: `there is no ${request.originalUrl}` });
-  });
-  app.use(express.static(pageFolder));
+  app.use(router);
   app.use(answerError);
   return app;
 }
 
-class QueryError extends Error {}
+/** Serves a page, and the API of its run if it has one. */
+function routerOf(view: View | null, pageFolder: string, page: string): express.Router {
+  const router = express.Router();
+  if (view !== null)
+    router.get('/api/*path', async (request, response) => {
+      response.set('Watershed-Run', view.id);
+      const { searchParams } = new URL(request.url, 'http://localhost');
+      const answer = await answerQuery(view, request.path.slice('/api/'.length), searchParams);
+      if (isFrameStream(answer)) await sendArray(request, response, answer);
+      else response.json(answer);
+    });
+  router.use('/api', (request, response) => {
+    response.status(404).json({ error: `there is no ${request.originalUrl}` });
+  });
+  router.use(express.static(pageFolder, { index: page === 'main' ? 'index.html' : `${page}.html` }));
+  return router;
+}
 
 function answerError(error: unknown, _request: Request, response: Response, next: NextFunction): void {
-  if (response.headersSent) next(error);
-  else if (error instanceof QueryError || error instanceof ViewError)
-    response.status(400).json({ error: error.message });
-  else response.status(500).json({ error: error instanceof Error ? error.message : String(error) });
-}
-
-function spanOf(request: Request): { fromUs: number; untilUs: number } {
-  return {
-    fromUs: numberIn(request, 'from', 0, 0, Number.MAX_SAFE_INTEGER),
-    untilUs: numberIn(request, 'until', Number.MAX_SAFE_INTEGER, 0, Number.MAX_SAFE_INTEGER),
-  };
-}
-
-function numberIn(request: Request, name: string, absent: number, least: number, most: number): number {
-  const text = textIn(request, name);
-  if (text === null) return absent;
-  const value = Number(text);
-  if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  throw new QueryError(`${name}=${text}: expected an integer from ${least} to ${most}`);
-}
-
-function textIn(request: Request, name: string): string | null {
-  const value = request.query[name];
-  if (value === undefined || value === '') return null;
-  if (typeof value === 'string') return value;
-  throw new QueryError(`${name}: expected a single value`);
+  if (response.headersSent) return next(error);
+  const status = error instanceof NotFound ? 404 : error instanceof ViewError ? 400 : 500;
+  response.status(status).json({ error: error instanceof Error ? error.message : String(error) });
 }
 
 /** Streams frames as a JSON array. Frames are repetitive, so gzip shrinks them about 20 times. */

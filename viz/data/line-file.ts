@@ -1,5 +1,4 @@
-import { createReadStream } from 'node:fs';
-import type { FileHandle } from 'node:fs/promises';
+import type { RunFiles } from './run-files.ts';
 import { ViewError } from './view.ts';
 
 export interface Line {
@@ -16,42 +15,56 @@ export interface Line {
 const LINE_FEED = 10;
 const CHUNK_BYTES = 1 << 18;
 
+const decoder = new TextDecoder();
+
 /** Yields a file's non-empty lines. `startByte` must be the start of a line. */
-export async function* readLines(file: string | FileHandle, startByte = 0): AsyncGenerator<Line> {
-  let rest: Buffer[] = [];
+export async function* readLines(files: RunFiles, name: string, startByte = 0): AsyncGenerator<Line> {
+  let rest: Uint8Array[] = [];
   let offset = startByte;
   let number = 0;
-  const chunks =
-    typeof file === 'string'
-      ? createReadStream(file, { start: startByte, highWaterMark: CHUNK_BYTES })
-      : readChunks(file, startByte);
-  for await (const chunk of chunks) {
-    const buffer = chunk as Buffer;
+  for await (const chunk of readChunks(files, name, startByte)) {
     let begin = 0;
-    for (let end = buffer.indexOf(LINE_FEED); end >= 0; end = buffer.indexOf(LINE_FEED, begin)) {
-      const line = Buffer.concat([...rest, buffer.subarray(begin, end)]);
+    for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, begin)) {
+      const line = concat([...rest, chunk.subarray(begin, end)]);
       rest = [];
       begin = end + 1;
       number++;
       if (line.length > 0)
-        yield { number, offset, bytes: line.length, text: line.toString('utf8'), isWhole: true };
+        yield { number, offset, bytes: line.length, text: decoder.decode(line), isWhole: true };
       offset += line.length + 1;
     }
-    if (begin < buffer.length) rest.push(buffer.subarray(begin));
+    if (begin < chunk.length) rest.push(chunk.subarray(begin));
   }
-  const last = Buffer.concat(rest);
+  const last = concat(rest);
   if (last.length > 0)
-    yield { number: number + 1, offset, bytes: last.length, text: last.toString('utf8'), isWhole: false };
+    yield { number: number + 1, offset, bytes: last.length, text: decoder.decode(last), isWhole: false };
 }
 
-/** Uses positional reads, because abandoning a read stream would close the shared file handle. */
-async function* readChunks(file: FileHandle, startByte: number): AsyncGenerator<Buffer> {
+/** Reads a whole file. */
+export async function readBytes(files: RunFiles, name: string): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of readChunks(files, name, 0)) chunks.push(chunk);
+  return concat(chunks);
+}
+
+async function* readChunks(files: RunFiles, name: string, startByte: number): AsyncGenerator<Uint8Array> {
   for (let position = startByte; ;) {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
-    if (bytesRead === 0) return;
-    position += bytesRead;
-    yield buffer.subarray(0, bytesRead);
+    const chunk = await files.read(name, position, CHUNK_BYTES);
+    if (chunk.length === 0) return;
+    position += chunk.length;
+    yield chunk;
   }
+}
+
+function concat(parts: readonly Uint8Array[]): Uint8Array {
+  if (parts.length === 1) return parts[0];
+  const joined = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  for (const part of parts) {
+    joined.set(part, offset);
+    offset += part.length;
+  }
+  return joined;
 }
 
 /** Parses a line as a JSON object. Returns null for a truncated last line. */

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import { mergeFrames } from './frame-merge.ts';
@@ -16,7 +15,7 @@ import {
 
 export class LiveView implements View {
   readonly summary = null;
-  readonly id = randomBytes(8).toString('hex');
+  readonly id = crypto.getRandomValues(new BigUint64Array(1))[0].toString(16).padStart(16, '0');
   private readonly source: FrameSource;
 
   constructor(source: FrameSource) {

@@ -1,7 +1,3 @@
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { open, type FileHandle } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Decisions, ProposalHistory, RulesSnapshot } from '../../sim/record/decisions.ts';
 import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from '../../sim/record/frame.ts';
 import type { Written } from '../../sim/record/files.ts';
@@ -10,66 +6,61 @@ import { Histories } from './histories.ts';
 import { mergeFrames } from './frame-merge.ts';
 import type { LatencyBucket, LatencyQuery } from './latencies.ts';
 import { findDecisions, findEvents, type RunEvent } from './run-events.ts';
-import { parseLine, readLines } from './line-file.ts';
+import { parseLine, readBytes, readLines } from './line-file.ts';
+import { pathOf, type RunFiles } from './run-files.ts';
 import { TraceFile } from './trace-file.ts';
 import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
 
-/** Files that are read lazily. They are held open because rerunning the scenario replaces them. */
-const LAZY_FILES = ['frames.jsonl', 'facts.jsonl', 'pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
-
-/** Answers dashboard queries from a run folder. Frames and request traces are indexed, and read on demand. */
+/** Answers dashboard queries from a run's files. Frames and request traces are indexed, and read on demand. */
 export class RunView implements View {
+  readonly files: RunFiles;
   readonly header: FrameHeader;
   readonly summary: unknown;
-  private readonly files: ReadonlyMap<string, FileHandle>;
+  /** The run's digest, or a name derived from its header if the run did not finish. */
+  readonly id: string;
   private readonly storyFile: TraceFile;
   private readonly frameTimesUs: readonly number[];
   private readonly frameOffsets: readonly number[];
-  private readonly folder: string;
   private facts: Promise<Recorded<Fact>> | null = null;
   private ofPods: Promise<readonly PodStory[]> | null = null;
   private decided: Promise<Decisions> | null = null;
 
-  private constructor(parts: {
-    header: FrameHeader;
-    summary: unknown;
-    files: ReadonlyMap<string, FileHandle>;
-    storyFile: TraceFile;
-    frameTimesUs: readonly number[];
-    frameOffsets: readonly number[];
-    folder: string;
-  }) {
-    this.header = parts.header;
-    this.summary = parts.summary;
-    this.files = parts.files;
-    this.storyFile = parts.storyFile;
-    this.frameTimesUs = parts.frameTimesUs;
-    this.frameOffsets = parts.frameOffsets;
-    this.folder = parts.folder;
+  private constructor(
+    files: RunFiles,
+    frames: FrameIndex,
+    storyFile: TraceFile,
+    summary: unknown,
+    id: string,
+  ) {
+    this.files = files;
+    this.header = frames.header;
+    this.summary = summary;
+    this.id = id;
+    this.storyFile = storyFile;
+    this.frameTimesUs = frames.timesUs;
+    this.frameOffsets = frames.offsets;
   }
 
-  /** @throws ViewError if the folder is missing, is not a run, or has a malformed line other than a truncated last one */
-  static async open(folder: string): Promise<RunView> {
-    if (!existsSync(folder) || !statSync(folder).isDirectory())
-      throw new ViewError(`${folder}: no such folder`);
-    const framesPath = join(folder, 'frames.jsonl');
-    if (!existsSync(framesPath)) throw new ViewError(`${folder}: not a run folder: frames.jsonl is missing`);
-    const { header, timesUs, offsets } = await indexFrames(framesPath);
-    return new RunView({
-      header,
-      summary: readSummary(join(folder, 'summary.json')),
-      storyFile: await TraceFile.open(join(folder, 'requests.jsonl')),
-      files: await openLazyFiles(folder),
-      frameTimesUs: timesUs,
-      frameOffsets: offsets,
-      folder,
-    });
-  }
-
-  /** The run's digest, or a hash of its header if the run did not finish. */
-  get id(): string {
-    const { digest } = (this.summary ?? {}) as Partial<Summary>;
-    return digest ?? createHash('sha256').update(JSON.stringify(this.header)).digest('hex').slice(0, 16);
+  /**
+   * Indexes a run. The view closes `files` when it is closed or fails to open.
+   * @param idOf names a run that has no digest
+   * @throws ViewError if the files are not a run, or have a malformed line other than a truncated last one
+   */
+  static async open(
+    files: RunFiles,
+    idOf: (header: FrameHeader) => string = () => 'unfinished',
+  ): Promise<RunView> {
+    try {
+      if (!files.has('frames.jsonl'))
+        throw new ViewError(`${files.label}: not a run folder: frames.jsonl is missing`);
+      const frames = await indexFrames(files);
+      const summary = await readSummary(files);
+      const id = (summary as Partial<Summary> | null)?.digest ?? idOf(frames.header);
+      return new RunView(files, frames, await TraceFile.open(files), summary, id);
+    } catch (error) {
+      await files.close();
+      throw error;
+    }
   }
 
   get frameCount(): number {
@@ -83,7 +74,7 @@ export class RunView implements View {
     let gathered: Frame[] = [];
     let left = count;
     if (left === 0) return;
-    for await (const line of readLines(this.files.get('frames.jsonl')!, this.frameOffsets[first])) {
+    for await (const line of readLines(this.files, 'frames.jsonl', this.frameOffsets[first])) {
       gathered.push(JSON.parse(line.text) as Frame);
       left--;
       if (gathered.length === every || left === 0) {
@@ -155,19 +146,15 @@ export class RunView implements View {
   }
 
   private async readIfThere<T>(name: string): Promise<readonly T[]> {
-    return this.files.has(name) ? (await this.read<T>(name)).items : [];
-  }
-
-  private read<T>(name: string): Promise<Recorded<T>> {
-    return readAll<T>(join(this.folder, name), this.files.get(name)!);
+    return this.files.has(name) ? (await readAll<T>(this.files, name)).items : [];
   }
 
   private async readFacts(): Promise<Recorded<Fact>> {
     if (!this.hasFacts)
       throw new ViewError(
-        `${this.folder}: facts.jsonl is missing (older versions did not write it); run the scenario again`,
+        `${this.files.label}: facts.jsonl is missing (older versions did not write it); run the scenario again`,
       );
-    this.facts ??= this.read<Fact>('facts.jsonl');
+    this.facts ??= readAll<Fact>(this.files, 'facts.jsonl');
     return this.facts;
   }
 
@@ -196,27 +183,22 @@ export class RunView implements View {
   }
 
   async close(): Promise<void> {
-    await this.storyFile.close();
-    for (const file of this.files.values()) await file.close();
+    await this.files.close();
   }
 }
 
-async function openLazyFiles(folder: string): Promise<Map<string, FileHandle>> {
-  const files = new Map<string, FileHandle>();
-  for (const name of LAZY_FILES) {
-    const path = join(folder, name);
-    if (existsSync(path)) files.set(name, await open(path));
-  }
-  return files;
+interface FrameIndex {
+  readonly header: FrameHeader;
+  readonly timesUs: readonly number[];
+  readonly offsets: readonly number[];
 }
 
-async function indexFrames(
-  path: string,
-): Promise<{ header: FrameHeader; timesUs: number[]; offsets: number[] }> {
+async function indexFrames(files: RunFiles): Promise<FrameIndex> {
+  const path = pathOf(files, 'frames.jsonl');
   let header: FrameHeader | null = null;
   const timesUs: number[] = [];
   const offsets: number[] = [];
-  for await (const line of readLines(path)) {
+  for await (const line of readLines(files, 'frames.jsonl')) {
     const value = parseLine(path, line);
     if (value === null) continue;
     if (header === null) header = headerIn(path, value);
@@ -245,22 +227,22 @@ interface Recorded<T> {
   readonly isTorn: boolean;
 }
 
-async function readAll<T>(path: string, file: FileHandle): Promise<Recorded<T>> {
+async function readAll<T>(files: RunFiles, name: string): Promise<Recorded<T>> {
   const items: T[] = [];
   let isTorn = false;
-  for await (const line of readLines(file)) {
-    const item = parseLine(path, line) as T | null;
+  for await (const line of readLines(files, name)) {
+    const item = parseLine(pathOf(files, name), line) as T | null;
     if (item === null) isTorn = true;
     else items.push(item);
   }
   return { items, isTorn };
 }
 
-function readSummary(path: string): unknown {
-  if (!existsSync(path)) return null;
+async function readSummary(files: RunFiles): Promise<unknown> {
+  if (!files.has('summary.json')) return null;
   try {
-    return JSON.parse(readFileSync(path, 'utf8'));
+    return JSON.parse(new TextDecoder().decode(await readBytes(files, 'summary.json')));
   } catch (error) {
-    throw new ViewError(`${path}: ${(error as Error).message}`);
+    throw new ViewError(`${pathOf(files, 'summary.json')}: ${(error as Error).message}`);
   }
 }

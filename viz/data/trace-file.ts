@@ -1,9 +1,11 @@
-import { existsSync } from 'node:fs';
-import { open, type FileHandle } from 'node:fs/promises';
 import type { RequestStory } from '../../sim/record/frame.ts';
 import { LatencyBuckets, type LatencyBucket, type LatencyQuery } from './latencies.ts';
 import { parseLine, readLines } from './line-file.ts';
+import { pathOf, type RunFiles } from './run-files.ts';
 import { matchesQuery, rowOf, ViewError, type RequestQuery, type RequestRow } from './view.ts';
+
+const NAME = 'requests.jsonl';
+const decoder = new TextDecoder();
 
 /** Columns for filtering requests without reading their traces. Rows are in file order, which is by end time. */
 interface TraceIndex {
@@ -19,22 +21,21 @@ interface TraceIndex {
 
 /** An index over requests.jsonl that reads request traces on demand. */
 export class TraceFile {
-  private readonly file: FileHandle | null;
+  private readonly files: RunFiles;
   private readonly index: TraceIndex;
   private readonly rowOfId: ReadonlyMap<string, number>;
   private readonly longestUs: number;
 
-  private constructor(file: FileHandle | null, index: TraceIndex) {
-    this.file = file;
+  private constructor(files: RunFiles, index: TraceIndex) {
+    this.files = files;
     this.index = index;
     this.rowOfId = new Map(index.ids.map((id, row) => [id, row]));
     this.longestUs = index.endedUs.reduce((most, us, row) => Math.max(most, us - index.askedUs[row]), 0);
   }
 
   /** Opens and indexes the file, if any. Throws ViewError for a malformed line other than a truncated last line. */
-  static async open(path: string): Promise<TraceFile> {
-    const index = await indexTraces(path);
-    return new TraceFile(existsSync(path) ? await open(path) : null, index);
+  static async open(files: RunFiles): Promise<TraceFile> {
+    return new TraceFile(files, await indexTraces(files));
   }
 
   /** Request ids, sorted by end time. */
@@ -76,10 +77,6 @@ export class TraceFile {
     for (let row = 0; row < this.index.ids.length; row++) yield await this.read(row);
   }
 
-  async close(): Promise<void> {
-    await this.file?.close();
-  }
-
   private headOf(row: number): Pick<RequestRow, 'askedUs' | 'endedUs' | 'outcome' | 'cluster' | 'model'> {
     const { askedUs, endedUs, outcomes, clusters, models } = this.index;
     return {
@@ -92,9 +89,8 @@ export class TraceFile {
   }
 
   private async read(row: number): Promise<RequestStory> {
-    const buffer = Buffer.alloc(this.index.bytes[row]);
-    await this.file!.read(buffer, 0, buffer.length, this.index.offsets[row]);
-    return JSON.parse(buffer.toString('utf8')) as RequestStory;
+    const bytes = await this.files.read(NAME, this.index.offsets[row], this.index.bytes[row]);
+    return JSON.parse(decoder.decode(bytes)) as RequestStory;
   }
 }
 
@@ -110,7 +106,7 @@ export function countUpTo(values: readonly number[], limit: number): number {
   return low;
 }
 
-async function indexTraces(path: string): Promise<TraceIndex> {
+async function indexTraces(files: RunFiles): Promise<TraceIndex> {
   const index: TraceIndex = {
     ids: [],
     askedUs: [],
@@ -121,8 +117,9 @@ async function indexTraces(path: string): Promise<TraceIndex> {
     offsets: [],
     bytes: [],
   };
-  if (!existsSync(path)) return index;
-  for await (const line of readLines(path)) {
+  if (!files.has(NAME)) return index;
+  const path = pathOf(files, NAME);
+  for await (const line of readLines(files, NAME)) {
     const value = parseLine(path, line);
     if (value === null) continue;
     const { id, askedUs, endedUs, outcome, cluster, model } = value as unknown as RequestStory;

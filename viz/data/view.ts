@@ -64,6 +64,9 @@ export class ViewError extends Error {
   override readonly name = 'ViewError';
 }
 
+/** The query names something that does not exist. The server responds with 404, and with 400 to other ViewErrors. */
+export class NotFound extends ViewError {}
+
 export function matchesQuery(
   request: Pick<RequestRow, 'askedUs' | 'endedUs' | 'outcome' | 'cluster' | 'model'>,
   query: RequestQuery,

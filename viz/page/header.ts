@@ -6,12 +6,11 @@ import { element, buttonOf } from './elements.ts';
 /** Symbols that distinguish the verdicts without relying on colour. */
 const SIGNS: Readonly<Record<string, string>> = { pass: '✓', violated: '✕', stalled: '‖', live: '●' };
 
-export function drawHeader(store: Store): void {
+export function drawHeader(store: Store, root: HTMLElement): void {
   const { header, summary } = store;
-  document.title = `${header.name} – Watershed`;
-  document.querySelector('.bar h1')!.textContent = header.name;
-  document.querySelector('.bar .about')!.textContent = header.about;
-  const facts = document.querySelector('.facts')!;
+  root.querySelector('.bar h1')!.textContent = header.name;
+  root.querySelector('.bar .about')!.textContent = header.about;
+  const facts = root.querySelector('.facts')!;
   facts.append(factOf('source', describeSource(header)));
   if (!store.isLive) facts.append(factOf('seed', String(header.seed)));
   if (summary !== null) facts.append(factOf('digest', summary.digest));
@@ -26,7 +25,7 @@ export function drawHeader(store: Store): void {
     store.select(null);
     store.showView('map');
     store.setOptions({ tab: 'events' });
-    revealSide();
+    revealSide(root);
   });
   value.append(button);
   facts.append(fact);
@@ -46,25 +45,28 @@ function factOf(name: string, value: string): HTMLElement {
   return element('div', '', element('dt', '', name), detail);
 }
 
-export function showConnection(isUp: boolean): void {
-  const verdict = document.querySelector<HTMLElement>('.verdict')!;
+export function showConnection(root: HTMLElement, isUp: boolean): void {
+  const verdict = root.querySelector<HTMLElement>('.verdict')!;
   verdict.className = `verdict ${isUp ? 'live' : 'interrupted'}`;
   verdict.dataset['value'] = isUp ? 'live' : 'interrupted';
   verdict.querySelector('button')!.textContent = isUp ? '● live' : '? disconnected';
-  showNotice(isUp ? null : 'Connection to the server lost; reconnecting. Showing the last data received.');
+  showNotice(
+    root,
+    isUp ? null : 'Connection to the server lost; reconnecting. Showing the last data received.',
+  );
 }
 
 const UNREACHABLE = 'The server is not responding. Showing the last data received.';
 
 /** Shows or clears the warning that a recorded run's server is not responding. */
-export function showUnreachable(isSilent: boolean): void {
-  const isShown = document.querySelector('.notice')!.textContent === UNREACHABLE;
-  if (isSilent !== isShown) showNotice(isSilent ? UNREACHABLE : null);
+export function showUnreachable(root: HTMLElement, isSilent: boolean): void {
+  const isShown = root.querySelector('.notice')!.textContent === UNREACHABLE;
+  if (isSilent !== isShown) showNotice(root, isSilent ? UNREACHABLE : null);
 }
 
 /** Shows a notice below the header. Null hides it. */
-export function showNotice(text: string | null): void {
-  const notice = document.querySelector<HTMLElement>('.notice')!;
+export function showNotice(root: HTMLElement, text: string | null): void {
+  const notice = root.querySelector<HTMLElement>('.notice')!;
   notice.hidden = text === null;
   notice.textContent = text ?? '';
 }

@@ -46,7 +46,7 @@ export function drawOutcomes(
   x: ScaleLinear<number, number>,
   top: number,
   bottom: number,
-): readonly Bin[] {
+): { readonly bins: readonly Bin[]; readonly unit: string } {
   const [left, right] = x.range();
   const [fromUs, untilUs] = x.domain();
   const usPerPx = (untilUs - fromUs) / Math.max(1, right - left);
@@ -83,9 +83,7 @@ export function drawOutcomes(
       .style('fill', colourOf(name))
       .attr('d', layer(steps));
   });
-  document.querySelector('.controls .unit')!.textContent =
-    `${describeEnded(store)} completed per ${formatBin(spanUs)}`;
-  return bins;
+  return { bins, unit: `${describeEnded(store)} completed per ${formatBin(spanUs)}` };
 }
 
 /** Names the kinds of request that the chart counts. */
@@ -105,13 +103,12 @@ export function describeBin(store: Store, bin: Bin): string[] {
   const { series, startUs } = store;
   const lines = [`${formatClock(bin.fromUs - startUs)} – ${formatClock(bin.untilUs - startUs)}`];
   bin.counts.forEach((count, s) => {
-    const name = series[s];
-    const label = isOfPods(name)
-      ? `pods: ${labelOf(endOfSeries(name))}`
-      : name in PLACE_LABELS
-        ? `answered ${PLACE_LABELS[name as Place]}`
-        : labelOf(name);
-    if (count > 0) lines.push(`${formatCount(count)}  ${label}`);
+    if (count > 0) lines.push(`${formatCount(count)}  ${labelOfSeries(series[s])}`);
   });
   return lines;
+}
+
+export function labelOfSeries(name: string): string {
+  if (isOfPods(name)) return `pods: ${labelOf(endOfSeries(name))}`;
+  return name in PLACE_LABELS ? `answered ${PLACE_LABELS[name as Place]}` : labelOf(name);
 }

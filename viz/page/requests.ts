@@ -5,7 +5,7 @@ import { labelOf } from '../words/outcomes.ts';
 import type { ViewContext } from './page-view.ts';
 import { labelOfCluster } from '../words/sentences.ts';
 import type { Store } from './store.ts';
-import { WAITING } from './api.ts';
+import { WAITING } from './source/source.ts';
 
 export function drawOutcomeChoice(place: ViewContext): HTMLSelectElement {
   const { store } = place;
@@ -25,7 +25,7 @@ export function drawHomeChoice(place: ViewContext): HTMLSelectElement {
 }
 
 export function openRequest(store: Store, { id, endedUs }: RequestRow): void {
-  store.isPlaying = false;
+  store.clock.setPlaying(false);
   store.select({ kind: 'request', name: id });
   store.moveTo(store.frames.find(({ timeUs }) => timeUs >= endedUs)?.timeUs ?? endedUs);
 }

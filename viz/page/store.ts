@@ -1,10 +1,13 @@
+import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, MemberChange, PlannedFault, RequestStory } from '../../sim/record/frame.ts';
 import { thinFrames } from '../data/frame-merge.ts';
 import type { Money } from '../data/money.ts';
 import type { EventKind, RunEvent } from '../data/run-events.ts';
 import { isOfPods, PLACES, podSeriesOf } from '../words/outcomes.ts';
 import { labelOfCluster, shortOf } from '../words/sentences.ts';
-import { TimeWindow } from './time-window.ts';
+import type { Clock } from './clock.ts';
+import type { RunData, Source } from './source/source.ts';
+import type { TimeWindow } from './time-window.ts';
 
 /** The fields of summary.json that the dashboard uses. */
 export interface RunSummary extends Partial<Money> {
@@ -57,8 +60,17 @@ export type Aspect =
 /** Above this limit, older frames are merged in pairs. */
 const MAX_FRAMES = 7_200;
 
-/** The dashboard's data and UI state. Change notifications are batched per animation frame. */
+/**
+ * One dashboard's run, open view and selection. The playback position is in `clock`, which dashboards can share.
+ * Change notifications are batched per animation frame.
+ */
 export class Store {
+  readonly source: Source;
+  readonly clock: Clock;
+  /** Makes element ids unique if the page has several dashboards. */
+  readonly idPrefix: string;
+  /** The most recent result of `loadDecisions`. */
+  decisions: Decisions | null = null;
   readonly header: FrameHeader;
   readonly summary: RunSummary | null;
   /** Faults with their actual times. A fault that an event triggers has no planned time. */
@@ -74,11 +86,6 @@ export class Store {
   sums = new Map<string, number[]>();
   /** Cumulative submitted requests per frame. It never decreases, even if a crash loses open requests. */
   totals: number[] = [];
-  positionUs = 0;
-  isPlaying = false;
-  /** If true, the position follows the newest frame. */
-  isFollowing: boolean;
-  speed = 10;
   /** The id of the open view. Empty selects the first available view. */
   view = '';
   /** View options that are stored in the URL, e.g. `outcome` → `OVERLOADED`. */
@@ -88,25 +95,21 @@ export class Store {
   story: RequestStory | null = null;
   /** The stack of earlier selections, for the Back button. */
   private readonly openBefore: Subject[] = [];
-  readonly window = new TimeWindow();
   private readonly listeners = new Set<(changed: ReadonlySet<Aspect>) => void>();
   private changed = new Set<Aspect>();
   private shownMoment = '';
 
-  constructor(
-    header: FrameHeader,
-    summary: RunSummary | null,
-    frames: readonly Frame[],
-    events: readonly RunEvent[] = [],
-  ) {
+  constructor(source: Source, { header, summary, frames, events }: RunData, clock: Clock, idPrefix: string) {
+    this.source = source;
+    this.clock = clock;
+    this.idPrefix = idPrefix;
     this.header = header;
     this.summary = summary;
     this.events = events;
     this.trustEvents = events.filter(({ kind }) => kind === 'trust');
     this.faults = injectedFaults(header, summary);
-    this.isFollowing = header.source === 'live';
     this.setFrames(frames);
-    this.positionUs = this.isFollowing ? this.endUs : this.startUs;
+    clock.attach(this);
     this.shownMoment = this.moment;
   }
 
@@ -122,7 +125,21 @@ export class Store {
     return this.frames.at(-1)?.timeUs ?? this.startUs + this.header.periodUs;
   }
 
+  get positionUs(): number {
+    return this.clock.positionUs;
+  }
+
+  get window(): TimeWindow {
+    return this.clock.window;
+  }
+
+  /** The end of the timeline, which covers every run on the clock. */
   get untilUs(): number {
+    return this.clock.untilUs;
+  }
+
+  /** The planned end of this run. An interrupted run's frames end earlier. */
+  get durationUs(): number {
     return this.isLive ? this.endUs : Math.max(this.header.durationUs, this.endUs);
   }
 
@@ -208,44 +225,24 @@ export class Store {
   }
 
   private followNewest(): void {
-    if (this.isFollowing) {
-      this.positionUs = this.endUs;
-      this.window.follow(this.endUs);
-    }
+    this.clock.follow();
     this.tell('frames', 'position', 'moment');
   }
 
-  /** Seeks to a time. In live mode, seeking before the newest frame stops following. */
   moveTo(timeUs: number): void {
-    const { startUs, endUs } = this;
-    // Clamp to the last frame, because an interrupted run's timeline extends beyond its data.
-    this.positionUs = Math.min(Math.max(timeUs, startUs), endUs);
-    if (this.isLive) this.isFollowing = this.positionUs >= this.endUs;
-    if (this.window.keep(this.positionUs)) this.tell('window');
-    this.tell('position');
+    this.clock.moveTo(timeUs);
   }
 
-  step(count: number): void {
-    const index = Math.min(Math.max(this.index + count, -1), this.frames.length - 1);
-    this.isPlaying = false;
-    this.moveTo(index < 0 ? this.startUs : this.frames[index].timeUs);
+  /** Loads a recorded run's decisions once, and a live federation's on every call. */
+  async loadDecisions(): Promise<Decisions> {
+    if (this.decisions === null || this.isLive) this.decisions = await this.source.decisions();
+    return this.decisions;
   }
 
-  setPlaying(isPlaying: boolean): void {
-    this.isPlaying = isPlaying;
-    this.tell('playback');
-  }
-
-  /** Sets the duration visible on the timeline. Null shows the whole run. */
-  zoom(spanUs: number | null): void {
-    this.window.zoom(spanUs, this.positionUs);
-    if (this.isFollowing) this.window.follow(this.endUs);
-    this.tell('window');
-  }
-
-  setSpeed(speed: number): void {
-    this.speed = speed;
-    this.tell('playback');
+  /** Disconnects the store from its clock and its listeners. */
+  close(): void {
+    this.listeners.clear();
+    this.clock.detach(this);
   }
 
   /** Opens a subject in the inspector, or closes it if null. A request's trace is fetched unless it is passed in. */

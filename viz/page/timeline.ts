@@ -1,8 +1,10 @@
 import { pointer, scaleLinear, select, type ScaleLinear, type Selection } from 'd3';
 import { formatClock, speakClock } from '../words/clock.ts';
+import { colourOf } from '../words/outcomes.ts';
+import { drawDownloads, originOf } from './download/downloads.ts';
 import { describeEvents, drawEventMarks, type EventMark } from './event-marks.ts';
 import { arrangeFaults, describeFault, drawBands, LANE_HEIGHT, type Band } from './fault-bands.ts';
-import { describeBin, drawOutcomes, niceSpanAbove, type Bin } from './outcomes-chart.ts';
+import { describeBin, drawOutcomes, labelOfSeries, niceSpanAbove, type Bin } from './outcomes-chart.ts';
 import type { ShownFault, Store } from './store.ts';
 import { hideTip, showTip } from './tooltip.ts';
 
@@ -17,18 +19,24 @@ const TICK_PITCH = 90;
 /** The timeline: faults at the top, request outcomes below, and the playhead. */
 export class Timeline {
   private readonly store: Store;
-  private readonly svg: Selection<SVGSVGElement, unknown, HTMLElement, unknown>;
+  private readonly svg: Selection<SVGSVGElement, unknown, null, undefined>;
+  private readonly unit: Element;
   private x: ScaleLinear<number, number> = scaleLinear();
   private bins: readonly Bin[] = [];
   private top = 0;
   private bottom = 0;
-  private head!: Layer;
-  private storySpan!: Layer;
+  /** Null until the timeline has been drawn, which needs it to be visible. */
+  private head: Layer | null = null;
+  private storySpan: Layer | null = null;
 
-  constructor(store: Store) {
+  constructor(store: Store, root: HTMLElement, signal: AbortSignal) {
     this.store = store;
-    this.svg = select<SVGSVGElement, unknown>('.timeline .chart svg');
-    new ResizeObserver(() => this.draw()).observe(document.querySelector('.timeline .chart')!);
+    this.svg = select(root.querySelector<SVGSVGElement>('.timeline .chart svg')!);
+    this.unit = root.querySelector('.controls .unit')!;
+    const observer = new ResizeObserver(() => this.draw());
+    observer.observe(root.querySelector('.timeline .chart')!);
+    signal.addEventListener('abort', () => observer.disconnect());
+    this.unit.after(this.drawDownloads());
     this.listenToPointer();
     this.draw();
     store.onChange((changed) => {
@@ -36,6 +44,26 @@ export class Timeline {
       else if (changed.has('position')) this.placeHead();
       if (changed.has('story')) this.markStory();
       if (changed.has('selection')) this.markFault();
+    });
+  }
+
+  private drawDownloads(): HTMLElement {
+    const { store } = this;
+    return drawDownloads({
+      name: 'timeline',
+      origin: originOf(store),
+      figure: () => ({
+        title: 'Requests over time, by outcome',
+        subtitle: `Vertical axis: ${this.unit.textContent}. Horizontal axis: time since the start ([h:]min:s).`,
+        svg: this.svg.node()!,
+        legend: store.series
+          .filter((_, s) => this.bins.some(({ counts }) => counts[s] > 0))
+          .map((name) => ({ label: labelOfSeries(name), colour: colourOf(name) })),
+      }),
+      data: () => ({
+        columns: ['from_s', 'until_s', ...store.series],
+        rows: this.bins.map(({ fromUs, untilUs, counts }) => [fromUs / 1e6, untilUs / 1e6, ...counts]),
+      }),
     });
   }
 
@@ -55,11 +83,14 @@ export class Timeline {
     const [fromUs, untilUs] = shown;
     const events = store.happenings.filter(({ atUs }) => atUs >= fromUs && atUs <= untilUs);
     drawEventMarks(layer('changes'), events, this.x, this.top - 8);
-    this.bins = drawOutcomes(layer('outcomes'), store, this.x, this.top, this.bottom);
+    const { bins, unit } = drawOutcomes(layer('outcomes'), store, this.x, this.top, this.bottom);
+    this.bins = bins;
+    this.unit.textContent = unit;
     drawAxis(layer('axis'), this.x, this.bottom);
     this.storySpan = layer('span');
     this.head = layer('head');
     this.head
+      .attr('data-screen-only', '')
       .attr('role', 'slider')
       .attr('tabindex', 0)
       .attr('aria-label', 'Playback position')
@@ -74,7 +105,7 @@ export class Timeline {
   private placeHead(): void {
     const { positionUs, startUs, untilUs } = this.store;
     this.head
-      .attr('transform', `translate(${this.x(positionUs).toFixed(1)},0)`)
+      ?.attr('transform', `translate(${this.x(positionUs).toFixed(1)},0)`)
       .attr('aria-valuemin', 0)
       .attr('aria-valuemax', Math.round((untilUs - startUs) / 1_000_000))
       .attr('aria-valuenow', Math.round((positionUs - startUs) / 1_000_000))
@@ -92,6 +123,7 @@ export class Timeline {
 
   private markStory(): void {
     const { story } = this.store;
+    if (this.storySpan === null) return;
     this.storySpan.selectAll('*').remove();
     if (story === null) return;
     const [x1, x2] = [this.x(story.askedUs), this.x(story.endedUs)];
@@ -106,7 +138,7 @@ export class Timeline {
   private listenToPointer(): void {
     const { store, svg } = this;
     const seek = (event: PointerEvent): void => {
-      store.isPlaying = false;
+      store.clock.setPlaying(false);
       store.moveTo(this.x.invert(pointer(event, svg.node())[0]));
     };
     let pressed: ShownFault | null = null;

@@ -1,10 +1,13 @@
 import { element } from './elements.ts';
 
-const tip = document.querySelector<HTMLElement>('.tip')!;
+/** The page's only tooltip, which all dashboards and charts share. */
+const tip = element('div', 'tip');
+tip.role = 'tooltip';
 
 export function showTip(lines: readonly string[], event: { clientX: number; clientY: number }): void {
   tip.replaceChildren(...lines.map((line, i) => element(i === 0 ? 'strong' : 'span', '', line)));
   tip.hidden = false;
+  if (!tip.isConnected) document.body.append(tip);
   const { width, height } = tip.getBoundingClientRect();
   const left =
     event.clientX + 14 + width > window.innerWidth ? event.clientX - width - 10 : event.clientX + 14;

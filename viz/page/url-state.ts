@@ -1,8 +1,7 @@
+import type { Dashboard } from './dashboard.ts';
 import { showNotice } from './header.ts';
 import type { Store, Subject } from './store.ts';
 import { chooseInitialTime } from './initial-time.ts';
-import type { ViewSwitch } from './view-switch.ts';
-import { fetchTrace, runId } from './api.ts';
 
 /** Minimum delay between URL updates during playback. */
 const PAUSE_MS = 400;
@@ -12,8 +11,9 @@ const OWN = ['run', 'view', 't', 'select'];
 const EARLIER_KINDS = ['request', 'pod', 'model', 'node', 'agent', 'cluster', 'link', 'pod-request'];
 
 /** Two-way sync of the store with the URL fragment, e.g. `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`. */
-export async function syncWithUrl(store: Store, views: ViewSwitch): Promise<void> {
-  const isMomentNamed = await applyUrl(store, views);
+export async function syncWithUrl(dashboard: Dashboard): Promise<void> {
+  const { store } = dashboard;
+  const isMomentNamed = await applyUrl(dashboard);
   if (!isMomentNamed && !store.isLive) {
     store.moveTo(chooseInitialTime(store));
     if (store.summary?.verdict === 'violated' && location.hash.length < 2)
@@ -34,30 +34,31 @@ export async function syncWithUrl(store: Store, views: ViewSwitch): Promise<void
       history.replaceState(null, '', hashOf(store));
     }, PAUSE_MS);
   });
-  window.addEventListener('popstate', () => void applyUrl(store, views));
+  window.addEventListener('popstate', () => void applyUrl(dashboard));
 }
 
 /** Applies the URL to the store. Returns true if the URL determines a time. */
-async function applyUrl(store: Store, views: ViewSwitch): Promise<boolean> {
+async function applyUrl({ store, views, root }: Dashboard): Promise<boolean> {
   const wanted = new URLSearchParams(location.hash.slice(1));
   const run = wanted.get('run');
-  if (run !== null && run !== runId) {
+  if (run !== null && run !== store.source.runId) {
     showNotice(
-      `This link is to another run, ${run}. This server is showing ${store.header.name}, ${runId}, so the link was ignored.`,
+      root,
+      `This link is to another run, ${run}. This server is showing ${store.header.name}, ${store.source.runId}, so the link was ignored.`,
     );
     return false;
   }
-  showNotice(null);
+  showNotice(root, null);
   const subject = subjectIn(wanted);
   const isRequest = subject?.kind === 'request';
-  const story = isRequest ? await fetchTrace(subject.name).catch(() => null) : null;
+  const story = isRequest ? await store.source.trace(subject.name).catch(() => null) : null;
   const isMissing = isRequest && story === null;
-  if (isMissing) showNotice(`This run has no request ${subject.name}.`);
+  if (isMissing) showNotice(root, `This run has no request ${subject.name}.`);
   const seconds = Number(wanted.get('t') ?? NaN);
   const atUs = Number.isFinite(seconds) ? seconds * 1_000_000 : story?.endedUs;
   const view = wanted.get('view') ?? store.view;
   if (views.offers(view)) store.showView(view);
-  else showNotice(`The view “${view}” in the URL is not available for this run.`);
+  else showNotice(root, `The view “${view}” in the URL is not available for this run.`);
   store.replaceOptions(optionsIn(wanted));
   if (atUs !== undefined) store.moveTo(atUs);
   store.select(isMissing ? null : subject, story);
@@ -77,9 +78,9 @@ function subjectIn(wanted: URLSearchParams): Subject | null {
 }
 
 function hashOf(store: Store): string {
-  const { view, options, selection, positionUs, isFollowing } = store;
-  const parts = new URLSearchParams({ run: runId, view });
-  if (!isFollowing) parts.set('t', String(Math.round(positionUs / 100_000) / 10));
+  const { view, options, selection, positionUs, clock } = store;
+  const parts = new URLSearchParams({ run: store.source.runId, view });
+  if (!clock.isFollowing) parts.set('t', String(Math.round(positionUs / 100_000) / 10));
   for (const [name, value] of Object.entries(options)) parts.set(name, value);
   if (selection !== null) parts.set('select', `${selection.kind}:${selection.name}`);
   // Colons and slashes are legal in a fragment, and easier to read unescaped.

@@ -7,17 +7,22 @@ import { buttonOf } from './elements.ts';
 export class ViewSwitch {
   private readonly store: Store;
   private readonly views: readonly PageView[];
-  private readonly tabs = document.querySelector<HTMLElement>('.views')!;
-  private readonly main = document.querySelector<HTMLElement>('.view')!;
-  private readonly side = document.querySelector<HTMLElement>('.lists')!;
+  private readonly tabs: HTMLElement;
+  private readonly main: HTMLElement;
+  private readonly side: HTMLElement;
   private readonly markTabs: () => void;
   private offered: readonly PageView[] = [];
   private mounted: PageView | null = null;
   private leaving = new AbortController();
 
-  constructor(store: Store, views: readonly PageView[]) {
+  constructor(store: Store, root: HTMLElement, views: readonly PageView[], signal: AbortSignal) {
     this.store = store;
     this.views = views;
+    this.tabs = root.querySelector('.views')!;
+    this.main = root.querySelector('.view')!;
+    this.side = root.querySelector('.lists')!;
+    this.main.id = `${store.idPrefix}view`;
+    signal.addEventListener('abort', () => this.leaving.abort());
     this.markTabs = rovingFocus(this.tabs, 'button', ['ArrowLeft', 'ArrowRight'], (tab) =>
       store.showView((tab as HTMLElement).dataset['view']!),
     );
@@ -47,7 +52,7 @@ export class ViewSwitch {
     this.leaving = new AbortController();
     this.main.replaceChildren();
     this.side.replaceChildren();
-    this.main.setAttribute('aria-labelledby', `view-${view.id}`);
+    this.main.setAttribute('aria-labelledby', `${store.idPrefix}view-${view.id}`);
     this.mounted = view;
     view.mount({ store, main: this.main, side: this.side, signal: this.leaving.signal });
   }
@@ -58,8 +63,8 @@ export class ViewSwitch {
       ...views.map(({ id, label }) => {
         const tab = buttonOf('', { test: `view-${id}`, view: id }, label);
         tab.role = 'tab';
-        tab.id = `view-${id}`;
-        tab.setAttribute('aria-controls', 'view');
+        tab.id = `${this.store.idPrefix}view-${id}`;
+        tab.setAttribute('aria-controls', this.main.id);
         tab.addEventListener('click', () => this.store.showView(id));
         return tab;
       }),

@@ -1,106 +1,15 @@
-/** Implements `watershed why`. It replays a run's recorded facts, and one module per subject turns them into text. */
-import type { Histories } from '../data/histories.ts';
-import { RunView } from '../data/run-view.ts';
-import { ViewError, type Explanation } from '../data/view.ts';
-import { explainModel } from './model.ts';
-import { explainAgent } from './agent.ts';
-import { Rejections, explainNode } from './node.ts';
-import { explainPod } from './pod.ts';
-import { summarisePodRequest, explainPodRequest } from './pod-request.ts';
-import { explainRequest } from './request.ts';
-import { explainSetting, describeSettings } from './setting.ts';
-import { at } from './format.ts';
+/** Implements `watershed why` for a run folder. */
+import { openRun } from '../data/run-folder.ts';
+import { explainIn, type Question, type Reasons } from './explain.ts';
 
-export const SUBJECTS = ['pod', 'model', 'node', 'request', 'agent'] as const;
-export type Subject = (typeof SUBJECTS)[number];
+export { SUBJECTS, type Reasons, type Subject } from './explain.ts';
 
-export interface Question {
-  readonly run: string;
-  readonly subject: Subject;
-  readonly name: string;
-  /** The time to explain, or null for the end of the run. */
-  readonly atUs: number | null;
-  /** For a node, restricts the explanation to one setting, e.g. `retries`. */
-  readonly setting?: string;
-}
-
-/** An explanation, or the list of valid names if the requested name does not exist. */
-export type Reasons = Explanation | { readonly names: readonly string[] };
-
-const MOST_ASKED = 12;
-
-/**
- * Explains the state of a pod, model, node, request or agent in a recorded run.
- * @throws ViewError if the run lacks the necessary records
- */
-export async function explain({ run, ...question }: Question): Promise<Reasons> {
-  const view = await RunView.open(run);
+/** @throws ViewError if the run lacks the necessary records */
+export async function explain({ run, ...question }: Question & { readonly run: string }): Promise<Reasons> {
+  const view = await openRun(run);
   try {
     return await explainIn(view, question);
   } finally {
     await view.close();
   }
-}
-
-/** @throws ViewError if the run lacks the necessary records */
-export async function explainIn(
-  view: RunView,
-  { subject, name, atUs, setting }: Omit<Question, 'run'>,
-): Promise<Reasons> {
-  const { header, endUs } = view;
-  if (subject === 'request') {
-    // A request is always explained in full, regardless of `atUs`.
-    const title = `request ${name} of ${header.name}, seed ${header.seed}`;
-    const story = await view.story(name);
-    if (story !== null) return { lines: [title, ...explainRequest(story)] };
-    const ofPods = await view.podStories();
-    const ofPod = ofPods.find(({ id }) => id === name);
-    if (ofPod !== undefined) return { lines: [title, ...explainPodRequest(ofPod)] };
-    return { names: [...view.requestNames, ...ofPods.map(({ id }) => id)] };
-  }
-  const wantedUs = Math.min(atUs ?? endUs, endUs);
-  const recordedUs = await view.factsUntilUs();
-  if (recordedUs === 0) throw new ViewError('facts.jsonl has no complete record; run the scenario again');
-  // Stop at the last recorded fact, because a truncated file says nothing about later times.
-  const untilUs = Math.min(wantedUs, recordedUs);
-  const histories = await view.histories(untilUs);
-  const names = namesOf(subject, view, histories);
-  if (!names.includes(name)) return { names };
-  const title = [
-    `${name}, as of ${at(untilUs)} in ${header.name}, seed ${header.seed}`,
-    ...(untilUs < wantedUs
-      ? [
-          `facts.jsonl is truncated at that time, although the run continued to ${at(endUs)}. Later events are unknown.`,
-        ]
-      : []),
-  ];
-  if (subject === 'pod') {
-    const { copiesOfPods = 3 } = header;
-    const stories = (await view.podStories()).filter(
-      ({ pod, endedUs }) => pod === name && endedUs <= untilUs,
-    );
-    return {
-      lines: [...title, ...explainPod(histories.pods.get(name), histories, copiesOfPods)],
-      asked: stories.slice(-MOST_ASKED).map((story) => ({ id: story.id, text: summarisePodRequest(story) })),
-    };
-  }
-  if (subject === 'agent') return { lines: [...title, ...explainAgent(histories.agents.get(name)!)] };
-  if (subject === 'model') return { lines: [...title, ...explainModel(name, histories, header)] };
-  const settings = histories.settings.get(name) ?? [];
-  if (setting !== undefined) return { lines: [...title, ...explainSetting(name, setting, settings)] };
-  if (view.lacksStories)
-    title.push('requests.jsonl is incomplete, so the request counts below may be too low.');
-  const rejections = new Rejections();
-  for await (const story of view.stories()) if (story.endedUs <= untilUs) rejections.take(name, story);
-  return {
-    lines: [...title, ...explainNode(name, histories, header, rejections), ...describeSettings(settings)],
-  };
-}
-
-function namesOf(subject: Subject, { header }: RunView, histories: Histories): string[] {
-  if (subject === 'pod') return (header.pods ?? []).map(({ name }) => name);
-  if (subject === 'agent') return [...histories.agents.keys()];
-  if (subject === 'node') return header.nodes.map(({ name }) => name);
-  const models = header.nodes.flatMap((node) => node.models);
-  return [...new Set([...models, ...(header.models ?? []), ...histories.models.keys()])];
 }

@@ -2,21 +2,20 @@ import type { Decisions, ProposalHistory } from '../../../sim/record/decisions.t
 import { formatClock } from '../../words/clock.ts';
 import { findDecidingEntry, findStatus, isVotedOn } from '../proposal-status.ts';
 import { statusHeading, describeChange, explainStatus, describeVoters } from '../decision-text.ts';
-import { findProposal, loadDecisions } from '../load-decisions.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { describeConditions } from '../protocol-changes.ts';
 import { paragraphOf } from './members.ts';
 import { element } from '../elements.ts';
 
-export function titleOfProposal(id: string): string | undefined {
-  return findProposal(id)?.title;
+export function titleOfProposal({ decisions }: Store, id: string): string | undefined {
+  return decisions?.proposals.find((one) => one.id === id)?.title;
 }
 
 /** Describes a proposal's changes, status, votes and comments at the playback position. */
 export async function drawProposal(store: Store, id: string): Promise<HTMLElement[]> {
-  const decisions = await loadDecisions(store);
-  const proposal = findProposal(id);
+  const decisions = await store.loadDecisions();
+  const proposal = decisions.proposals.find((one) => one.id === id);
   if (proposal === undefined) return [paragraphOf(`There is no proposal ${id} here.`)];
   const { cluster, author, track, changes, proposedUs } = proposal;
   const { positionUs, header } = store;

@@ -10,7 +10,6 @@ import {
   type Sentence,
 } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { fetchTrace } from '../api.ts';
 import { element, swatchOf, textOf } from '../elements.ts';
 
 const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
@@ -21,10 +20,11 @@ const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
 
 export class TracePanel {
   private readonly store: Store;
-  private readonly panel = document.querySelector<HTMLElement>('.story')!;
+  private readonly panel: HTMLElement;
   private readonly naming: Naming;
 
-  constructor(store: Store) {
+  constructor(store: Store, root: HTMLElement) {
+    this.panel = root.querySelector('.story')!;
     this.store = store;
     const { clusters, nodes } = store.header;
     const labels = new Map(clusters.map(({ name, label }) => [name, label]));
@@ -48,7 +48,7 @@ export class TracePanel {
   private async fetch(): Promise<void> {
     const { selection, story } = this.store;
     if (selection?.kind !== 'request' || story !== null) return;
-    const fetched = await fetchTrace(selection.name).catch((error: Error) => error);
+    const fetched = await this.store.source.trace(selection.name).catch((error: Error) => error);
     // The selection may have changed during the fetch.
     if (this.store.selection !== selection) return;
     if (!(fetched instanceof Error)) this.store.setStory(fetched);

@@ -1,10 +1,9 @@
 import { findAgain } from '../elements.ts';
 import type { Store } from '../store.ts';
 
-const side = document.querySelector<HTMLElement>('.side')!;
-
 /** Replaces the side lists with the inspector while something is selected, and restores the focus afterwards. */
-export function followSelection(store: Store): void {
+export function followSelection(store: Store, root: HTMLElement): void {
+  const side = root.querySelector('.side')!;
   const back = side.querySelector<HTMLElement>('.back')!;
   let opener: Element | null = null;
   let isOpen = false;
@@ -18,20 +17,20 @@ export function followSelection(store: Store): void {
     back.hidden = !isOpen;
     if (isOpen) {
       back.focus({ preventScroll: true });
-      revealSide();
-    } else if (wasOpen) returnTo(opener);
+      revealSide(root);
+    } else if (wasOpen) returnTo(root, opener);
   });
 }
 
 /** Scrolls to the side panel, which is below the map on narrow screens. */
-export function revealSide(): void {
-  side.scrollIntoView({ block: 'start' });
+export function revealSide(root: HTMLElement): void {
+  root.querySelector('.side')!.scrollIntoView({ block: 'start' });
 }
 
-function returnTo(opener: Element | null): void {
+function returnTo(root: HTMLElement, opener: Element | null): void {
   const isThere = opener !== null && opener !== document.body && opener.isConnected;
-  const target = isThere ? opener : opener === null ? null : findAgain(document, opener);
+  const target = isThere ? opener : opener === null ? null : findAgain(root, opener);
   const openTab = '[role="tab"][aria-selected="true"]';
-  const orTab = target ?? side.querySelector(openTab) ?? document.querySelector(openTab);
+  const orTab = target ?? root.querySelector(`.side ${openTab}`) ?? root.querySelector(openTab);
   (orTab as HTMLElement | null)?.focus();
 }

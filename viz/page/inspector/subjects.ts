@@ -1,9 +1,7 @@
-import type { FrameHeader } from '../../../sim/record/frame.ts';
 import type { PodRequestSummary } from '../../data/view.ts';
 import { element, headingOf, rowOf, textOf } from '../elements.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { fetchExplanation } from '../api.ts';
 import { findLink, titleOfLink } from '../link-state.ts';
 import { drawProposal, titleOfProposal } from './proposals.ts';
 import { drawFault } from './faults.ts';
@@ -12,18 +10,18 @@ import { drawCluster, drawLink, drawLiveNode, paragraphOf } from './members.ts';
 /** Renders one kind of subject in the inspector, as of the playback position. */
 interface SubjectKind {
   /** The title defaults to the subject's name. */
-  titleOf?(header: FrameHeader, name: string): string | undefined;
+  titleOf?(store: Store, name: string): string | undefined;
   tell(store: Store, name: string): readonly HTMLElement[] | Promise<readonly HTMLElement[]>;
 }
 
 /** All selectable kinds except requests, which request-trace.ts renders. */
 export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
   cluster: {
-    titleOf: labelOfCluster,
+    titleOf: ({ header }, name) => labelOfCluster(header, name),
     tell: drawCluster,
   },
   link: {
-    titleOf: (header, name) => {
+    titleOf: ({ header }, name) => {
       const link = findLink(header, name);
       return link === undefined ? undefined : titleOfLink(header, link);
     },
@@ -33,13 +31,13 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
     tell: (store, name) => (store.isLive ? drawLiveNode(store, name) : drawExplanation(store, 'node', name)),
   },
   fault: {
-    titleOf: ({ faults }, name) => {
-      const fault = faults[Number(name) - 1];
+    titleOf: ({ header }, name) => {
+      const fault = header.faults[Number(name) - 1];
       return fault?.name ?? fault?.label;
     },
     tell: drawFault,
   },
-  proposal: { titleOf: (_header, name) => titleOfProposal(name), tell: drawProposal },
+  proposal: { titleOf: titleOfProposal, tell: drawProposal },
   pod: { tell: (store, name) => drawExplanation(store, 'pod', name) },
   model: { tell: (store, name) => drawExplanation(store, 'model', name) },
   agent: { tell: (store, name) => drawExplanation(store, 'agent', name) },
@@ -47,7 +45,7 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
 };
 
 async function drawExplanation(store: Store, subject: string, name: string): Promise<HTMLElement[]> {
-  const { lines, asked = [] } = await fetchExplanation(subject, name, store.positionUs);
+  const { lines, asked = [] } = await store.source.explanation(subject, name, store.positionUs);
   // The first line gives the time. An indented line belongs to the line above it.
   const paragraphs = lines.map((line, i) =>
     paragraphOf(line.trim(), i === 0 ? 'as-of' : line.startsWith('  ') ? 'under' : ''),

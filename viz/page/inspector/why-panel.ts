@@ -11,13 +11,14 @@ const PAUSE_MS = 300;
 /** The inspector for any selection other than a request. It refreshes when the selection or position changes. */
 export class WhyPanel {
   private readonly store: Store;
-  private readonly panel = document.querySelector<HTMLElement>('.reasons')!;
+  private readonly panel: HTMLElement;
   private readonly text = document.createElement('div');
   private readonly title = document.createElement('h2');
   private readonly refresh = throttleFetch(() => this.ask(), PAUSE_MS);
   private readonly markRows: () => void;
 
-  constructor(store: Store) {
+  constructor(store: Store, root: HTMLElement) {
+    this.panel = root.querySelector('.reasons')!;
     this.store = store;
     this.panel.append(this.title, this.text);
     this.markRows = rovingFocus(this.text, 'button', ['ArrowUp', 'ArrowDown']);
@@ -43,7 +44,7 @@ export class WhyPanel {
   }
 
   private showTitle({ kind, name }: Subject): void {
-    this.title.textContent = SUBJECTS[kind]?.titleOf?.(this.store.header, name) ?? name;
+    this.title.textContent = SUBJECTS[kind]?.titleOf?.(this.store, name) ?? name;
   }
 
   private async ask(): Promise<void> {

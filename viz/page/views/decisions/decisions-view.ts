@@ -3,12 +3,11 @@ import { throttleFetch } from '../../polling.ts';
 import { drawDropdown } from '../../choice.ts';
 import { findStatus, isVotedOn } from '../../proposal-status.ts';
 import { openOnClick, redraw } from '../../elements.ts';
-import { loadDecisions } from '../../load-decisions.ts';
 import { clusterOf } from '../../nodes.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
-import { ServerUnreachable } from '../../api.ts';
+import { ServerUnreachable } from '../../source/source.ts';
 import { drawBallots, listBallots } from './ballot-chart.ts';
 import './decisions.css';
 import { drawCurrentRules } from './current-rules.ts';
@@ -92,7 +91,7 @@ class DecisionsPage {
     const { store } = this.place;
     const isFirst = this.decisions.rules.length === 0;
     try {
-      this.decisions = await loadDecisions(store);
+      this.decisions = await store.loadDecisions();
     } catch (error) {
       if (!(error instanceof ServerUnreachable)) throw error;
     }

@@ -1,7 +1,7 @@
 import { throttleFetch } from '../../polling.ts';
 import { formatSpan } from '../../../words/clock.ts';
 import type { Store } from '../../store.ts';
-import { fetchLatencies, ServerUnreachable } from '../../api.ts';
+import { ServerUnreachable } from '../../source/source.ts';
 
 const ROWS = [
   ['p50Us', 'p50', 'median latency'],
@@ -28,7 +28,7 @@ export function drawLatencies(store: Store, signal: AbortSignal): HTMLTableEleme
   const refresh = throttleFetch(
     async () => {
       try {
-        const latencies = await fetchLatencies(store.positionUs);
+        const latencies = await store.source.latencies(store.positionUs);
         ROWS.forEach(([key], i) => {
           const spanUs = latencies[key];
           cells[i].textContent = spanUs === null ? '–' : formatSpan(spanUs);

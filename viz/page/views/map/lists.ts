@@ -15,7 +15,7 @@ import type { ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { countOf, labelOfCluster, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
-import { fetchStatus, ServerUnreachable } from '../../api.ts';
+import { ServerUnreachable } from '../../source/source.ts';
 import { drawEvents } from './events-list.ts';
 import { RequestList } from './request-list.ts';
 import { TRUST_LABELS } from '../../nodes.ts';
@@ -84,15 +84,18 @@ export class Lists {
   }
 
   private drawTabs(): void {
+    const { idPrefix } = this.store;
+    this.requests.id = `${idPrefix}requests`;
+    this.panel.id = `${idPrefix}entries`;
     for (const tab of this.offered) {
       const button = buttonOf('', { test: `tab-${tab}`, tab }, TAB_LABELS[tab]);
       button.role = 'tab';
-      button.id = `tab-${tab}`;
-      button.setAttribute('aria-controls', tab === 'requests' ? 'requests' : 'entries');
+      button.id = `${idPrefix}tab-${tab}`;
+      button.setAttribute('aria-controls', (tab === 'requests' ? this.requests : this.panel).id);
       button.addEventListener('click', () => this.store.setOptions({ tab }));
       this.tabs.append(button);
     }
-    this.requests.setAttribute('aria-labelledby', 'tab-requests');
+    this.requests.setAttribute('aria-labelledby', `${idPrefix}tab-requests`);
   }
 
   private show(): void {
@@ -101,7 +104,7 @@ export class Lists {
       button.setAttribute('aria-selected', String(button.dataset['tab'] === tab));
     this.requests.hidden = tab !== 'requests';
     this.panel.hidden = tab === 'requests';
-    this.panel.setAttribute('aria-labelledby', `tab-${tab}`);
+    this.panel.setAttribute('aria-labelledby', `${this.store.idPrefix}tab-${tab}`);
     this.markTabs();
     this.refresh();
   }
@@ -114,7 +117,7 @@ export class Lists {
       return;
     }
     try {
-      const view = await fetchStatus(this.store.positionUs);
+      const view = await this.store.source.status(this.store.positionUs);
       if (this.tab === tab) this.draw(view);
     } catch (error) {
       if (!(error instanceof ServerUnreachable)) this.fill([messageOf((error as Error).message)]);

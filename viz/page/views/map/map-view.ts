@@ -14,8 +14,8 @@ const MAP = `
 const SIDE = `
   <section class="counters" aria-label="Statistics"></section>
   <div class="tabs" role="tablist" aria-label="Lists"></div>
-  <section class="entries" id="entries" role="tabpanel" hidden></section>
-  <section class="requests" id="requests" role="tabpanel">
+  <section class="entries" role="tabpanel" hidden></section>
+  <section class="requests" role="tabpanel">
     <div class="filters"></div>
     <ol class="rows" data-test="requests"></ol>
   </section>`;

@@ -1,7 +1,7 @@
 import { geoGraticule10, geoPath, select, type Selection } from 'd3';
 import { feature } from 'topojson-client';
 import type { GeometryCollection, Topology } from 'topojson-specification';
-import land from 'world-atlas/land-110m.json';
+import land from 'world-atlas/land-110m.json' with { type: 'json' };
 import type { Frame } from '../../../../sim/record/frame.ts';
 import { nodesOf, MEMBERSHIP_LABELS, membershipIn } from '../../nodes.ts';
 import type { ViewContext } from '../../page-view.ts';
@@ -223,8 +223,8 @@ export class WorldMap {
 
   /** Updates the summary for screen readers, except during playback, when it would change too often. */
   private speak(): void {
-    const { isPlaying, isFollowing, header } = this.store;
-    if (isPlaying || isFollowing) return;
+    const { clock, header } = this.store;
+    if (clock.isPlaying || clock.isFollowing) return;
     const out = this.frame?.states.filter((state) => state !== 'up').length ?? header.nodes.length;
     const up = `${header.nodes.length - out} of ${header.nodes.length} nodes up`;
     const { cutCount, silentCount } = this.links;

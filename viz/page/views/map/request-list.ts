@@ -8,7 +8,7 @@ import { drawHomeChoice, drawOutcomeChoice, openRequest, describeRoute } from '.
 import { rovingFocus } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
-import { fetchRows, ServerUnreachable } from '../../api.ts';
+import { ServerUnreachable } from '../../source/source.ts';
 
 const MOST_ROWS = 100;
 /** Minimum delay between fetches during playback. */
@@ -44,7 +44,10 @@ export class RequestList {
     const { positionUs, options } = this.store;
     const { outcome, from } = options;
     try {
-      const rows = await fetchRows({ untilUs: positionUs, outcome, from, order: 'last' }, MOST_ROWS);
+      const rows = await this.store.source.rows(
+        { untilUs: positionUs, outcome, from, order: 'last' },
+        MOST_ROWS,
+      );
       this.draw(rows, positionUs);
     } catch (error) {
       if (!(error instanceof ServerUnreachable))

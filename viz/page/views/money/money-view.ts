@@ -8,7 +8,7 @@ import { drawDropdown } from '../../choice.ts';
 import { clusterOf } from '../../nodes.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
 import { tableOf } from '../../table.ts';
-import { fetchMoney, ServerUnreachable } from '../../api.ts';
+import { ServerUnreachable } from '../../source/source.ts';
 import { drawFlows } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
 import { drawGauge } from './lifeline-gauge.ts';
@@ -82,7 +82,7 @@ class MoneyPage {
   private async load(): Promise<void> {
     const isFirst = this.clusters.length === 0;
     try {
-      this.money = await fetchMoney();
+      this.money = await this.place.store.source.money();
     } catch (error) {
       if (!(error instanceof ServerUnreachable)) throw error;
     }

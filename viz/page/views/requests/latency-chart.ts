@@ -15,7 +15,7 @@ import { niceSpanAbove } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
-import { fetchLatencyParts, ServerUnreachable } from '../../api.ts';
+import { ServerUnreachable } from '../../source/source.ts';
 
 /** The side margins match the timeline's, so that the two time axes line up. */
 const LEFT = 44;
@@ -80,7 +80,10 @@ export class LatencyChart {
     const count = Math.ceil((untilUs - firstUs) / spanUs);
     try {
       const { from, model } = store.options;
-      const parts = await fetchLatencyParts([firstUs, firstUs + count * spanUs], count, { from, model });
+      const parts = await store.source.latencyParts([firstUs, firstUs + count * spanUs], count, {
+        from,
+        model,
+      });
       this.parts = parts.map((part, i) => ({
         ...part,
         fromUs: firstUs + i * spanUs,

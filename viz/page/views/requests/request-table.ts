@@ -9,7 +9,7 @@ import { rovingFocus } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { cellOf, type Layout } from '../../table.ts';
-import { fetchRows, ServerUnreachable, WAITING } from '../../api.ts';
+import { ServerUnreachable, WAITING } from '../../source/source.ts';
 
 const MOST_ROWS = 200;
 /** Minimum delay between fetches during playback. */
@@ -102,7 +102,7 @@ export class RequestTable {
         model,
         order: order === 'last' ? order : 'slowest',
       } as const;
-      this.draw(await fetchRows(wanted, MOST_ROWS));
+      this.draw(await store.source.rows(wanted, MOST_ROWS));
     } catch (error) {
       if (!(error instanceof ServerUnreachable)) this.say((error as Error).message);
     }
