@@ -2,7 +2,7 @@ import type { Random } from './random.ts';
 
 /** The parameters of a definition: its defaults, overridden by the values in the scenario. */
 // oxlint-disable-next-line typescript/no-explicit-any -- Each value has the type of its default, which the loader checks.
-export type ExtensionParameters = Readonly<Record<string, any>>;
+type ExtensionParameters = Readonly<Record<string, any>>;
 
 /** The fields that every kind of definition has. */
 export interface Definition {

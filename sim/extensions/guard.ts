@@ -47,7 +47,7 @@ function describeTime(us: number): string {
   return us >= DAY_US ? `${Number((us / DAY_US).toFixed(2))}d` : `${Math.floor(us / 1_000) / 1_000}s`;
 }
 
-function isPromise(value: unknown): value is PromiseLike<unknown> {
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
 }
 

@@ -2,7 +2,7 @@ import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { INVARIANTS } from '../invariants/all.ts';
 import { BUILT_INS } from './built-ins.ts';
 import { ExtensionError } from './extension-error.ts';
-import { describeValue } from './guard.ts';
+import { describeValue, isPromise } from './guard.ts';
 import { KINDS, type Extension, type Kind } from './kinds.ts';
 import type { LoadedExtension } from './registry.ts';
 
@@ -18,7 +18,7 @@ const RESERVED: Partial<Record<Kind, readonly string[]>> = {
 type Fields = Readonly<Record<string, unknown>>;
 
 function isMap(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Promise);
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isPromise(value);
 }
 
 /** Checks a module's default export. Throws ExtensionError with every mistake. */
@@ -50,7 +50,7 @@ function findMistakes(exported: unknown): string[] {
 }
 
 function describeExport(exported: unknown): string {
-  return exported instanceof Promise ? 'a promise' : describeValue(exported);
+  return isPromise(exported) ? 'a promise' : describeValue(exported);
 }
 
 function describeUnknown(key: string, known: readonly string[]): string {

@@ -1,7 +1,7 @@
 import type { Definition, HookContext } from './definition.ts';
 
 /** A proposal as a voter sees it. */
-export interface ProposalView {
+interface ProposalView {
   readonly name: string;
   readonly track: string;
   /** The proposal's benefit to all operators. */

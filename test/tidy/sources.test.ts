@@ -12,7 +12,7 @@ const MAX_LINES = 450;
 const TOP_LEVEL = new Set([
   ...['core', 'sim', 'live', 'viz', 'scenarios', 'test', 'package.json', 'tsconfig.json', 'README.md'],
   ...['cli', 'bench', 'deploy', 'docs', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'],
-  ...['package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
+  ...['examples', 'package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
 ]);
 /** Never committed; .gitignore names them. */
 const MADE = new Set(['node_modules', 'dist', 'runs', 'coverage']);
