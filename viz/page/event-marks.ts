@@ -1,5 +1,6 @@
 import { type ScaleLinear, type Selection } from 'd3';
 import { formatClock } from '../words/clock.ts';
+import type { LegendEntry } from './download/standalone-svg.ts';
 import type { TimelineEvent } from './store.ts';
 
 /** A timeline marker for nearby events of the same kind. */
@@ -87,4 +88,15 @@ export function describeEvents({ kind, events }: EventMark): string[] {
   const rest = events.length - told.length;
   const heading = `${formatClock(events[0].atUs)}: ${EVENT_LABELS[kind]}`;
   return [heading, ...told, ...(rest > 0 ? [`and ${rest} more`] : [])];
+}
+
+/** Returns a legend entry for each kind of marker that is drawn in `svg`. */
+export function legendOfEvents(svg: SVGSVGElement): LegendEntry[] {
+  const marks = [...svg.querySelectorAll<SVGElement>('.change')];
+  const byKind = new Map(marks.map((mark) => [mark.dataset['what'] as TimelineEvent['kind'], mark]));
+  return [...byKind].map(([kind, mark]) => ({
+    label: EVENT_LABELS[kind],
+    colour: getComputedStyle(mark).fill,
+    path: SHAPES[kind],
+  }));
 }

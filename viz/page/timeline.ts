@@ -2,7 +2,7 @@ import { pointer, scaleLinear, select, type ScaleLinear, type Selection } from '
 import { formatClock, speakClock } from '../words/clock.ts';
 import { colourOf } from '../words/outcomes.ts';
 import { drawDownloads, originOf } from './download/downloads.ts';
-import { describeEvents, drawEventMarks, type EventMark } from './event-marks.ts';
+import { describeEvents, drawEventMarks, legendOfEvents, type EventMark } from './event-marks.ts';
 import { arrangeFaults, describeFault, drawBands, LANE_HEIGHT, type Band } from './fault-bands.ts';
 import { describeBin, drawOutcomes, labelOfSeries, niceSpanAbove, type Bin } from './outcomes-chart.ts';
 import type { ShownFault, Store } from './store.ts';
@@ -15,6 +15,8 @@ const RIGHT = 28;
 const AXIS_HEIGHT = 20;
 /** Minimum distance between axis labels, in px. */
 const TICK_PITCH = 90;
+
+export const TIME_AXIS = 'time since the start, in minutes:seconds';
 
 /** The timeline: faults at the top, request outcomes below, and the playhead. */
 export class Timeline {
@@ -54,11 +56,15 @@ export class Timeline {
       origin: originOf(store),
       figure: () => ({
         title: 'Requests over time, by outcome',
-        subtitle: `Vertical axis: ${this.unit.textContent}. Horizontal axis: time since the start ([h:]min:s).`,
+        subtitle: `Vertical axis: ${this.unit.textContent}. Horizontal axis: ${TIME_AXIS}.`,
         svg: this.svg.node()!,
-        legend: store.series
-          .filter((_, s) => this.bins.some(({ counts }) => counts[s] > 0))
-          .map((name) => ({ label: labelOfSeries(name), colour: colourOf(name) })),
+        legend: [
+          ...store.series
+            .filter((_, s) => this.bins.some(({ counts }) => counts[s] > 0))
+            .map((name) => ({ label: labelOfSeries(name), colour: colourOf(name) })),
+          ...(store.faults.length === 0 ? [] : [{ label: 'fault', colour: 'var(--harm-soft)' }]),
+          ...legendOfEvents(this.svg.node()!),
+        ],
       }),
       data: () => ({
         columns: ['from_s', 'until_s', ...store.series],
@@ -182,7 +188,7 @@ function faultUnder({ target }: PointerEvent): ShownFault | null {
   return band.classed('band') ? band.datum().fault : null;
 }
 
-function drawAxis(parent: Layer, x: ScaleLinear<number, number>, bottom: number): void {
+export function drawAxis(parent: Layer, x: ScaleLinear<number, number>, bottom: number): void {
   const [fromUs, untilUs] = x.domain();
   const [left, right] = x.range();
   const pitchUs = niceSpanAbove(((untilUs - fromUs) * TICK_PITCH) / Math.max(1, right - left));

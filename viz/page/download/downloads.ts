@@ -45,7 +45,7 @@ export function drawDownloads(chart: DownloadableChart): HTMLElement {
     return button;
   };
   return element(
-    'span',
+    'div',
     'downloads',
     buttonFor('svg', 'image/svg+xml', () => standaloneSvg(chart.figure(), origin.caption)),
     buttonFor('csv', 'text/csv', () => csvOf(chart.data())),

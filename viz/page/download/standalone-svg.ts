@@ -7,6 +7,8 @@ export interface LegendEntry {
   readonly colour?: string;
   /** Default: `box`. */
   readonly shape?: 'box' | 'line' | 'dashed' | 'dot' | 'ring';
+  /** SVG path data, centred on the origin, to fill instead of `shape`. */
+  readonly path?: string;
   /** A small SVG on the page to copy instead of drawing a shape. An entry without a colour or a mark is only text. */
   readonly mark?: SVGSVGElement;
 }
@@ -15,7 +17,10 @@ export interface Figure {
   readonly title: string;
   /** A line below the title, e.g. the units of the axes, the filters or the selected time. */
   readonly subtitle?: string;
-  /** The chart, which must be visible. Several charts are stacked. Elements with `data-screen-only` are left out. */
+  /**
+   * The chart: a visible element, or one from `offscreenSvg`. Several charts are stacked. Elements with
+   * `data-screen-only` are left out.
+   */
   readonly svg: SVGSVGElement | readonly SVGSVGElement[];
   readonly legend: readonly LegendEntry[];
 }
@@ -45,6 +50,14 @@ const DEFAULTS = { opacity: '1', 'stop-color': 'rgb(0, 0, 0)', 'stop-opacity': '
 /** Characters that XML 1.0 does not allow. */
 const NOT_XML = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
 
+/** Creates an SVG element for parts that only the download has. `standaloneSvg` removes it from the page again. */
+export function offscreenSvg(width: number, height: number): Canvas {
+  const svg = create('svg').attr('data-offscreen', '').attr('viewBox', `0 0 ${width} ${height}`);
+  svg.attr('style', `position: fixed; left: -${width}px; width: ${width}px; height: ${height}px`);
+  document.body.append(svg.node()!);
+  return svg;
+}
+
 export function standaloneSvg({ title, subtitle = '', svg, legend }: Figure, caption: string): string {
   const charts = [svg].flat();
   const width = Math.ceil(Math.max(MIN_WIDTH, ...charts.map((chart) => chart.getBoundingClientRect().width)));
@@ -54,6 +67,7 @@ export function standaloneSvg({ title, subtitle = '', svg, legend }: Figure, cap
   let y = drawText(canvas, title, MARGIN, width, { size: 15, weight: 600, colour: 'var(--ink)' });
   y = drawText(canvas, subtitle, y, width) + 8;
   for (const chart of charts) y += place(canvas, chart, MARGIN, y).height + 8;
+  for (const chart of charts) if (chart.hasAttribute('data-offscreen')) chart.remove();
   y = drawLegend(canvas, legend, y, width);
   y = drawText(canvas, `Watershed: ${caption}`, y + 4, width);
   const [fullWidth, fullHeight] = [width + 2 * MARGIN, Math.ceil(y + MARGIN)];
@@ -125,14 +139,19 @@ function drawText(
 /** Draws legend entries in rows, and returns the y coordinate below them. */
 function drawLegend(canvas: Canvas, legend: readonly LegendEntry[], top: number, width: number): number {
   let [x, y] = [0, top];
-  for (const { label, colour, shape = 'box', mark } of legend) {
+  for (const { label, colour, shape = 'box', path, mark } of legend) {
     const box = mark?.getBoundingClientRect();
     const indent = box !== undefined ? box.width + 5 : colour === undefined ? 0 : MARK_WIDTH + 5;
     const needed = indent + measure(label, 12, 400);
     if (x > 0 && x + needed > width) [x, y] = [0, y + LINE_HEIGHT];
     const middle = y + LINE_HEIGHT / 2;
     if (mark !== undefined) place(canvas, mark, MARGIN + x, middle - box!.height / 2);
-    else if (colour !== undefined) drawShape(canvas, shape, resolveColour(colour), MARGIN + x, middle);
+    else if (colour !== undefined && path !== undefined) {
+      const symbol = canvas.append('path').attr('d', path).attr('fill', resolveColour(colour));
+      symbol
+        .attr('fill-rule', 'evenodd')
+        .attr('transform', `translate(${MARGIN + x + MARK_WIDTH / 2},${middle})`);
+    } else if (colour !== undefined) drawShape(canvas, shape, resolveColour(colour), MARGIN + x, middle);
     const text = canvas
       .append('text')
       .attr('x', MARGIN + x + indent)

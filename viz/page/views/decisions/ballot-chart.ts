@@ -1,8 +1,11 @@
 import { area, curveStepAfter, line, scaleLinear, select, type ScaleLinear } from 'd3';
 import type { ProposalHistory, EntryRecord, TallyRecord } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
+import type { ChartData } from '../../download/downloads.ts';
+import type { Figure } from '../../download/standalone-svg.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
 import { tableOf } from '../../table.ts';
+import { TIME_AXIS } from '../../timeline.ts';
 
 const LEFT = 30;
 const RIGHT = 20;
@@ -64,6 +67,7 @@ export function drawBallots(svg: SVGSVGElement, proposal: ProposalHistory, atUs:
   root
     .append('rect')
     .attr('class', 'ahead')
+    .attr('data-screen-only', '')
     .attr('x', nowX)
     .attr('width', Math.max(0, width - RIGHT - nowX))
     .attr('y', top - 1)
@@ -72,6 +76,7 @@ export function drawBallots(svg: SVGSVGElement, proposal: ProposalHistory, atUs:
     root
       .append('path')
       .attr('class', 'now')
+      .attr('data-screen-only', '')
       .attr('d', `M${nowX},${top - 4}V${height - BOTTOM}`);
 }
 
@@ -165,13 +170,51 @@ export function listBallots(proposal: ProposalHistory): HTMLTableElement {
       { heading: 'Yes needed', isNumber: true },
     ],
     stepsOf(proposal).map((step) => {
-      const own = proposal.said.filter(({ atUs }) => atUs === step.atUs);
-      const voted = own.map(
-        ({ operator, choice, to }) => `${operator} ${choice}${to === null ? '' : ` to ${to}`}`,
-      );
-      const what = 'outcome' in step ? `decision ${step.height}: ${step.outcome}` : voted.join(', ');
+      const what = describeStep(proposal, step);
       const { atUs, yes, no, abstained, votesNeeded, yesNeeded } = step;
       return [formatClock(atUs), what, ...[yes, no, abstained, votesNeeded, yesNeeded].map(String)];
     }),
   );
+}
+
+function describeStep({ said }: ProposalHistory, step: TallyRecord | EntryRecord): string {
+  if ('outcome' in step) return `decision ${step.height}: ${step.outcome}`;
+  return said
+    .filter(({ atUs }) => atUs === step.atUs)
+    .map(({ operator, choice, to }) => `${operator} ${choice}${to === null ? '' : ` to ${to}`}`)
+    .join(', ');
+}
+
+export function ballotFigure(svg: SVGSVGElement, { title }: ProposalHistory): Figure {
+  return {
+    title: `Votes on “${title}”`,
+    subtitle: `Vertical axis: votes. Horizontal axis: ${TIME_AXIS}.`,
+    svg,
+    legend: [
+      { label: 'yes', colour: 'var(--series-cluster)' },
+      { label: 'no', colour: 'var(--series-cluster-unreachable)' },
+      { label: 'abstained', colour: 'var(--link)' },
+      { label: 'quorum', colour: 'var(--ink)', shape: 'dashed' },
+      { label: 'yes votes needed', colour: 'var(--ink)', shape: 'line' },
+    ],
+  };
+}
+
+export function ballotData(proposal: ProposalHistory): ChartData {
+  return {
+    columns: ['proposal', 'time_s', 'event', 'yes', 'no', 'abstained', 'quorum', 'yes_needed'],
+    rows: stepsOf(proposal).map((step) => {
+      const { atUs, yes, no, abstained, votesNeeded, yesNeeded } = step;
+      return [
+        proposal.title,
+        atUs / 1e6,
+        describeStep(proposal, step),
+        yes,
+        no,
+        abstained,
+        votesNeeded,
+        yesNeeded,
+      ];
+    }),
+  };
 }

@@ -1,6 +1,7 @@
 import type { Decisions, ProposalHistory } from '../../../../sim/record/decisions.ts';
 import { throttleFetch } from '../../polling.ts';
 import { drawDropdown } from '../../choice.ts';
+import { drawDownloads, originOf } from '../../download/downloads.ts';
 import { findStatus, isVotedOn } from '../../proposal-status.ts';
 import { openOnClick, redraw } from '../../elements.ts';
 import { clusterOf } from '../../nodes.ts';
@@ -8,7 +9,7 @@ import type { PageView, ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
 import { ServerUnreachable } from '../../source/source.ts';
-import { drawBallots, listBallots } from './ballot-chart.ts';
+import { ballotData, ballotFigure, drawBallots, listBallots } from './ballot-chart.ts';
 import './decisions.css';
 import { drawCurrentRules } from './current-rules.ts';
 import { drawProposals } from './proposal-list.ts';
@@ -60,6 +61,14 @@ class DecisionsPage {
     openOnClick(main, store);
     this.markRows = rovingFocus(this.find('.proposals'), 'button', ['ArrowUp', 'ArrowDown']);
     this.markLinks = rovingFocus(this.find('.in-force'), 'button', ['ArrowUp', 'ArrowDown']);
+    this.find('.ballots figcaption').append(
+      drawDownloads({
+        name: 'ballots',
+        origin: originOf(store),
+        figure: () => ballotFigure(this.find<SVGSVGElement>('.ballots svg'), this.shown!),
+        data: () => ballotData(this.shown!),
+      }),
+    );
     const refresh = throttleFetch(() => this.load(), PAUSE_MS, signal);
     const resizing = new ResizeObserver(() => this.drawChart());
     resizing.observe(this.find('.ballots svg'));

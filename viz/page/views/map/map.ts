@@ -9,6 +9,7 @@ import { Links } from './links.ts';
 import { drawLegend } from './legend.ts';
 import { LINE_HEIGHT, placeLabels, type Box } from './map-labels.ts';
 import { layOutMap, type ClusterPlace, type MapLayout, type Mark } from './map-layout.ts';
+import { drawMapDownloads } from './map-downloads.ts';
 import { drawMarks, updateMarks } from './node-marks.ts';
 import { drawRoute } from './route.ts';
 import { rovingFocus } from '../../roving-focus.ts';
@@ -40,6 +41,7 @@ export class WorldMap {
     this.svg = select(this.section.querySelector('svg')!);
     this.text = this.section.querySelector('.spoken')!;
     drawLegend(this.section.querySelector('.legend')!, store.header.peerings.length);
+    this.section.append(drawMapDownloads(store, this.section));
     // Listen on the section, because a focus listener would make the SVG element itself focusable.
     const stops = ['g.link', '.cluster'].map((items) =>
       rovingFocus(this.section, items, ['ArrowUp', 'ArrowDown']),

@@ -1,5 +1,7 @@
 import { area, curveBumpX, select } from 'd3';
 import { formatMoney } from '../../../words/money.ts';
+import type { ChartData } from '../../download/downloads.ts';
+import type { LegendEntry } from '../../download/standalone-svg.ts';
 import { amountAt, PLACES, type Flow, type Place } from './flows.ts';
 
 /** Width of a box in the diagram, in px. */
@@ -87,4 +89,26 @@ function layOut(flows: readonly Flow[], width: number, height: number): [Map<str
     }
   }
   return [boxes, scale];
+}
+
+export const FLOW_LEGEND: readonly LegendEntry[] = [
+  { label: 'income and local spending', colour: 'var(--series-cluster)' },
+  { label: 'unpaid bills and shortfalls', colour: 'var(--series-overloaded)' },
+  { label: 'rebates', colour: 'var(--series-pod-read)' },
+  { label: 'savings', colour: 'var(--link)' },
+  { label: 'paid to peers or abroad', colour: 'var(--series-cluster-unreachable)' },
+];
+
+export function flowData(flows: readonly Flow[], currency: string): ChartData {
+  const labelOf = (id: string): string => PLACES.find((place) => place.id === id)!.label;
+  return {
+    columns: ['from', 'to', 'description', 'amount', 'currency'],
+    rows: flows.map(({ from, to, means, micros }) => [
+      labelOf(from),
+      labelOf(to),
+      means,
+      micros / 1e6,
+      currency,
+    ]),
+  };
 }

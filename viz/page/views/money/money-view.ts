@@ -5,13 +5,14 @@ import { describePrices, formatMoney } from '../../../words/money.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
 import { throttleFetch } from '../../polling.ts';
 import { drawDropdown } from '../../choice.ts';
+import { drawDownloads, originOf } from '../../download/downloads.ts';
 import { clusterOf } from '../../nodes.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
 import { tableOf } from '../../table.ts';
 import { ServerUnreachable } from '../../source/source.ts';
-import { drawFlows } from './flow-chart.ts';
+import { drawFlows, FLOW_LEGEND, flowData } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
-import { drawGauge } from './lifeline-gauge.ts';
+import { drawGauge, gaugeData, gaugeFigure } from './lifeline-gauge.ts';
 import './money.css';
 
 const PAUSE_MS = 1_000;
@@ -61,6 +62,7 @@ class MoneyPage {
     const { store, signal } = place;
     if (!store.isLive) this.money = store.summary as Money;
     this.drawFilters();
+    this.drawDownloads();
     const resizing = new ResizeObserver(() => this.drawChart());
     resizing.observe(this.find('.flows svg'));
     signal.addEventListener('abort', () => resizing.disconnect());
@@ -98,6 +100,32 @@ class MoneyPage {
   private get cluster(): string | undefined {
     const { clusters } = this;
     return clusters.find((name) => name === this.place.store.options['cluster']) ?? clusters[0];
+  }
+
+  private drawDownloads(): void {
+    const origin = originOf(this.place.store);
+    this.find('.flows figcaption').append(
+      drawDownloads({
+        name: 'flows',
+        origin,
+        figure: () => ({
+          title: `Income and spending ${this.find('.flows figcaption span').textContent}`,
+          subtitle: 'Money flows from left to right. The thickness of a flow is proportional to its amount.',
+          svg: this.find<SVGSVGElement>('.flows svg'),
+          legend: FLOW_LEGEND,
+        }),
+        data: () => flowData(this.month === undefined ? [] : flowsOf(this.month), this.month?.currency ?? ''),
+      }),
+    );
+    this.find('.lifelines h2').append(
+      drawDownloads({
+        name: 'lifelines',
+        origin,
+        figure: () =>
+          gaugeFigure(this.day, `In ${this.cluster}, ${this.find('.lifelines h2 span').textContent}`),
+        data: () => gaugeData(this.ofCluster(this.money.lifelines)),
+      }),
+    );
   }
 
   private drawFilters(): void {

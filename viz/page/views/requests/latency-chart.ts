@@ -9,11 +9,14 @@ import {
   type Selection,
 } from 'd3';
 import type { LatencyBucket } from '../../../data/latencies.ts';
+import { drawDownloads, originOf, type ChartData } from '../../download/downloads.ts';
+import { offscreenSvg, type Figure } from '../../download/standalone-svg.ts';
 import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
+import { drawAxis, TIME_AXIS } from '../../timeline.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
 import { ServerUnreachable } from '../../source/source.ts';
 
@@ -41,6 +44,16 @@ export class LatencyChart {
     this.store = store;
     this.refresh = throttleFetch(() => this.ask(), PAUSE_MS, signal);
     this.svg = select(main.querySelector<SVGSVGElement>('.latencies svg')!);
+    main
+      .querySelector('.latencies figcaption')!
+      .append(
+        drawDownloads({
+          name: 'latency',
+          origin: originOf(store),
+          figure: () => this.figure(),
+          data: () => dataOf(this.parts),
+        }),
+      );
     const resizing = new ResizeObserver(() => this.refresh());
     resizing.observe(this.svg.node()!);
     signal.addEventListener('abort', () => resizing.disconnect());
@@ -62,6 +75,27 @@ export class LatencyChart {
       if (changed.has('options') || changed.has('window') || changed.has('frames')) this.refresh();
       else if (changed.has('position')) this.placeHead();
     }, signal);
+  }
+
+  private figure(): Figure {
+    const { options, faults } = this.store;
+    const filters = ['from', 'model'].flatMap((name) =>
+      name in options ? ` Only requests ${name === 'from' ? 'from' : 'for'} ${options[name]}.` : [],
+    );
+    // On the page, the timeline below the chart provides the time axis.
+    const axis = offscreenSvg(this.svg.node()!.getBoundingClientRect().width, 20).attr('class', 'chart');
+    drawAxis(select(axis.append('g').attr('class', 'axis').node()!), this.x, 0);
+    return {
+      title: 'Latency of answered requests',
+      subtitle: `Vertical axis: latency, logarithmic. Horizontal axis: ${TIME_AXIS}.${filters.join('')}`,
+      svg: [this.svg.node()!, axis.node()!],
+      legend: [
+        { label: 'median', colour: 'var(--series-local)', shape: 'line' },
+        { label: 'p95', colour: 'var(--series-cluster)', shape: 'line' },
+        { label: 'slowest', colour: 'var(--caution)', shape: 'dot' },
+        ...(faults.length === 0 ? [] : [{ label: 'fault', colour: 'var(--harm-soft)' }]),
+      ],
+    };
   }
 
   private partAt({ offsetX }: PointerEvent): Part | undefined {
@@ -152,7 +186,7 @@ export class LatencyChart {
       .attr('cx', middle)
       .attr('cy', ({ slowest }) => y(slowest!.spanUs))
       .attr('r', 2);
-    svg.append('path').attr('class', 'now').attr('d', `M0,0V${height}`);
+    svg.append('path').attr('class', 'now').attr('data-screen-only', '').attr('d', `M0,0V${height}`);
     this.placeHead();
   }
 
@@ -168,6 +202,18 @@ function ticksOf(y: ScaleLogarithmic<number, number>): number[] {
   const ticks = isRoomy ? powers.flatMap((power) => [power, 2 * power, 5 * power]) : powers;
   const [leastUs, mostUs] = y.domain();
   return ticks.filter((us) => us >= leastUs && us <= mostUs);
+}
+
+function dataOf(parts: readonly Part[]): ChartData {
+  const msOf = (us: number | null | undefined): number | null => (typeof us === 'number' ? us / 1_000 : null);
+  return {
+    columns: ['from_s', 'until_s', 'answered', 'median_ms', 'p95_ms', 'slowest_ms', 'slowest_request'],
+    rows: parts.map(({ fromUs, untilUs, count, p50Us, p95Us, slowest }) => [
+      ...[fromUs / 1e6, untilUs / 1e6, count],
+      ...[p50Us, p95Us, slowest?.spanUs].map(msOf),
+      slowest?.id ?? null,
+    ]),
+  };
 }
 
 function describePart({ fromUs, untilUs, count, p50Us, p95Us, slowest }: Part, startUs: number): string[] {
