@@ -13,6 +13,7 @@ import { addGovernanceCommands } from './governance/commands.ts';
 import { addNodeCommands } from './node/commands.ts';
 import { addSimulationCommands } from './simulation/commands.ts';
 import { CliCommand } from './terminal/command.ts';
+import { addOutsideDataOption } from './terminal/outside-data.ts';
 import { fit } from './terminal/lines.ts';
 import { addTestingCommands } from './testing/commands.ts';
 import { addTrustCommands } from './trust/commands.ts';
@@ -41,6 +42,7 @@ export function createProgram(): CliCommand {
   addGovernanceCommands(root.commandsGroup('Governance:'));
   addBillingCommands(root.commandsGroup('Billing:'));
   addExtensionOption(root);
+  addOutsideDataOption(root);
   return root.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");
 }
 

@@ -1,3 +1,4 @@
+import type { TopologyOptions } from './topology.ts';
 import { EXCEL_HELP, portNumber, wholeNumber, type CliCommand } from '../terminal/command.ts';
 import type { TablesOptions } from './tables.ts';
 
@@ -53,5 +54,20 @@ export function addAnalysisCommands(program: CliCommand): void {
     .action(async (runs: string[], options: TablesOptions) => {
       const { writeRunTables } = await import('./tables.ts');
       process.exitCode = writeRunTables(runs, options);
+    });
+
+  program
+    .add(
+      'topology',
+      'Find single points of failure in a network',
+      'The report lists the links and sites whose loss would partition the federation.',
+    )
+    .argument('<file>', 'scenario with a topology, or a GraphML file')
+    .option('--json', 'print the sites, links, latencies and findings as JSON')
+    .option('--out <file>', 'with a scenario: also write its topology as GraphML')
+    .examples('topology examples/own-data/replay.yaml', 'topology examples/own-data/network.graphml --json')
+    .action(async (file: string, options: TopologyOptions) => {
+      const { reportTopology } = await import('./topology.ts');
+      process.exitCode = reportTopology(file, options);
     });
 }

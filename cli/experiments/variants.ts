@@ -1,4 +1,5 @@
 /** Turns the files, `--set` options and design of a command line into the variants of a study. */
+import { allowsOutsideData } from '../terminal/outside-data.ts';
 import { readFileSync } from 'node:fs';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
@@ -76,7 +77,15 @@ export function loadVariants(
     const scenario = loaded.get(key)!;
     // A scenario with random faults is reloaded for each seed, so that each run equals the one from `run --seed`.
     const under = (seed: number): ResolvedScenario =>
-      withChecks(loadScenario(file, { seed, settings, extensions: cliExtensions() }), checks);
+      withChecks(
+        loadScenario(file, {
+          seed,
+          settings,
+          extensions: cliExtensions(),
+          allowOutsideData: allowsOutsideData(),
+        }),
+        checks,
+      );
     variants.push({
       name: name ?? scenario.name,
       settings: texts,

@@ -1,3 +1,4 @@
+import { allowsOutsideData } from '../terminal/outside-data.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { loadScenarioOrLibrary } from '../../sim/explore/load.ts';
 import { formatDuration } from '../../sim/scenario/units.ts';
@@ -13,7 +14,9 @@ import { cliExtensions } from '../terminal/extensions.ts';
 export function validateFiles(files: string[]): Promise<number> {
   let wrong = 0;
   for (const file of files) {
-    const scenario = reportProblems(file, () => loadScenarioOrLibrary(file, { extensions: cliExtensions() }));
+    const scenario = reportProblems(file, () =>
+      loadScenarioOrLibrary(file, { extensions: cliExtensions(), allowOutsideData: allowsOutsideData() }),
+    );
     if (scenario === undefined) wrong++;
     else if (scenario === null) console.log(`${file}: well-formed (for scenarios to include)`);
     else if (scenario.aggregate !== undefined) {

@@ -9,6 +9,7 @@ const COMMANDS = [
   'validate',
   'resolve',
   'tables',
+  'topology',
   'zoom',
   'compare',
   'sweep',

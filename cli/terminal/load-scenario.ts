@@ -1,3 +1,4 @@
+import { allowsOutsideData } from './outside-data.ts';
 import { USAGE } from './usage.ts';
 import { withChecks } from '../../sim/checks/suspensions.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
@@ -22,7 +23,7 @@ export function loadForCli(
 ): ResolvedScenario | null {
   const options = seed === undefined ? { settings } : { settings, seed };
   const scenario = reportProblems(file, () =>
-    loadScenario(file, { ...options, extensions: cliExtensions() }),
+    loadScenario(file, { ...options, extensions: cliExtensions(), allowOutsideData: allowsOutsideData() }),
   );
   for (const note of scenario?.notes ?? []) {
     if (!printedNotes.has(note)) printError(`note: ${note}`);

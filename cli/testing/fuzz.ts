@@ -1,3 +1,4 @@
+import { outsideDataFlag } from '../terminal/outside-data.ts';
 import { availableParallelism } from 'node:os';
 import { BRANCHES } from '../../sim/checks/coverage.ts';
 import { Campaign, UNUSUAL, type Finding, type SeedResult } from '../../sim/explore/fuzz.ts';
@@ -209,7 +210,7 @@ function printFinding({ file, failure, seed, count, reasons }: Finding, seeds: n
   const verb = failure.startsWith(UNUSUAL) ? 'run' : 'shrink';
   // Commands are not wrapped, so that they can be pasted.
   console.log(
-    `    npx watershed ${verb} ${file} --seed ${seed}${verb === 'run' ? ' --random-faults' : ''}${extensionFlags()}`,
+    `    npx watershed ${verb} ${file} --seed ${seed}${verb === 'run' ? ' --random-faults' : ''}${extensionFlags()}${outsideDataFlag()}`,
   );
 }
 

@@ -1,3 +1,6 @@
+import { inlineData } from '../../sim/scenario/data/inline-data.ts';
+import { MAX_FILE_BYTES } from '../../sim/scenario/read-text.ts';
+import { outsideDataFlag } from '../terminal/outside-data.ts';
 import { writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
@@ -36,7 +39,9 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
   const what = `${isStormy || seed !== undefined ? `seed ${seeded.seed} of ` : ''}${file}`;
   if (isStormy && (await isStopped(scenario, seed))) {
     printLine(`${what} exceeds the time or memory limit, so it cannot be shrunk. To see how it starts:`);
-    console.log(`  npx watershed run ${file} --seed ${seed} --random-faults --until 10s${extensionFlags()}`);
+    console.log(
+      `  npx watershed run ${file} --seed ${seed} --random-faults --until 10s${extensionFlags()}${outsideDataFlag()}`,
+    );
     return EXIT_CODES.violated;
   }
   const usual = join('runs', `found-${scenario.name}-${seeded.seed}`);
@@ -44,7 +49,7 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
   if (written !== null) {
     const story = isStormy
       ? writeUnderStorm(written, seeded, drawStorm(scenario, seed))
-      : withOwnFaults(written, seeded);
+      : withOwnFaults(inlineData(written, seeded), seeded);
     const smallest = shrinkScenario(story, file, {
       onRun: showProgress,
       load: { extensions: cliExtensions() },
@@ -63,7 +68,9 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
       `${what} does not fail${isStormy ? ' with the random faults from `fuzz`. To try its own faults:' : ''}`,
     );
     if (isStormy)
-      console.log(`  npx watershed shrink ${file} --seed ${seed} --no-random-faults${extensionFlags()}`);
+      console.log(
+        `  npx watershed shrink ${file} --seed ${seed} --no-random-faults${extensionFlags()}${outsideDataFlag()}`,
+      );
     return 0;
   }
   return reportResolved(found, options.out ?? `${usual}.json`);
@@ -128,6 +135,9 @@ function reportYaml(
     about: `${reasons[0]}. Found in ${basename(file)}.`,
   };
   const text = formatScenarioYaml(story, `npx watershed run ${path} --trace${extensionFlags()}`);
+  // The remaining rows of a trace can exceed the size limit of a YAML scenario.
+  if (Buffer.byteLength(text) > MAX_FILE_BYTES && !path.endsWith('.json'))
+    path = `${path.replace(/\.ya?ml$/, '')}.json`;
   makeFolder(dirname(path));
   if (path.endsWith('.json')) writeResolved(scenario, path);
   else writeFileSync(path, text);

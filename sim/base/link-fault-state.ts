@@ -1,4 +1,4 @@
-import type { LinkFault } from '../scenario/faults/resolved-link-faults.ts';
+import type { CutLink, LinkFault } from '../scenario/faults/resolved-link-faults.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 
 /** Link fault actions, in the order in which they apply. An envelope that one action drops or holds skips the later ones. */
@@ -27,7 +27,7 @@ export interface Held {
 }
 
 export class LinkFaultState {
-  readonly armed: ArmedFault<LinkFault>;
+  readonly armed: ArmedFault<LinkFault | CutLink>;
   readonly act: number;
   /** Indexed by message kind: 1 if the fault affects the kind. Null means all kinds. */
   private readonly kinds: Uint8Array | null;
@@ -43,13 +43,14 @@ export class LinkFaultState {
   busyUntilUs = 0;
   readonly held: Held[] = [];
 
-  constructor(armed: ArmedFault<LinkFault>, kinds: Uint8Array | null, ends: readonly Ends[]) {
+  constructor(armed: ArmedFault<LinkFault | CutLink>, kinds: Uint8Array | null, ends: readonly Ends[]) {
     const { fault } = armed;
     this.armed = armed;
     this.kinds = kinds;
     this.ends = ends.some(({ from, to }) => from === null && to === null) ? null : ends;
     switch (fault.kind) {
       case 'cut':
+      case 'cutLink':
         this.act = CUTS;
         return;
       case 'loss':

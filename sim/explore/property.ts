@@ -42,7 +42,9 @@ export function checkProperty(
   { runs = 100, seed = 1, kinds, out }: CheckOptions = {},
 ): void {
   if (!(runs >= 1)) throw new RangeError(`runs must be at least 1, but is ${runs}`);
-  const unknown = kinds?.find((kind) => !DRAWN_KINDS.includes(kind));
+  const unknown = kinds?.find(
+    (kind) => !DRAWN_KINDS.includes(kind) && (kind !== 'cutLink' || scenario.topology === undefined),
+  );
   if (unknown !== undefined)
     throw new RangeError(`unknown fault kind ${unknown}; use one of ${DRAWN_KINDS.join(', ')}`);
   const flags = extensionsOf(scenario).map(({ name }) => ` --extension ${name}`);

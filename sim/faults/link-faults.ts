@@ -1,3 +1,4 @@
+import { CUT_LINK_HANDLER } from './topology-faults.ts';
 import { TYPES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import type { AppliedFaults, Link } from '../world/network.ts';
@@ -35,10 +36,11 @@ export const LINK_HANDLERS: FaultHandlers<ResolvedLinkFault> = {
   slow: onLinks as FaultHandler<LinkFault & { kind: 'slow' }>,
   reorder: onLinks as FaultHandler<LinkFault & { kind: 'reorder' }>,
   bandwidth: onLinks as FaultHandler<LinkFault & { kind: 'bandwidth' }>,
+  cutLink: CUT_LINK_HANDLER,
   heal: {
     label: () => 'heal',
     begin(world, armed) {
-      armed.affected += world.faults.endAll(({ fault }) => 'bothWays' in fault);
+      armed.affected += world.faults.endAll(({ fault }) => 'bothWays' in fault || fault.kind === 'cutLink');
     },
     end: endNothing,
   },

@@ -192,7 +192,10 @@ export class Users implements Population {
     const group = this.workloads[i];
     const n = group.asked++;
     const draw = (what: number): number => drawKeyed(group.root, n, what);
-    const user = group.users[Math.floor((draw(WHO) * group.users.length) / 4294967296)];
+    const user =
+      group.users[
+        group.workload.trace?.user?.[n] ?? Math.floor((draw(WHO) * group.users.length) / 4294967296)
+      ];
     const earlier = this.ofUser[user - this.firstPeer];
     const { want, podsAsked } = this.wantOf(group, n, draw);
     if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
@@ -259,10 +262,15 @@ export class Users implements Population {
   }
 
   private wantOf({ workload, totalWeight, demand }: Group, n: number, draw: (what: number) => number) {
-    const ask = askAt(workload, (draw(WHAT) * totalWeight) / 4294967296);
+    const { trace } = workload;
+    const ask =
+      trace === undefined
+        ? askAt(workload, (draw(WHAT) * totalWeight) / 4294967296)
+        : workload.asks[trace.ask[n]];
     const { contextTokens, generatedTokens } = demand.sizeOf(n, {
-      contextTokens: valueAtQuantile(workload.contextTokens, draw(CONTEXT)),
-      generatedTokens: valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
+      contextTokens: trace?.contextTokens[n] ?? valueAtQuantile(workload.contextTokens, draw(CONTEXT)),
+      generatedTokens:
+        trace?.generatedTokens[n] ?? valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
     });
     const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
     const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
@@ -340,7 +348,9 @@ export class Users implements Population {
     const { workload } = group;
     const gapPpm = valueAtQuantile(workload.gapQuantiles, drawKeyed(group.root, n, GAP));
     const atUs =
-      afterUs + group.demand.gapUs(n, afterUs, Math.floor((gapPpm * workload.meanGapUs) / 1_000_000));
+      workload.trace !== undefined
+        ? (workload.trace.atUs[n] ?? Infinity)
+        : afterUs + group.demand.gapUs(n, afterUs, Math.floor((gapPpm * workload.meanGapUs) / 1_000_000));
     if (atUs < workload.untilUs) this.world.schedulePlan(this, atUs, group.users[0], 2 * i);
   }
 

@@ -38,7 +38,8 @@ function layOut(node: unknown, column: number, isSection: boolean): void {
   if (!isCollection(node)) return;
   const values = node.items.map((item) => (isPair(item) ? item.value : item));
   const isFlat = values.every((value) => isScalar(value));
-  if ((isFlat || !isSection) && column + widthOf(node) <= COLUMNS) {
+  const hasLines = JSON.stringify(node.toJSON()).includes('\\n');
+  if (!hasLines && (isFlat || !isSection) && column + widthOf(node) <= COLUMNS) {
     node.flow = true;
     return;
   }

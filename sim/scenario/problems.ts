@@ -1,3 +1,4 @@
+import { DataFiles } from './data/data-files.ts';
 import type { z } from 'zod';
 import type { ExtensionId } from '../extensions/definition.ts';
 import { suggestAmounts } from './amounts.ts';
@@ -27,6 +28,8 @@ export class Problems {
   isAggregate = false;
   /** Remarks that do not make the scenario invalid. They become the `notes` of the resolved scenario. */
   readonly notes: string[] = [];
+  /** Reads the data files that the scenario names. */
+  readonly data: DataFiles = new DataFiles(this);
   private readonly seen = new Set<string>();
   private readonly misspelt = new Set<string>();
 

@@ -3,6 +3,8 @@
  * single fields. The `resolve-*.ts` files check references and apply defaults, producing the plain JSON types in
  * `resolved*.ts`. The `write-*.ts` files convert those types back to scenario syntax.
  */
+import type { ReadData } from './data/data-files.ts';
+import { readDataFile } from './data/read-data-file.ts';
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,6 +25,10 @@ import { applySettings, type Setting } from './settings.ts';
 export interface LoadOptions {
   /** Overrides the scenario's seed. */
   readonly seed?: number;
+  /** Lets the scenario read data files from outside its own folder (`--allow-outside-data`). */
+  readonly allowOutsideData?: boolean;
+  /** Supplies data files by their name in the scenario, instead of the file system. */
+  readonly readData?: ReadData;
   /** Overrides individual values (`--set`). */
   readonly settings?: readonly Setting[];
   /** Extensions from `loadExtensions`. The scenario may name their definitions, and records their hashes. */
@@ -48,7 +54,7 @@ export function readScenarioFile(path: string): string {
 export function resolveScenarioText(
   text: string,
   path: string,
-  { seed, settings = [], extensions = [] }: LoadOptions,
+  { seed, settings = [], extensions = [], allowOutsideData = false, readData }: LoadOptions,
   expandSwarm: ExpandSwarm,
 ): ResolvedScenario {
   const before = readResolved(text, path);
@@ -74,6 +80,7 @@ export function resolveScenarioText(
     throw new ScenarioError([problemOfFile(path, 'this is an include file', expected)]);
   }
   const problems = new Problems();
+  problems.data.source = readData ?? ((name) => readDataFile(path, name, allowOutsideData));
   problems.extensions = identifyExtensions(extensions);
   const written = [source, ...readIncluded(source, problems)];
   const [main, ...included] = applySettings(written, settings, problems);

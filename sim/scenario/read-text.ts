@@ -4,7 +4,7 @@ import { problemOfFile } from './source.ts';
 import { decodeText, SAVE_AS_UTF8 } from './text-encoding.ts';
 
 /** Size limit for YAML files. Resolved scenarios are generated and may be larger. */
-const MAX_FILE_BYTES = 1 << 20;
+export const MAX_FILE_BYTES = 1 << 20;
 
 const EXPECTED = 'a YAML scenario';
 

@@ -24,7 +24,8 @@ import { resolveMalice } from './malice/resolve-malice.ts';
 import { orderSchema } from './orders/order-schema.ts';
 import { resolveOrders } from './orders/resolve-orders.ts';
 import { resolveSwarm } from './malice/resolve-swarm.ts';
-import { resolveNetwork, resolveRegions } from './places/resolve-network.ts';
+import { resolveLogs, resolveMeasuredNetwork } from './data/resolve-data.ts';
+import { INSIDE_US, resolveNetwork, resolveRegions } from './places/resolve-network.ts';
 import { distributionOf, resolveRollouts } from './resolve-models.ts';
 import { resolveNodes } from './places/resolve-nodes.ts';
 import { exportsOf, resolvePeerings } from './places/resolve-peerings.ts';
@@ -93,6 +94,8 @@ export function resolveSections(
     'lower-case letters, digits and hyphens, e.g. us-east',
   );
   const usedRegions = resolveRegions(regions, clusters, problems);
+  const measured = resolveMeasuredNetwork(reader, usedRegions, regions, insideUs ?? INSIDE_US, problems);
+  const { topology } = measured;
   const network = resolveNetwork(
     reader.single('network', networkSchema),
     insideUs,
@@ -100,6 +103,7 @@ export function resolveSections(
     usedRegions,
     regions,
     problems,
+    measured.roundTrips,
   );
   const nodes = resolveNodes(clusters, { templates, models, profiles, problems });
   const computers = resolveComputers(reader.listed('computers', computerSchema), { nodes, problems });
@@ -112,7 +116,7 @@ export function resolveSections(
   checkClusters(reader.main, clusters, nodes, peerings, models, problems);
   // Treat an invalid duration as infinite, to avoid follow-on errors about times after the end.
   const durationUs = duration ?? Number.MAX_SAFE_INTEGER;
-  const town = { durationUs, regions, models, demands, clusters, nodes, problems };
+  const town = { durationUs, regions, models, demands, clusters, nodes, topology, problems };
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
   const billed = { ...DEFAULT_PARAMETERS, ...defaultBilling(durationUs, changed), ...changed };
   const economies = resolveEconomy(reader.single('economy', economySchema), billed, town);
@@ -125,6 +129,10 @@ export function resolveSections(
   const rollouts = resolveRollouts(reader.listed('rollouts', rolloutSchema), town);
   const orders = resolveOrders(reader.listed('orders', orderSchema), { ...town, pods });
   const faults = resolveFaults(reader.listed('faults', faultSchema), town);
+  const logged = resolveLogs(reader, town);
+  workloads.push(...logged.workloads);
+  faults.push(...logged.faults);
+  faults.sort((left, right) => left.atUs - right.atUs);
   const malice = resolveMalice(reader.listed('malice', maliceSchema), town);
   const audits = resolveAudits(reader.listed('audits', auditSchema), town);
   const vouches = resolveVouches(reader.listed('vouches', vouchSchema), town);
@@ -149,6 +157,7 @@ export function resolveSections(
     parameters,
     regions: usedRegions,
     network,
+    ...(topology === undefined ? {} : { topology: topology! }),
     models: [...models.values()].map(({ name, place, value }) =>
       resolveModel(name, value!, [...usedRegions.map(({ path }) => path)], place.source !== reader.main),
     ),

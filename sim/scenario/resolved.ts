@@ -1,3 +1,4 @@
+import type { ResolvedTopology, ResolvedTrace } from './data/resolved-data.ts';
 import type { ResolvedProfile } from './profile-schema.ts';
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
@@ -63,6 +64,8 @@ export interface ResolvedScenario {
   readonly regions: readonly ResolvedRegion[];
   /** Latency and loss between regions. */
   readonly network: ResolvedNetwork;
+  /** The physical network from which the latencies derive, if the scenario has one. */
+  readonly topology?: ResolvedTopology;
   /** The models that users can request. */
   readonly models: readonly ResolvedModel[];
   /** The clusters, in definition order. */
@@ -312,6 +315,8 @@ export interface ResolvedWorkload {
   readonly asks: readonly ResolvedAsk[];
   /** An extension's model that changes the sampled gaps and sizes. */
   readonly demandModel?: ResolvedUse;
+  /** The requests to replay. The rate and the quantiles then only summarise them. */
+  readonly trace?: ResolvedTrace;
   /** Absent if no request is streamed, cancelled or invalid. */
   readonly streaming?: ResolvedStreaming;
 }

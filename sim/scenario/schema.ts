@@ -1,3 +1,4 @@
+import { dataSections } from './data/data-schema.ts';
 import { z } from 'zod';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { DETECTORS } from '../../core/schema/config.ts';
@@ -390,6 +391,7 @@ export const scenarioSchema = mapField(
     agents: listField('Agent workloads.', agentsSchema).optional(),
     pods: listField('Pod workloads.', podsSchema).optional(),
     orders: listField('Timed commands from operators, publishers and owners.', orderSchema).optional(),
+    ...dataSections,
     faults: listField('Scripted faults.', faultSchema).optional(),
     malice: listField('Byzantine nodes.', maliceSchema).optional(),
     swarm: swarmSchema.optional(),

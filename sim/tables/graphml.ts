@@ -1,61 +1,48 @@
+/** Exports a federation and its physical network as GraphML. */
+import graphology from 'graphology';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { writeGraphml, type Graph } from '../scenario/data/graphml.ts';
+import type { ResolvedTopology } from '../scenario/data/resolved-data.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** The attributes of clusters and nodes, with their GraphML types. */
-const NODE_KEYS = {
-  sort: 'string',
-  name: 'string',
-  label: 'string',
-  region: 'string',
-  latitude: 'double',
-  longitude: 'double',
-  types: 'string',
-  trust: 'string',
-} as const;
-
-type Attributes = Partial<Record<keyof typeof NODE_KEYS, string | number>>;
-
-export function graphmlOf({ clusters, nodes, peerings, regions }: ResolvedScenario): string {
-  const places = new Map(regions.map((region) => [region.path, region]));
+/** Exports the clusters, nodes and peerings, and the topology if there is one. A scenario can read the latter back. */
+export function graphmlOf({ clusters, nodes, peerings, regions, topology }: ResolvedScenario): string {
+  const graph = new graphology.MultiGraph({ type: 'undirected' });
+  const places = new Map(
+    regions.map((region, i) => [region.path, { ...region, site: topology?.siteOfRegion[i] }]),
+  );
   // GraphML ids are XML name tokens, which cannot contain the slash in `france/gateway-1`.
   const ids = new Map([...clusters, ...nodes].map(({ name }, i) => [name, `n${i}`]));
-  const idOf = (name: string): string => ids.get(name)!;
-  const keys = Object.entries(NODE_KEYS).map(
-    ([name, type]) => `<key id="${name}" for="node" attr.name="${name}" attr.type="${type}"/>`,
-  );
-  const lines = [
-    ...keys,
-    '<key id="link" for="edge" attr.name="link" attr.type="string"/>',
-    '<graph edgedefault="undirected">',
-    ...clusters.map(({ name, label, region }) => {
-      const { latitude, longitude } = places.get(region)!;
-      return nodeOf(idOf(name), { sort: 'cluster', name, label, region, latitude, longitude });
-    }),
-    ...nodes.map(({ name, region, types, claimedTrust, attestedTrust }) => {
-      const trust = TRUST_LEVELS[Math.min(claimedTrust, attestedTrust)];
-      return nodeOf(idOf(name), { sort: 'node', name, label: name, region, types: types.join('+'), trust });
-    }),
-    ...nodes.map(({ name, cluster }) => edgeOf(idOf(cluster), idOf(name), 'member')),
-    ...peerings.map(({ between: [left, right] }) => edgeOf(idOf(left), idOf(right), 'peering')),
-    '</graph>',
-  ];
-  const namespace = 'http://graphml.graphdrawing.org/xmlns';
-  return `<?xml version="1.0" encoding="UTF-8"?>\n<graphml xmlns="${namespace}">\n${lines.join('\n')}\n</graphml>\n`;
+  for (const { name, label, region } of clusters) {
+    const { latitude, longitude } = places.get(region)!;
+    graph.addNode(ids.get(name), { sort: 'cluster', name, label, region, latitude, longitude });
+  }
+  for (const { name, cluster, region, types, claimedTrust, attestedTrust } of nodes) {
+    const trust = TRUST_LEVELS[Math.min(claimedTrust, attestedTrust)];
+    graph.addNode(ids.get(name), { sort: 'node', name, label: name, region, types: types.join('+'), trust });
+    graph.addEdge(ids.get(cluster), ids.get(name), { link: 'member' });
+  }
+  for (const { between } of peerings)
+    graph.addEdge(ids.get(between[0]), ids.get(between[1]), { link: 'peering' });
+  if (topology !== undefined) {
+    addTopology(graph, topology);
+    for (const { name, region } of clusters)
+      graph.addEdge(ids.get(name), `s${places.get(region)!.site}`, { link: 'located' });
+  }
+  return writeGraphml(graph);
 }
 
-function nodeOf(id: string, attributes: Attributes): string {
-  const data = Object.entries(attributes).map(
-    ([key, value]) => `<data key="${key}">${escape(String(value))}</data>`,
-  );
-  return `<node id="${id}">${data.join('')}</node>`;
+export function graphmlOfTopology(topology: ResolvedTopology): string {
+  const graph = new graphology.MultiGraph({ type: 'undirected' });
+  addTopology(graph, topology);
+  return writeGraphml(graph);
 }
 
-function edgeOf(from: string, to: string, link: string): string {
-  return `<edge source="${from}" target="${to}"><data key="link">${link}</data></edge>`;
-}
-
-/** Also replaces control characters, which XML cannot represent even with escapes. */
-function escape(text: string): string {
-  const named: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
-  return text.replace(/[\p{Cc}\uFFFE\uFFFF]/gu, ' ').replace(/[&<>"]/g, (one) => named[one]);
+function addTopology(graph: Graph, { sites, links }: ResolvedTopology): void {
+  sites.forEach((site, i) => graph.addNode(`s${i}`, { sort: 'site', label: site.name, ...site }));
+  for (const {
+    between: [a, b],
+    oneWayP95Us,
+  } of links)
+    graph.addEdge(`s${a}`, `s${b}`, { link: 'physical', latency_ms: oneWayP95Us / 1000 });
 }

@@ -75,11 +75,16 @@ export class Network {
     this.isLossy = network.lossPpm > 0 || network.duplicatePpm > 0;
     this.fixedUs = new Float64Array(this.regions * this.regions);
     this.scaleUs = new Float64Array(this.regions * this.regions);
-    network.oneWayP95Us.flat().forEach((p95Us, i) => {
-      this.fixedUs[i] = Math.floor((p95Us * network.fixedPpm) / 1_000_000);
+    this.setLatencies(network.oneWayP95Us, network.fixedPpm);
+    this.links = new Array<Link | undefined>(clusters * clusters);
+  }
+
+  /** Sets the latencies between regions. Envelopes that are already in flight keep their arrival times. */
+  setLatencies(oneWayP95Us: ResolvedNetwork['oneWayP95Us'], fixedPpm: number): void {
+    oneWayP95Us.flat().forEach((p95Us, i) => {
+      this.fixedUs[i] = Math.floor((p95Us * fixedPpm) / 1_000_000);
       this.scaleUs[i] = p95Us - this.fixedUs[i];
     });
-    this.links = new Array<Link | undefined>(clusters * clusters);
   }
 
   link(fromCluster: number, toCluster: number): Link {

@@ -164,7 +164,7 @@ governance:
     const { scenario } = record.world;
     const [first, ...others] = scenario.clusters;
     const text = graphmlOf({ ...scenario, clusters: [{ ...first, label: 'R&D <"Süd">\u0007' }, ...others] });
-    expect(text).to.contain('<data key="label">R&amp;D &lt;&quot;Süd&quot;&gt; </data>');
+    expect(text).to.contain('<data key="label">R&amp;D &lt;"Süd"&gt; </data>');
     const ids = [...text.matchAll(/<node id="([^"]*)"/g)].map(([, id]) => id);
     expect(new Set(ids).size).to.equal(scenario.clusters.length + scenario.nodes.length);
     for (const id of ids) expect(id, 'an XML name token').to.match(/^[\w.:-]+$/);

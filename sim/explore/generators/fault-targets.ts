@@ -8,6 +8,7 @@ export interface FaultTargets {
   /** True if agents read other people's pods. Otherwise there are no consents to forge. */
   readonly hasPodUsers: boolean;
   readonly tellers: readonly string[];
+  readonly topology?: ResolvedScenario['topology'];
   /** Every fault starts and ends within this window. */
   readonly fromUs: number;
   readonly untilUs: number;
@@ -22,12 +23,12 @@ export interface Focus {
 }
 
 export function faultTargetsOf(
-  { clusters, nodes, agents = [] }: ResolvedScenario,
+  { clusters, nodes, agents = [], topology }: ResolvedScenario,
   { fromUs, untilUs }: Pick<FaultTargets, 'fromUs' | 'untilUs'>,
 ): FaultTargets {
   const hasPodUsers = agents.some(({ pods = 0 }) => pods > 0);
   const tellers = clusters.flatMap(({ governance }) => governance?.tellers ?? []);
-  return { clusters, nodes, hasPodUsers, tellers, fromUs, untilUs };
+  return { clusters, nodes, hasPodUsers, tellers, topology, fromUs, untilUs };
 }
 
 /** One fault, or a fault together with another that exposes its effect. */

@@ -56,6 +56,7 @@ export const STREAM_KEYS = {
   sidePlots: 958,
   standIns: 959,
   podReleases: 960,
+  linkCuts: 971,
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */

@@ -231,6 +231,8 @@ type LastingFault = Extract<ResolvedFault, { readonly untilUs: number | null }>;
 
 /** Returns the part of a fault inside the core, or the part outside it. The list is empty if there is no such part. */
 function partOf(fault: LastingFault, core: ReadonlySet<string>, isOfCore: boolean): LastingFault[] {
+  // Any link of a topology may be on a path between core nodes.
+  if (fault.kind === 'cutLink') return isOfCore ? [fault] : [];
   if ('nodes' in fault) {
     const nodes = fault.nodes.filter((name) => core.has(name) === isOfCore);
     return nodes.length === 0 ? [] : [{ ...fault, nodes }];

@@ -18,6 +18,7 @@ import { faultTargetsOf, type FaultGenerator, type Focus, type FaultTargets } fr
 import { drawHardware, type Hardware } from './hardware.ts';
 import { drawAccountKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
 import { LINK_FAULT_GENERATORS } from './faults/link-faults.ts';
+import { drawLinkCuts } from './faults/topology-faults.ts';
 import { drawIsolatedRestart } from './membership/isolated-restarts.ts';
 import { withHostRemovals } from './pods/host-removals.ts';
 import { drawHostFailures } from './pods/host-failures.ts';
@@ -87,7 +88,10 @@ const FAULT_GENERATORS: Readonly<Record<FaultKind, FaultGenerator>> = {
   ...NODE_FAULT_GENERATORS,
 };
 
-export const DRAWN_KINDS = Object.keys(FAULT_GENERATORS) as FaultKind[];
+/** The kinds that apply to every scenario. A scenario with a topology also gets `cutLink`. */
+export const DRAWN_KINDS: FaultKind[] = (Object.keys(FAULT_GENERATORS) as FaultKind[]).filter(
+  (kind) => kind !== 'cutLink',
+);
 
 const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(role));
 
@@ -95,8 +99,8 @@ const MOST_MOMENTS = 3;
 const HARMED_NODES = 4;
 
 /** Returns the scenario's bounds on random faults, or the default bounds. */
-export function swarmOf({ swarm, durationUs, start }: ResolvedScenario): ResolvedSwarm {
-  return swarm ?? usualSwarm(durationUs, start);
+export function swarmOf({ swarm, durationUs, start, topology }: ResolvedScenario): ResolvedSwarm {
+  return swarm ?? usualSwarm(durationUs, start, topology !== undefined);
 }
 
 /** Returns an arbitrary of fault schedules that use only the given kinds of fault and adversary roles. */
@@ -230,6 +234,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(plots.faults ?? []),
     ...drawLongPartition(begun, swarmOf(begun), seed),
     ...drawFullDisks(begun, seed),
+    ...drawLinkCuts(begun, swarmOf(begun), seed),
   ];
   const faults = keepAssumptions([...others, ...drawIsolatedRestart(begun, swarmOf(begun), seed, others)]);
   const orders = [
@@ -364,7 +369,9 @@ export function underStorm(
     ...(reviewedModel === undefined ? {} : { models: [...scenario.models, reviewedModel] }),
     ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
     ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
-    workloads: scenario.workloads.map((group) => ({ ...group, ...asking })),
+    workloads: scenario.workloads.map((group) =>
+      group.trace === undefined ? { ...group, ...asking } : group,
+    ),
     ...(deciding === undefined ? {} : decideBy({ ...scenario, clusters }, deciding)),
     ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
     ...(agentHabits === undefined

@@ -15,11 +15,23 @@ export const SMALLER: readonly Smaller[] = [
   withoutClusters,
   withoutNodes,
   withFewerPeople,
+  withShorterTraces,
   withSmallerFaults,
 ];
 
 /** Optional sections that describe events. */
-const EVENTS = ['faults', 'malice', 'orders', 'users', 'agents', 'pods', 'rollouts', 'vouches', 'audits'];
+const EVENTS = [
+  'faults',
+  'malice',
+  'orders',
+  'users',
+  'traces',
+  'agents',
+  'pods',
+  'rollouts',
+  'vouches',
+  'audits',
+];
 const LISTS = [...EVENTS, 'peerings', 'computers'];
 
 function* withoutTime(written: RawScenario): Generator<RawScenario> {
@@ -112,6 +124,23 @@ function* withFewerPeople(written: RawScenario): Generator<RawScenario> {
   }
 }
 
+/** Number of ways in which one trace is shortened. More would use up the search's runs on a long trace. */
+const TRACE_CANDIDATES = 15;
+
+/** Removes rows from the traces that `inlineData` has written. */
+function* withShorterTraces(written: RawScenario): Generator<RawScenario> {
+  const traces = (written['traces'] ?? []) as Fields[];
+  for (const [i, trace] of traces.entries()) {
+    if (typeof trace['text'] !== 'string') continue;
+    const [header, ...rows] = trace['text'].trimEnd().split('\n');
+    let left = TRACE_CANDIDATES;
+    for (const fewer of fewerOf(rows, 1)) {
+      if (left-- === 0) break;
+      yield { ...written, traces: traces.with(i, { ...trace, text: [header, ...fewer, ''].join('\n') }) };
+    }
+  }
+}
+
 /** In ascending order of rate. */
 const RATES = [
   ['1/min', 60e6],
@@ -171,10 +200,15 @@ export function withoutPath<T>(value: T, [key, ...rest]: Path): T {
 /** For each field that holds a list, returns shorter versions of that list. */
 function listsOf(fields: Fields): [string, unknown[]][] {
   return Object.entries(fields).flatMap(([field, value]) =>
-    Array.isArray(value) && field !== 'between' && value.length > 1
+    Array.isArray(value) && field !== 'between' && !isLink(field, value) && value.length > 1
       ? [...fewerOf(value as unknown[], 1)].map((fewer): [string, unknown[]] => [field, fewer])
       : [],
   );
+}
+
+/** Removing one end of a link would cut every link of the other end. */
+function isLink(field: string, value: readonly unknown[]): boolean {
+  return field === 'cutLink' && !Array.isArray(value[0]);
 }
 
 function smallerCounts(count: number): number[] {
@@ -210,6 +244,8 @@ const SIDES = ['between', 'unpeer', 'peering'];
 
 /** Removes the deleted names from `value`, the value of the field `name`. Returns undefined if nothing meaningful remains. */
 function prune(value: unknown, isGone: (word: string) => boolean, name: string): unknown {
+  // These fields hold site names and CSV text, which may begin like the name of a cluster.
+  if (name === 'cutLink' || name === 'text') return value;
   if (typeof value === 'string') return isGone(value) ? undefined : value;
   if (Array.isArray(value)) {
     const inner = name === 'peerings' ? 'peering' : 'item';

@@ -65,6 +65,7 @@ function* smallerFaults(fault: ResolvedFault): Generator<ResolvedFault> {
   if ('nodes' in fault) {
     for (const nodes of fewerOf(fault.nodes, 1)) yield { ...fault, nodes };
   }
+  if ('links' in fault) for (const links of fewerOf(fault.links, 1)) yield { ...fault, links };
   if ('from' in fault) {
     for (const from of fewerOf(fault.from, 1)) yield { ...fault, from };
     for (const to of fewerOf(fault.to, 1)) yield { ...fault, to };

@@ -19,6 +19,7 @@ import { withEconomies } from '../../scenario/write-economy.ts';
 import { withGovernance } from '../../scenario/write-governance.ts';
 import { writeDuration, writeShare } from '../../scenario/write-quantities.ts';
 import { writePeering } from '../../scenario/places/write-peerings.ts';
+import { inlineData } from '../../scenario/data/inline-data.ts';
 import { writeVariant } from './write-variant.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { ODD_HOST, withExtraPods, type ExtraPods } from '../generators/pods/extra-pods.ts';
@@ -30,7 +31,7 @@ type Entry = Readonly<Record<string, unknown>>;
  * @param scenario the resolved form of `plain`, with the seed of the fault schedule
  */
 export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, storm: Storm): RawScenario {
-  const written = writeMorePods(plain, storm.morePods);
+  const written = writeMorePods(inlineData(plain, scenario), storm.morePods);
   const { durationUs, start, calm, expectations, nodes, peerings, orders = [] } = underStorm(scenario, storm);
   const { faults, malice } = storm;
   const { startsWithinUs, computers, costs, room, duplicatePpm } = storm;
@@ -44,14 +45,14 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
   if (duplicatePpm !== undefined)
     story['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };
   if (storm.trade !== undefined) story['peerings'] = peerings.map(writePeering);
-  if (askHabits !== undefined)
+  if (askHabits !== undefined && 'users' in story)
     story['users'] = (written['users'] as Entry[]).map((group) => ({
       // The default end time depends on the deadline, so set the end explicitly before the deadline changes.
       until: writeDuration(USUAL_END['users']!(group, scenario.durationUs)),
       ...group,
       ...writeAskHabits(askHabits),
     }));
-  if (streaming !== undefined)
+  if (streaming !== undefined && 'users' in story)
     story['users'] = (story['users'] as Entry[]).map((group) => ({
       ...group,
       streamed: writeShare(streaming.streamedPpm),
@@ -123,6 +124,7 @@ export function writeFaultSections(
 /** For each scenario section, the default time at which its simulated users stop. */
 const USUAL_END: Readonly<Record<string, (entry: Entry, durationUs: number) => number>> = {
   users: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
+  traces: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
   agents: ({ time }, durationUs) => agentsStopUs(durationUs, usOf(time) ?? undefined),
   pods: (_, durationUs) => podsStopUs(durationUs),
 };

@@ -20,7 +20,8 @@ export class FalseDeathCheck extends Guarantee {
 
   override onTick(world: World): void {
     const hadHarm = world.faults.counts.some(
-      ({ fault, endedUs }) => 'bothWays' in fault && endedUs > world.nowUs - SECOND_US,
+      ({ fault, endedUs }) =>
+        ('bothWays' in fault || fault.kind === 'cutLink') && endedUs > world.nowUs - SECOND_US,
     );
     for (const machine of world.machines) {
       if (this.isHarmed(machine)) this.harmed.add(machine.index);

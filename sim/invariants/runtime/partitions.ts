@@ -6,6 +6,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { LinkFault } from '../../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck } from '../invariant.ts';
+import { TopologyPartitions } from './topology-partitions.ts';
 
 /** One side of a partition: clusters and single nodes, by index. */
 interface Side {
@@ -39,6 +40,7 @@ export class PartitionsCheck extends InternalCheck {
     ticks: true as const,
   };
   private cuts: Watched[] | null = null;
+  private topology: TopologyPartitions | null = null;
   private arrivals = 0;
 
   override onHandled(world: World, envelope: Envelope, cause: number): void {
@@ -46,6 +48,23 @@ export class PartitionsCheck extends InternalCheck {
     if (envelope.from < 0) return;
     this.cuts ??= cutsOf(world);
     if (this.cuts.length > 0) this.check(world, this.cuts, envelope, cause);
+    this.topology ??= new TopologyPartitions(world);
+    if (this.topology.cuts.length > 0) this.checkRoute(world, this.topology, envelope, cause);
+  }
+
+  private checkRoute(
+    world: World,
+    topology: TopologyPartitions,
+    { kind, from, to }: Envelope,
+    cause: number,
+  ): void {
+    const [sender, receiver] = [world.machines.at(from), world.machines.at(to)];
+    if (sender === undefined || receiver === undefined) return;
+    if (topology.wasPartitioned(world, sender.region, receiver.region, cause))
+      this.violate(
+        world,
+        `${KINDS[kind]!.name} from ${sender.spec.name} reached ${receiver.spec.name} while no path connected their sites`,
+      );
   }
 
   private check(world: World, cuts: readonly Watched[], { kind, from, to }: Envelope, cause: number): void {
@@ -72,6 +91,7 @@ export class PartitionsCheck extends InternalCheck {
   override onTick(world: World): void {
     this.cuts ??= cutsOf(world);
     this.checked = this.cuts.reduce((sum, { armed }) => sum + armed.affected, this.arrivals);
+    for (const { affected } of this.topology?.cuts ?? []) this.checked += affected;
   }
 }
 

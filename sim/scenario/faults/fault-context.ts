@@ -1,3 +1,4 @@
+import type { ResolvedTopology } from '../data/resolved-data.ts';
 import type { Problems } from '../problems.ts';
 import type { Fault } from './fault-schema.ts';
 import type { ResolvedNode } from '../resolved.ts';
@@ -11,6 +12,8 @@ export interface ResolveContext {
   readonly clusters: Items<Cluster>;
   /** Nodes by cluster. The value is null if the cluster has an error that was already reported. */
   readonly nodes: ReadonlyMap<string, readonly ResolvedNode[] | null>;
+  /** Null if the topology has an error that was already reported. */
+  readonly topology?: ResolvedTopology | null | undefined;
   readonly problems: Problems;
 }
 

@@ -1,3 +1,4 @@
+import { foreignName, sitePair } from '../data/data-schema.ts';
 import { z } from 'zod';
 import {
   bandwidthField,
@@ -106,6 +107,22 @@ export const linkFaultFields = {
       'at most 1GB',
     ).optional(),
   }).optional(),
+  cutLink: z
+    .union([foreignName('A site.'), sitePair('A link.'), listField('Links.', sitePair('A link.'), 1)], {
+      error: 'the two sites of a link, e.g. [Paris, London], a list of links, or one site',
+    })
+    .transform((found) =>
+      typeof found === 'string'
+        ? [[found]]
+        : typeof found[0] === 'string'
+          ? [found as string[]]
+          : (found as string[][]),
+    )
+    .meta({
+      description:
+        'Cuts a link of the topology, several links, or all links of one site. Traffic is rerouted if a path remains.',
+    })
+    .optional(),
   heal: z.literal('all', { error: '"all"' }).meta({ description: 'Ends all link faults.' }).optional(),
 };
 

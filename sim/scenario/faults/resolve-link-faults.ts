@@ -1,3 +1,4 @@
+import { resolveCutLinks } from '../data/resolve-topology.ts';
 import type { EffectOf, ResolveEffects, FaultContext } from './fault-context.ts';
 import type { OnLinksWritten } from './link-fault-schema.ts';
 import { resolveLinks, type Links } from '../places/resolve-links.ts';
@@ -28,5 +29,6 @@ export const LINK_EFFECTS: ResolveEffects<ResolvedLinkFault> = {
     bytesPerSecond: limit,
     queueBytes: queue ?? QUEUE_BYTES,
   })),
+  cutLink: (written, place, stage) => [{ kind: 'cutLink', links: resolveCutLinks(written, place, stage) }],
   heal: (): EffectOf<ResolvedLinkFault>[] => [{ kind: 'heal' }],
 };

@@ -23,6 +23,12 @@ export interface Sides {
 /** A constant, or evenly spaced quantiles of a piecewise linear distribution that is sampled for each envelope. */
 type FixedOrDrawn = number | readonly number[];
 
+/** Removes links from the topology. Each link is given by the names of the sites at its ends. */
+export interface CutLink extends Lasting {
+  readonly kind: 'cutLink';
+  readonly links: readonly (readonly [string, string])[];
+}
+
 export type ResolvedLinkFault =
   /** Drops all envelopes. */
   | ({ readonly kind: 'cut' } & OnLinks)
@@ -41,6 +47,7 @@ export type ResolvedLinkFault =
       readonly bytesPerSecond: number;
       readonly queueBytes: number;
     } & OnLinks)
+  | CutLink
   /** Ends all active link faults. */
   | ({ readonly kind: 'heal' } & Momentary);
 

@@ -107,6 +107,7 @@ const EFFECTS: Effects = {
     limit: writeBandwidth(bytesPerSecond),
     ...(queueBytes === DEFAULT_QUEUE_BYTES ? {} : { queue: writeSize(queueBytes) }),
   })),
+  cutLink: ({ links }) => [links.length === 1 ? links[0] : links],
   heal: () => ['all'],
   crash: (fault, harmed) =>
     fault.point === undefined

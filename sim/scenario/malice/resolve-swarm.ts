@@ -10,9 +10,13 @@ import { formatDuration } from '../units.ts';
  * Returns the default bounds of random faults. They start after 10% of the run, or at once if nodes start settled, and
  * end at 60%, which leaves time to check recovery.
  */
-export function usualSwarm(durationUs: number, start: StartKind = 'cold'): ResolvedSwarm {
+export function usualSwarm(
+  durationUs: number,
+  start: StartKind = 'cold',
+  hasTopology = false,
+): ResolvedSwarm {
   return {
-    kinds: FAULT_KINDS,
+    kinds: FAULT_KINDS.filter((kind) => hasTopology || kind !== 'cutLink'),
     most: 10,
     fromUs: start === 'settled' ? 0 : Math.floor(durationUs / 10),
     untilUs: Math.floor((durationUs * 6) / 10),
@@ -27,12 +31,18 @@ export function resolveSwarm(
   {
     durationUs,
     start,
+    topology,
     problems,
-  }: { readonly durationUs: number; readonly start: StartKind | undefined; readonly problems: Problems },
+  }: {
+    readonly durationUs: number;
+    readonly start: StartKind | undefined;
+    readonly topology?: unknown;
+    readonly problems: Problems;
+  },
 ): ResolvedSwarm | null {
   if (item === null || item.value === null) return null;
   const { place, value } = item;
-  const usual = usualSwarm(durationUs, start);
+  const usual = usualSwarm(durationUs, start, topology !== undefined);
   const {
     kinds,
     most = usual.most,
@@ -40,6 +50,8 @@ export function resolveSwarm(
     malice = usual.malice,
     orders = usual.orders ?? 0,
   } = value;
+  if (kinds !== 'all' && kinds?.includes('cutLink') === true && topology === undefined)
+    problems.add(place.at('kinds'), 'cutLink needs a topology', 'a "topology" section, or other kinds');
   const until = value.until ?? (from < usual.untilUs ? usual.untilUs : durationUs);
   if (until > durationUs)
     problems.add(

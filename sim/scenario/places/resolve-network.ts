@@ -1,3 +1,4 @@
+import type { RoundTrips } from '../data/resolve-latencies.ts';
 import type { z } from 'zod';
 import { coversRegion } from '../../../core/schema/regions.ts';
 import { nearestSpelling, didYouMean } from '../../../core/kernel/did-you-mean.ts';
@@ -8,7 +9,7 @@ import type { Item, Items } from '../sections.ts';
 import type { SourcePath } from '../source.ts';
 
 const FIXED_PPM = 900_000;
-const INSIDE_US = 2_000;
+export const INSIDE_US = 2_000;
 
 /** Returns the regions that contain a cluster or node, in definition order. */
 export function resolveRegions(
@@ -60,6 +61,7 @@ export function resolveNetwork(
   regions: readonly ResolvedRegion[],
   known: Items<Region>,
   problems: Problems,
+  measured?: RoundTrips,
 ): ResolvedNetwork {
   const given = new Map<string, { readonly us: number; readonly place: SourcePath }>();
   for (const { name, place, value } of roundTrips) {
@@ -78,6 +80,8 @@ export function resolveNetwork(
   }
   const roundTripUs = (from: string, to: string): number => {
     const found = given.get(`${from} ${to}`) ?? given.get(`${to} ${from}`);
+    if (measured !== undefined)
+      return measured(from, to) ?? (from === to ? found?.us : undefined) ?? insideUs ?? INSIDE_US;
     if (found !== undefined) return found.us;
     if (from === to) return insideUs ?? INSIDE_US;
     const isTold = roundTrips.some(({ name, value }) => value === null && (name === from || name === to));

@@ -13,6 +13,7 @@ import {
   type FaultGenerator,
   type FaultTargets,
 } from '../fault-targets.ts';
+import { cutLinks } from './topology-faults.ts';
 
 type HarmOf<F extends LinkFault> = F extends unknown ? Omit<F, keyof OnLinks | keyof Lasting> : never;
 
@@ -51,6 +52,7 @@ export const LINK_FAULT_GENERATORS: Readonly<Record<ResolvedLinkFault['kind'], F
       .tuple(fc.integer({ min: 125, max: 125_000 }), fc.integer({ min: 0, max: 1_000_000 }))
       .map(([bytesPerSecond, queueBytes]) => ({ kind: 'bandwidth', bytesPerSecond, queueBytes })),
   ),
+  cutLink: cutLinks,
   heal,
 };
 

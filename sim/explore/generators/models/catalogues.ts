@@ -100,7 +100,11 @@ export function withCatalogue(scenario: ResolvedScenario, catalogue?: Catalogue)
   });
   const workloads = scenario.workloads.map((group) => ({
     ...group,
-    asks: group.asks.flatMap((ask) => withTwin([ask.model]).map((name) => ({ ...ask, model: name }))),
+    // The rows of a trace refer to their asks by index.
+    asks:
+      group.trace !== undefined
+        ? group.asks
+        : group.asks.flatMap((ask) => withTwin([ask.model]).map((name) => ({ ...ask, model: name }))),
   }));
   return { ...scenario, models, nodes, workloads };
 }

@@ -1,0 +1,52 @@
+import type { Problems } from '../problems.ts';
+import type { SourcePath } from '../source.ts';
+import { DataError } from './data-error.ts';
+
+/** Returns the content of a data file, given its name in the scenario. */
+export type ReadData = (name: string) => Uint8Array | string;
+
+/** Gives the resolvers access to data files, and turns the errors in those files into problems of the scenario. */
+export class DataFiles {
+  source: ReadData = () => {
+    throw new DataError(0, 'data files cannot be read here');
+  };
+  private readonly problems: Problems;
+
+  constructor(problems: Problems) {
+    this.problems = problems;
+  }
+
+  /** Parses the file that the value at `place` names. Records a problem and returns null if that fails. */
+  read<T>(place: SourcePath, name: string, parse: (content: Uint8Array | string) => T): T | null {
+    return this.report(place, name, () => parse(this.source(name)));
+  }
+
+  /** Like `read`, for a section that has either `file` or `text`. `parse` also gets a name to use in notes. */
+  readEither<T>(
+    place: SourcePath,
+    { file, text }: { readonly file?: string | undefined; readonly text?: string | undefined },
+    parse: (content: Uint8Array | string, name: string) => T,
+  ): T | null {
+    if ((file === undefined) === (text === undefined)) {
+      this.problems.add(
+        place,
+        file === undefined ? 'file is missing' : 'both file and text are given',
+        'either "file" or "text"',
+      );
+      return null;
+    }
+    if (file !== undefined) return this.read(place.at('file'), file, (content) => parse(content, file));
+    const name = [...place.path, 'text'].join('.');
+    return this.report(place.at('text'), name, () => parse(text!, name));
+  }
+
+  private report<T>(place: SourcePath, name: string, read: () => T): T | null {
+    try {
+      return read();
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      this.problems.add(place, `${name}${error.line === 0 ? ':' : ','} ${error.message}`, '');
+      return null;
+    }
+  }
+}

@@ -1,0 +1,213 @@
+/** The scenario sections that refer to data files: `traces`, `latencies`, `outages` and `topology`. */
+import { z } from 'zod';
+import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
+import {
+  chanceField,
+  choiceField,
+  countField,
+  durationField,
+  listField,
+  mapField,
+  NAME,
+  namedField,
+  numberField,
+  REGION,
+  textField,
+  wordField,
+} from '../fields.ts';
+import { placesField } from '../places/place-fields.ts';
+import { parseDuration } from '../units.ts';
+import { modelName, regionsField, trustLevel } from '../word-fields.ts';
+import { TIME_UNITS } from './csv-times.ts';
+import { parseTimestamp, TimeZone } from './timestamps.ts';
+
+export const MAX_SITES = 2_000;
+export const MAX_LINKS = 10_000;
+export const MAX_LINK_US = 60_000_000;
+const ANY = /./;
+
+/** A name from a data file. YAML reads a name such as 12 as a number. */
+export const foreignName = (about: string) =>
+  z.union([z.string(), z.int()], { error: 'a name' }).transform(String).meta({ description: about });
+
+const file = (what: string) => textField(`The ${what} file, relative to the scenario.`).optional();
+const column = (what: string) => foreignName(`The name of the column with ${what}.`).optional();
+const columns = <T extends z.ZodRawShape>(shape: T) =>
+  mapField('Column names, if they are not recognised. `none` ignores an optional column.', shape).optional();
+
+const csv = {
+  file: file('CSV'),
+  text: textField('The CSV text itself, instead of a file.').optional(),
+  decimal: choiceField('The decimal mark, if the file is ambiguous.', ['point', 'comma']).optional(),
+};
+
+function isZone(name: string): boolean {
+  try {
+    return new TimeZone(name) instanceof TimeZone;
+  } catch {
+    return false;
+  }
+}
+
+const START = 'a timestamp, e.g. 2024-03-01 09:30:00, or an offset, e.g. 10min';
+const ZONE = 'a time zone, e.g. UTC or Europe/Paris';
+const times = (start: string) => ({
+  start: textField(start, START)
+    .refine((text) => parseDuration(text) !== null || parseTimestamp(text) !== null, { error: START })
+    .optional(),
+  speed: numberField('Replay speed. 2 is twice as fast. Default 1.', 0.001, 1_000_000).optional(),
+  unit: choiceField('The unit of times that are plain numbers. Default s.', TIME_UNITS).optional(),
+  dates: choiceField('The order in dates such as 01/02/2024.', ['day-first', 'month-first']).optional(),
+  zone: textField('The time zone of timestamps that state none.', ZONE)
+    .refine(isZone, { error: ZONE })
+    .optional(),
+});
+
+export const traceSchema = mapField('A request trace, which is replayed in order of time.', {
+  ...csv,
+  columns: columns({
+    time: column('the arrival time'),
+    date: column('the date, if the time has none'),
+    contextTokens: column('the tokens of the prompt'),
+    generatedTokens: column('the tokens of the answer'),
+    model: column('the model'),
+    cluster: column("the user's cluster"),
+    user: column('the user'),
+  }),
+  ...times('The timestamp at which the replay begins, or an offset into the file. Default: its beginning.'),
+  from: durationField('The simulated time at which the replay begins. Default 10s.').optional(),
+  until: durationField(
+    'The simulated time at which it stops. Default: early enough for all requests to finish.',
+  ).optional(),
+  in: placesField(
+    'The clusters that share the rows that name no cluster. Default: all with a gateway.',
+  ).optional(),
+  clusters: namedField(
+    "Maps the file's cluster names to clusters.",
+    ANY,
+    wordField('A cluster.', NAME, 'a cluster'),
+  ).optional(),
+  model: modelName('The model of the rows that name none.').optional(),
+  models: namedField("Maps the file's model names to models.", ANY, modelName('A model.')).optional(),
+  people: countField(
+    'Number of people in each cluster, if rows name no user. Default 100.',
+    1,
+    1_000_000,
+  ).optional(),
+  minTrust: trustLevel(
+    'Minimum trust level of any node that sees a prompt. Default experimental.',
+  ).optional(),
+  regions: regionsField(
+    'Where requests may be computed: home, anywhere, or a list of regions. Default home.',
+  ).optional(),
+  deadline: durationField(
+    'The request deadline. Default 30s.',
+    1,
+    MAX_DEADLINE_US,
+    'a time of at most 60s',
+  ).optional(),
+  streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+});
+
+const latencyUnit = choiceField('The unit of latencies that state none. Default ms.', [
+  'us',
+  'ms',
+  's',
+]).optional();
+const measures = (usual: string) =>
+  choiceField(`What the latencies measure. Default: as their name says, or else ${usual}.`, [
+    'round-trip',
+    'one-way',
+  ]).optional();
+
+export const latenciesSchema = mapField('A table of latencies between regions. It overrides `roundTrips`.', {
+  ...csv,
+  columns: columns({
+    from: column('the source'),
+    to: column('the destination'),
+    latency: column('the latency'),
+  }),
+  regions: namedField(
+    "Maps regions to the file's names, where these differ.",
+    REGION,
+    foreignName('A name in the file.'),
+  ).optional(),
+  unit: latencyUnit,
+  measures: measures('round-trip'),
+});
+
+export const OUTAGE_KINDS = ['crash', 'pause', 'wipe', 'cut', 'cutLink'] as const;
+
+export const outagesSchema = mapField('An outage log. Each row becomes a fault.', {
+  ...csv,
+  columns: columns({
+    start: column('the start time'),
+    end: column('the end time'),
+    duration: column('the duration'),
+    target: column('the node, cluster, region or site'),
+    peer: column('the other end of a link'),
+    kind: column('the kind of fault'),
+  }),
+  ...times('The timestamp that corresponds to the start of the run. Default: aligned with the first trace.'),
+  targets: namedField(
+    "Maps the file's names to nodes, groups, clusters, regions or sites.",
+    ANY,
+    foreignName('A name in the scenario.'),
+  ).optional(),
+  kinds: namedField(
+    "Maps the file's kinds of outage to faults.",
+    ANY,
+    choiceField('A kind of fault.', OUTAGE_KINDS),
+  ).optional(),
+});
+
+export const sitePair = (about: string) =>
+  listField(about, foreignName('A site.'), 2).max(2, { error: 'a list of two sites' });
+
+export const topologySchema = mapField(
+  'The physical network. Latencies between regions follow its shortest paths.',
+  {
+    file: file('GraphML'),
+    links: listField(
+      'The links, instead of a file.',
+      mapField('A link.', {
+        between: sitePair('The sites at its ends.'),
+        latency: durationField(
+          '95th percentile of the one-way latency.',
+          0,
+          MAX_LINK_US,
+          'a time of at most 60s',
+        ),
+      }),
+      1,
+    )
+      .max(MAX_LINKS, { error: `at most ${MAX_LINKS} links` })
+      .optional(),
+    sites: namedField(
+      'Maps regions to sites, where their names differ.',
+      REGION,
+      foreignName('A site.'),
+    ).optional(),
+    latency: textField('The edge attribute with the latency, if it is not recognised.').optional(),
+    unit: latencyUnit,
+    measures: measures('one-way'),
+    defaultLatency: durationField(
+      'One-way latency of a link that has neither a latency nor coordinates.',
+      0,
+      MAX_LINK_US,
+      'a time of at most 60s',
+    ).optional(),
+  },
+);
+
+export const dataSections = {
+  topology: topologySchema.optional(),
+  latencies: latenciesSchema.optional(),
+  traces: listField('Request traces.', traceSchema).optional(),
+  outages: listField('Outage logs.', outagesSchema).optional(),
+};
+
+export type Trace = z.output<typeof traceSchema>;
+export type Latencies = z.output<typeof latenciesSchema>;
+export type Outages = z.output<typeof outagesSchema>;
+export type Topology = z.output<typeof topologySchema>;

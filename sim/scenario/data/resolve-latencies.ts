@@ -1,0 +1,151 @@
+/** Reads a latency table, either as a matrix or with one row per pair of regions. */
+import type { Problems } from '../problems.ts';
+import type { ResolvedRegion } from '../resolved.ts';
+import type { Item } from '../sections.ts';
+import { isMissing } from './csv-numbers.ts';
+import { durationColumn, numberOptions, unitInName, US_PER_UNIT, withUnits } from './csv-times.ts';
+import { nameKey, readCsv, type CsvTable } from './csv.ts';
+import { DataError, quoted } from './data-error.ts';
+import { MAX_LINK_US, type Latencies } from './data-schema.ts';
+import { Columns, footerNotes, Names, namesOfRegion } from './names.ts';
+
+export const LATENCY_NAMES = withUnits([
+  'latency',
+  'rtt',
+  'round trip',
+  'round trip time',
+  'rtt p95',
+  'p95',
+  'ping',
+  'delay',
+  'one way',
+  'one way latency',
+]);
+
+const COLUMNS = {
+  from: ['from', 'source', 'src', 'origin', 'source region', 'from region'],
+  to: ['to', 'destination', 'dst', 'dest', 'target', 'destination region', 'to region'],
+  latency: LATENCY_NAMES,
+};
+
+interface Cell {
+  readonly line: number;
+  readonly from: string;
+  readonly to: string;
+  /** NaN if the cell is empty. */
+  readonly roundTripUs: number;
+}
+
+/** Returns the round trip between two regions, or undefined if it is not known. */
+export type RoundTrips = (from: string, to: string) => number | undefined;
+
+/** Returns what a latency measures according to its name, if the name says so. */
+export function measureInName(name: string): 'round-trip' | 'one-way' | undefined {
+  const key = nameKey(name);
+  return key.includes('oneway') ? 'one-way' : /rtt|roundtrip|ping/.test(key) ? 'round-trip' : undefined;
+}
+
+/** The file must have every pair of different regions, in at least one direction. Returns null after an error. */
+export function resolveLatencies(
+  { place, value }: Item<Latencies>,
+  regions: readonly ResolvedRegion[],
+  problems: Problems,
+): RoundTrips | null {
+  if (value === null) return null;
+  return problems.data.readEither(place, value, (content, name) => {
+    const columns = new Columns(COLUMNS, value.columns);
+    const ownNames = regions.flatMap((region) => namesOfRegion(region, value.regions));
+    const table = readCsv(content, { headerNames: [...columns.headerNames, ...ownNames], maxRows: 500_000 });
+    const cells =
+      columns.optional(table, 'to') < 0 ? readMatrix(table, value) : readPairs(table, columns, value);
+    const names = new Names(
+      [...new Set(cells.flatMap(({ from, to }) => [from, to]))].map((one) => [one, nameKey(one)]),
+    );
+    const keys = new Map(
+      regions.map((region) => {
+        const wanted = namesOfRegion(region, value.regions);
+        const key = wanted.map((one) => names.find(one)).find((one) => one !== undefined);
+        if (key !== undefined) return [region.path, key];
+        throw new DataError(
+          0,
+          `${names.unknown('row or column', wanted[0])}; give its name with "regions: { ${region.path}: NAME }"`,
+        );
+      }),
+    );
+    const found = new Map<string, Cell>();
+    for (const cell of cells.filter(({ roundTripUs }) => !Number.isNaN(roundTripUs))) {
+      const pair = `${names.find(cell.from)} ${names.find(cell.to)}`;
+      const before = found.get(pair) ?? cell;
+      if (before.roundTripUs !== cell.roundTripUs)
+        throw new DataError(
+          cell.line,
+          `line ${before.line} has another latency from ${quoted(cell.from)} to ${quoted(cell.to)}; keep one`,
+        );
+      found.set(pair, cell);
+    }
+    const roundTrips: RoundTrips = (from, to) => {
+      const [a, b] = [keys.get(from), keys.get(to)];
+      const cell = found.get(`${a} ${b}`) ?? found.get(`${b} ${a}`);
+      // Matrices often have zeros on the diagonal, which stand for no measurement.
+      if (a === b) return cell?.roundTripUs || undefined;
+      if (cell === undefined)
+        throw new DataError(0, `there is no latency between ${from} and ${to}; add it to the file`);
+      if (cell.roundTripUs < 2)
+        throw new DataError(
+          cell.line,
+          `the latency between ${from} and ${to} is 0; correct the cell or "unit"`,
+        );
+      return cell.roundTripUs;
+    };
+    for (const from of keys.keys()) for (const to of keys.keys()) roundTrips(from, to);
+    // A triangular table is symmetric on purpose. In any other table, a missing direction may be a mistake.
+    const pairs = [...new Set(keys.values())].flatMap((a, _, all) =>
+      all.flatMap((b) => (a === b ? [] : [`${a} ${b}`])),
+    );
+    const mirrored = pairs.filter((pair) => !found.has(pair)).length;
+    if (mirrored > 0 && 2 * mirrored < pairs.length)
+      problems.notes.push(
+        `${name}: the opposite direction stands in for ${mirrored} of ${pairs.length} latencies`,
+      );
+    problems.notes.push(...footerNotes(table, name));
+    return roundTrips;
+  });
+}
+
+/** `title` is the name that may state the unit and the measure. */
+function roundTripColumn(table: CsvTable, column: number, title: string, latencies: Latencies): number[] {
+  const unitUs = latencies.unit === undefined ? (unitInName(title) ?? 1000) : US_PER_UNIT[latencies.unit];
+  const factor = (latencies.measures ?? measureInName(title)) === 'one-way' ? 2 : 1;
+  const options = { ...numberOptions(latencies), optional: true, min: 0, max: 2 * MAX_LINK_US };
+  return durationColumn(table, column, unitUs, options).map((us) => Math.round(us * factor));
+}
+
+function readPairs(table: CsvTable, columns: Columns<keyof typeof COLUMNS>, latencies: Latencies): Cell[] {
+  const [from, to, latency] = (['from', 'to', 'latency'] as const).map((key) => columns.required(table, key));
+  const us = roundTripColumn(table, latency, table.columns[latency], latencies);
+  return table.rows.map(({ line, cells }, i) => ({
+    line,
+    from: cells[from],
+    to: cells[to],
+    roundTripUs: us[i],
+  }));
+}
+
+function readMatrix(table: CsvTable, latencies: Latencies): Cell[] {
+  const { columns, rows } = table;
+  const heads = new Names(columns.map((name) => [name, true]));
+  // The row names are in the first column that repeats a name of the header.
+  const first = columns.findIndex((_, i) =>
+    rows.some(({ cells }) => !isMissing(cells[i]) && heads.find(cells[i]) === true),
+  );
+  if (first < 0) {
+    const remedy =
+      'expected a matrix with the same names in its header and first column, or the columns from, to and latency';
+    throw new DataError(table.headerLine, `no row is named like a column; ${remedy}`);
+  }
+  return columns.flatMap((to, column) => {
+    if (column === first || !rows.some(({ cells }) => /^\P{L}/u.test(cells[column]))) return [];
+    const us = roundTripColumn(table, column, columns[first], latencies);
+    return rows.map(({ line, cells }, i) => ({ line, from: cells[first], to, roundTripUs: us[i] }));
+  });
+}

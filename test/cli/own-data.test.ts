@@ -1,0 +1,84 @@
+import { spawnSync } from 'node:child_process';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { loadScenario } from '../../sim/explore/load.ts';
+import { readCsv } from '../../sim/scenario/data/csv.ts';
+import { EXAMPLE, exampleFile } from '../sim/data/fixture.ts';
+
+const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
+const GUIDE = readFileSync(new URL('../../docs/guides/own-data.md', import.meta.url), 'utf8');
+
+describe('your own data on the command line', function () {
+  this.timeout(120_000);
+  let folder: string;
+  beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'watershed-data-'))));
+  afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+  const watershed = (...args: string[]) =>
+    spawnSync(process.execPath, [CLI, ...args], { cwd: folder, encoding: 'utf8' });
+  const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
+  const block = (language: string) => new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``).exec(GUIDE)![1];
+
+  it('replays the trace of the guide with one link cut, and needs the files only once', () => {
+    const files = {
+      'requests.csv': block('csv'),
+      'network.graphml': block('xml'),
+      'replay.yaml': block('yaml'),
+    };
+    for (const [name, text] of Object.entries(files)) write(name, text);
+    expect(watershed('run', 'replay.yaml').status).to.equal(0);
+    for (const name of Object.keys(files)) rmSync(join(folder, name));
+    expect(watershed('tables', 'runs/replay-1')).to.include({ status: 0, stderr: '' });
+    const { columns, rows } = readCsv(readFileSync(join(folder, 'runs/replay-1/tables/requests.csv')));
+    const column = (name: string) => rows.map(({ cells }) => cells[columns.indexOf(name)]);
+    expect(column('asked_us')).to.deep.equal(['10000000', '22500000', '41200000']);
+    expect(column('outcome')).to.deep.equal(['OK', 'OK', 'OK']);
+  });
+
+  it('prints the report that the guide shows', () => {
+    const { stdout } = watershed('topology', `${EXAMPLE}replay.yaml`);
+    expect(stdout).to.contain('Madrid ↔ Lisbon: cuts off eu/lisbon');
+    expect(block('text')).to.contain(stdout);
+  });
+
+  it('shrinks a failure to one request and one cut, in a file that needs no data files', () => {
+    cpSync(EXAMPLE, folder, { recursive: true });
+    write('replay.yaml', `${exampleFile('replay.yaml')}expect: { never: [CLUSTER_UNREACHABLE] }\n`);
+    expect(watershed('shrink', 'replay.yaml', '--out', 'found/small.yaml').status).to.equal(1);
+    const { workloads, faults } = loadScenario(join(folder, 'found/small.yaml'));
+    expect(workloads.flatMap(({ trace }) => trace!.atUs)).to.have.length(1);
+    expect(faults.length).to.be.at.most(1);
+    expect(watershed('run', 'found/small.yaml').stdout).to.contain('CLUSTER_UNREACHABLE');
+  });
+
+  it('reads data outside the scenario’s folder only with the flag', () => {
+    mkdirSync(join(folder, 'study'));
+    cpSync(EXAMPLE, join(folder, 'study'), { recursive: true });
+    write('mine.csv', `${exampleFile('requests.csv')}2024-03-01 10:00:00,1,1,paris,p1\n`);
+    symlinkSync(folder, join(folder, 'study/linked'));
+    const path = join(folder, 'study/replay.yaml');
+    for (const name of [join(folder, 'mine.csv'), 'linked/mine.csv', '../mine.csv']) {
+      writeFileSync(path, exampleFile('replay.yaml').replace('requests.csv', name));
+      expect(() => loadScenario(path)).to.throw(/outside the scenario's folder.*--allow-outside-data/);
+      expect(loadScenario(path, { allowOutsideData: true }).workloads).to.have.length(3);
+    }
+    expect(watershed('validate', path).status).to.equal(64);
+    const allowed = watershed('resolve', path, '--allow-outside-data');
+    expect(allowed.status).to.equal(0);
+    expect(allowed.stderr).to.contain('1 of 91 rows is not replayed');
+    truncateSync(join(folder, 'mine.csv'), 65 << 20);
+    expect(() => loadScenario(path, { allowOutsideData: true })).to.throw('the limit is 64 MiB');
+  });
+});
