@@ -59,7 +59,8 @@ function readHeader({ columns, headerLine }: CsvTable): DesignColumn[] {
   const found = columns.flatMap((name, index) => {
     if (index === 0 && columns.length > 1 && ROW_NUMBERS.test(name)) return [];
     // Brackets around digits are a list index.
-    const [, path = name, written = ''] = /^(.*?)\s*[[(]\s*(\D+?)\s*[\])]$/.exec(name) ?? [];
+    const [, path = name, written = ''] =
+      /^(.*?)\s*[[(]\s*(\D+?)\s*[\])]$/.exec(name.normalize('NFKC')) ?? [];
     const unit = written.replace('€', 'EUR');
     if (path === '') fail(`column ${index + 1} has no name; give it a --set path, or delete it`);
     if (path === 'seed') fail('a design cannot set the seed; delete this column and use --seeds');
@@ -106,7 +107,7 @@ function formatQuantity(value: number, unit: string): string {
 }
 
 function parseCell(text: string, path: string, line: number): unknown {
-  if (/^(|#?n\/?a|nan)$/i.test(text))
+  if (/^(|#.*|n\/?a|nan)$/i.test(text))
     throw new DataError(line, `column ${quoted(path)} has no value; fill in the cell or delete the row`);
   try {
     const { values } = parseChoice(`value=${text}`);

@@ -29,14 +29,19 @@ export interface Precision {
 export const DEFAULT_MAX_SEEDS = 1_000;
 
 /** With fewer seeds, a study would too often stop because it has underestimated the variance. */
-export const MIN_SEEDS = 10;
+export const MIN_SEEDS = 20;
 
 /** If this many runs agree, fewer than 5 % of all runs differ from them, with 95 % confidence. */
 const ALIKE_SEEDS = 60;
 
+const GROWTH = 1.25;
+
+/** An interval from fewer values is too unreliable to stop on. A run may have no value for a metric. */
+const MIN_VALUES = 10;
+
 /** Returns the number of seeds at the next check, which is a quarter more. */
 export function nextCheck(seeds: number, maxSeeds: number): number {
-  return Math.min(maxSeeds, Math.ceil(1.25 * seeds));
+  return Math.min(maxSeeds, Math.ceil(GROWTH * seeds));
 }
 
 /** Checks the intervals of the target's metric: each variant's mean, and its difference from its baseline. */
@@ -46,25 +51,31 @@ export function checkPrecision(
   { metric: word, width, maxSeeds, intervals }: WidthTarget,
 ): Precision {
   const metric = findMetric(listMetrics(results), word);
-  const estimates = findBaselines(labels).flatMap((base, i) => [
-    estimateMetric(results[i], metric, intervals),
-    ...(base === i ? [] : [compare(results[base], results[i], metric, intervals)]),
-  ]);
-  const widest = estimates.reduce((most, one) => Math.max(most, widthOf(one)), 0);
+  const widestOf = (seeds: number): number => {
+    const first = results.map((runs) => runs.slice(0, seeds));
+    const estimates = findBaselines(labels).flatMap((base, i) => [
+      estimateMetric(first[i], metric, intervals),
+      ...(base === i ? [] : [compare(first[base], first[i], metric, intervals)]),
+    ]);
+    return estimates.reduce((most, one) => Math.max(most, widthOf(one)), 0);
+  };
+  const seeds = results[0].length;
+  const widest = widestOf(seeds);
   return {
     metric: metric.name,
     width,
     maxSeeds,
-    seeds: results[0].length,
+    seeds,
     widest: Number.isFinite(widest) ? widest : null,
-    isReached: widest <= width,
+    // Stopping at the first narrow interval would favour samples whose variance is low by chance.
+    isReached: widest <= width && (seeds === maxSeeds || widestOf(Math.floor(seeds / GROWTH)) <= width),
   };
 }
 
 function widthOf(estimate: Estimate | null): number {
   if (estimate === null) return Infinity;
   if (estimate.interval === null) return estimate.count >= ALIKE_SEEDS ? 0 : Infinity;
-  return estimate.count < MIN_SEEDS ? Infinity : estimate.interval[1] - estimate.interval[0];
+  return estimate.count < MIN_VALUES ? Infinity : estimate.interval[1] - estimate.interval[0];
 }
 
 function findMetric(metrics: readonly Metric[], word: string): Metric {

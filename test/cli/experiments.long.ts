@@ -6,12 +6,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const PYTHON = process.env['PYTHON'] ?? 'python3';
 const PAGE = readFileSync(join(ROOT, 'docs/guides/experiments.md'), 'utf8');
 
 /** How each language of the page is asked whether it is here, and given the tables. */
 const TOOLS = {
   python: {
-    command: 'python3',
+    command: PYTHON,
     needs: 'import pandas',
     run: '-c',
     given: (folder: string) => `TABLES = ${JSON.stringify(folder)}\n`,
@@ -45,7 +46,7 @@ describe('the page on experiments', () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   for (const [language, { command, needs, run, given }] of Object.entries(TOOLS))
-    it(`answers its questions with ${command}, where that is installed`, function () {
+    it(`answers its questions with ${language === 'r' ? command : 'python3'}, where that is installed`, function () {
       this.timeout(60_000);
       if (spawnSync(command, [run, needs]).status !== 0) this.skip();
       const code = codeWith('TABLES', language);
@@ -58,7 +59,7 @@ describe('the page on experiments', () => {
 
   it('tells with pandas what more gateways are worth, as the study does', function () {
     this.timeout(60_000);
-    if (spawnSync('python3', ['-c', 'import pandas']).status !== 0) this.skip();
+    if (spawnSync(PYTHON, ['-c', 'import pandas']).status !== 0) this.skip();
     const study = join(folder, 'study');
     const [, line] = /^npx watershed (sweep gateways.*) --seeds/m.exec(PAGE)!;
     writeFileSync(join(folder, 'gateways.yaml'), /```yaml\n(scenario: gateways\n[^]*?)```/.exec(PAGE)![1]);
@@ -74,7 +75,7 @@ describe('the page on experiments', () => {
     const swept = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
     const [, { differences }] = JSON.parse(swept.stdout).variants;
     const code = `STUDY = ${JSON.stringify(study)}\n${codeWith('STUDY', 'python')}`;
-    const { stdout, stderr } = spawnSync('python3', ['-c', code], { encoding: 'utf8' });
+    const { stdout, stderr } = spawnSync(PYTHON, ['-c', code], { encoding: 'utf8' });
     const [, mean] = /mean +(\S+)/.exec(stdout) ?? expect.fail(stderr);
     expect(Number(mean)).to.be.closeTo(differences['answered, %'].mean, 1e-4);
   });

@@ -92,8 +92,8 @@ describe('studies on the command line', function () {
 
   it('add seeds until the intervals are narrow enough, and say so if the cap comes first', () => {
     const line = 'run a.yaml --seeds 1..2 --jobs 1 --out w --until-width messages=0.001';
-    const capped = watershed(`${line} --max-seeds 12`);
-    expect(capped.stderr).to.contain('Target width not reached at the cap of 12 seeds');
+    const capped = watershed(`${line} --max-seeds 22`);
+    expect(capped.stderr).to.contain('Target width not reached at the cap of 22 seeds');
     expect(capped.status).to.equal(EXIT_CODES.unknown);
     const reached = watershed(`${line.replace('0.001', '50')} --json`);
     expect(JSON.parse(reached.stdout).precision).to.include({ metric: 'messages', isReached: true });

@@ -49,6 +49,7 @@ describe('a design file', () => {
     ['0.5,0.25\n0.1,0.2\n', 'line 1: the header is missing'],
     ['a,b\n1,2\n3,\n', 'line 3: column "b" has no value'],
     ['a,b\n1,NaN\n', 'line 2: column "b" has no value'],
+    ['a,b\n1,#DIV/0!\n', 'line 2: column "b" has no value; fill in'],
     ['a,a\n1,2\n', 'line 1: two columns are named "a"'],
     ['a,seed\n1,2\n', 'use --seeds'],
     ['a (furlongs),b\n1,2\n', '"furlongs" in column "a" is not a unit'],

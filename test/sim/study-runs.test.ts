@@ -139,23 +139,23 @@ describe('the runs of a study', () => {
     it('stop at the same seed however many are in flight, and when the study is resumed', async () => {
       const first = await run({ target, out: 'first' });
       const { seeds, widest } = first.progress.precision!;
-      expect(widest).to.be.within(3, 4);
+      expect(widest).to.be.within(2.8, 4);
       expect(made).to.equal(2 * seeds);
       const parallel = await run({ target, width: 77, out: 'parallel' });
       expect(made).to.be.above(2 * seeds);
-      const stopped = await run({ target, most: 31 });
-      expect(stopped.progress).to.include({ done: 31, total: 34 });
+      const stopped = await run({ target, most: 41 });
+      expect(stopped.progress).to.include({ done: 41, total: 50 });
       const resumed = await run({ target });
-      expect(made).to.equal(2 * seeds - 31);
+      expect(made).to.equal(2 * seeds - 41);
       for (const other of [parallel, resumed, await run({ target, out: 'parallel' })])
         expect([other.progress, other.results]).to.deep.equal([first.progress, first.results]);
       expect(made).to.equal(0);
     });
 
     it('stop at the cap', async () => {
-      const { progress } = await run({ target: { ...target, maxSeeds: 15 } });
-      expect(progress.precision).to.include({ seeds: 15, isReached: false });
-      expect([progress.done, progress.total, made]).to.deep.equal([30, 30, 30]);
+      const { progress } = await run({ target: { ...target, maxSeeds: 27 } });
+      expect(progress.precision).to.include({ seeds: 27, isReached: false });
+      expect([progress.done, progress.total, made]).to.deep.equal([54, 54, 54]);
     });
 
     it('stop at the first check if the metric is unknown or ambiguous', async () => {
