@@ -1,5 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { GOVERNANCE_GOSSIP, GOVERNANCE_SYNC } from '../../core/governance/documents/gossip.ts';
+import { ALIVE } from '../../core/membership/member.ts';
+import { memberStateOf } from '../../core/membership/members.ts';
 import { hasLease } from '../../core/pods/metadata/lease.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../core/schema/pod-documents.ts';
@@ -126,6 +129,21 @@ describe('pod hosts that the operators have removed', () => {
     crash('host-1', 'host-3');
     start('host-3');
     expect(rig.node('host-3').pods!.isQuarantined).to.equal(false);
+  });
+
+  it('R6.2-2: get no requests after their readmission while they have not learned of their removal', () => {
+    const { rig, crash, remove, readmit, erase, read, holders } = stage(2);
+    const away = rig.peer('host-2');
+    rig.drops = ({ from, to }) => (from === away && to >= 0) || (to === away && from >= 0);
+    remove('host-2');
+    expect(erase().certificate).to.equal('qualified');
+    crash('host-1');
+    readmit('host-2');
+    rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
+    rig.advance(60 * SECOND_US);
+    expect(memberStateOf(rig.node('n1'), away)).to.equal(ALIVE);
+    expect(holders()).to.deep.equal(['host-2']);
+    expect(read()?.kind).to.equal(kinds.REFUSED);
   });
 
   const FATES = ['up', 'up', 'down', 'lost and removed', 'removed while running'] as const;
