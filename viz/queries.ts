@@ -3,6 +3,7 @@
  * a run in memory calls it directly. It must not import Node modules.
  */
 import type { Frame } from '../sim/record/frame.ts';
+import { readBytes } from './data/line-file.ts';
 import { LiveView } from './data/live-view.ts';
 import { RunView } from './data/run-view.ts';
 import { viewStatus } from './data/status-view.ts';
@@ -43,8 +44,12 @@ const QUERIES: Readonly<Record<string, Query>> = {
       model: textIn(params, 'model'),
     }),
   decisions: (view) => view.decisions(),
-  money: (view) => {
-    if (view instanceof LiveView) return view.money();
+  money: async (view) => {
+    if (view instanceof LiveView) return await view.money();
+    const { files } = recorded(view);
+    // Only the recording of a live federation has this file.
+    if (files.has('money.json'))
+      return JSON.parse(new TextDecoder().decode(await readBytes(files, 'money.json'))) as unknown;
     throw new ViewError('for a recorded run, billing data is in api/summary');
   },
   affairs: async (view, params) =>

@@ -5,10 +5,11 @@ import type { TablesOptions } from './tables.ts';
 export function addAnalysisCommands(program: CliCommand): void {
   program
     .add('view', 'Open a run in the dashboard')
-    .argument('[run]', 'run folder (default: the newest in runs/)')
+    .argument('[run]', 'folder of a run, pilot or node (default: the newest in runs/)')
     .option('--port <n>', 'port to listen on', portNumber, 4173)
-    .examples('view', 'view runs/quickstart-1 --port 8080')
-    .action(async (run: string | undefined, options: { port: number }) => {
+    .option('--export <file>', 'write one HTML file that works offline, and exit')
+    .examples('view', 'view runs/quickstart-1 --port 8080', 'view runs/quickstart-1 --export run.html')
+    .action(async (run: string | undefined, options: { port: number; export?: string }) => {
       const { viewRun } = await import('./view.ts');
       process.exitCode = await viewRun(run, options);
     });

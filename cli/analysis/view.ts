@@ -6,12 +6,15 @@ import { ViewError } from '../../viz/data/view.ts';
 import { refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import { exportView } from './view-export.ts';
 
 const RUNS = 'runs';
 
 export interface ViewRunOptions {
   readonly port: number;
   readonly open?: boolean;
+  /** The HTML file to write instead of starting a server. */
+  readonly export?: string;
 }
 
 /** `watershed view`: serves a run until Ctrl-C. Returns the exit code. */
@@ -22,6 +25,7 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
     return USAGE;
   }
   if (refusesAggregateRun('view', folder)) return USAGE;
+  if (options.export !== undefined) return await exportView(folder, options.export);
   let served: ServedView;
   try {
     served = await serveView({ source: folder, port: options.port });

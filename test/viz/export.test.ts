@@ -1,38 +1,148 @@
+import { DOMParser } from '@xmldom/xmldom';
 import { expect } from 'chai';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import Papa from 'papaparse';
+import type { Page } from 'playwright-core';
+import type { Summary } from '../../sim/record/summary.ts';
 import { buildPage } from '../../viz/build.ts';
-import { standaloneHtml } from '../../viz/standalone.ts';
-import { tinyScenario } from '../sim/tiny-scenario.ts';
+import { exportRun } from '../../viz/export.ts';
+import { explain } from '../../viz/why/why.ts';
+import { runLine } from '../live/terminal.ts';
+import { load, TOWN } from '../sim/scenario-text.ts';
 import { expectAccessible } from './accessibility.ts';
-import { startBrowser } from './browser.ts';
+import { startBrowser, type TestBrowser } from './browser.ts';
 import { download } from './downloads.ts';
 import { recordRun } from './recorded-run.ts';
 
-describe('a standalone page @browser', function () {
-  this.timeout(60_000);
-  it('shows a run offline and downloads its timeline', async function () {
-    const { browser, close } = await startBrowser(this);
-    const folder = mkdtempSync(join(tmpdir(), 'watershed-export-'));
-    const [run, pageFolder, path] = ['run', 'page', 'run.html'].map((name) => join(folder, name));
-    try {
-      const { digest } = recordRun(run, tinyScenario());
-      await buildPage(pageFolder, ['export']);
-      const files = Object.fromEntries(readdirSync(run).map((name) => [name, readFileSync(join(run, name))]));
-      writeFileSync(path, standaloneHtml({ page: 'export', title: 'tiny', files, pageFolder }));
-      const page = await browser.newPage({ offline: true });
-      await page.goto(pathToFileURL(path).href);
-      await page.waitForSelector('html[data-ready]');
-      await expectAccessible(page);
-      expect((await download(page, 'timeline', 'svg')).text)
-        .to.include(digest)
-        .and.not.include('var(');
-      expect((await download(page, 'timeline', 'csv')).text).to.match(/^from_s,until_s,local,/);
-    } finally {
-      await close();
-      rmSync(folder, { recursive: true, force: true });
-    }
+const at = (name: string): string => `[data-test="${name}"]`;
+const NAME = '</title></script><!--<script><b id="injected">&amp; "ü"';
+const PROPOSAL = '=1+1, <b id="injected">"yes"';
+
+const TEXT = `
+scenario: everything
+duration: 70s
+${TOWN}    governance: { ballot: 20s, proposals: [{ at: 5s, name: patience, parameters: { retries: 5 } }] }
+users: [{ in: france, people: 10, rate: 60/min, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
+economy: { fixed: 8EUR, lifeline: 2, prepaid: 0, blocks: [{ price: 20EUR }], people: { income: 1000EUR, worth: 5EUR } }
+parameters: { billingMonth: 30s, billingDay: 15s, lifelineRequests: 2 }
+faults: [{ at: 30s, for: 5s, crash: france/node-3 }]
+`;
+
+describe('an exported run @browser', function () {
+  this.timeout(90_000);
+  const folder = mkdtempSync(join(tmpdir(), 'watershed-export-'));
+  const [run, pageFolder, path] = ['run', 'page', 'run.html'].map((name) => join(folder, name));
+  const requested: string[] = [];
+  const errors: string[] = [];
+  let browser: TestBrowser;
+  let page: Page;
+  let summary: Summary;
+
+  before(async function () {
+    browser = await startBrowser(this);
+    const scenario = JSON.parse(JSON.stringify(load(TEXT)).replace('"patience"', JSON.stringify(PROPOSAL)));
+    summary = recordRun(run, { ...scenario, name: NAME, about: NAME });
+    await buildPage(pageFolder, ['export']);
+    writeFileSync(path, (await exportRun(run, pageFolder)).html);
+    page = await browser.browser.newPage({ offline: true });
+    page.on('request', (request) => requested.push(request.url()));
+    page.on('pageerror', ({ message }) => errors.push(message));
+    page.on('console', (message) => void (message.type() === 'error' && errors.push(message.text())));
+    await page.goto(`${pathToFileURL(path).href}#view=map&t=28`);
+    await page.waitForSelector('html[data-ready]');
+  });
+
+  after(async () => {
+    await browser?.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it('explains a node as `why` does, and traces a request', async () => {
+    await page.click(`${at('requests')} ${at('request')}`);
+    await page.waitForSelector(at('step'));
+    await page.evaluate(`location.hash = '#view=map&t=33&select=node:france/node-3'`);
+    await page.waitForSelector(`${at('reasons')}:has-text("has been down since")`);
+    const reasons = await explain({ run, subject: 'node', name: 'france/node-3', atUs: 33e6 });
+    const shown = await page.textContent(at('reasons'));
+    for (const line of (reasons as { lines: string[] }).lines) expect(shown).to.include(line.trim());
+    await page.click(at('back'));
+    await expectAccessible(page);
+  });
+
+  const CHARTS = [
+    ['map', 'map', 'gateway', at('cluster')],
+    ['map', 'timeline', 'answered by the gateway itself', '.series'],
+    ['requests', 'latency', 'p95', 'circle.slowest'],
+    ['decisions', 'ballots', 'quorum', 'path.yes'],
+    ['money', 'flows', 'rebates', 'path.flow'],
+    ['money', 'lifelines', 'target: 99 %', '.meter'],
+  ];
+  const tables: Record<string, Record<string, string>[]> = {};
+  for (const [view, chart, legend, drawn] of CHARTS)
+    it(`downloads the ${chart} chart with its legend, seed and digest`, async () => {
+      await page.click(at(`view-${view}`));
+      await page.waitForSelector(drawn, { state: 'attached' });
+      const { name, text } = await download(page, chart, 'svg');
+      expect(name).to.match(new RegExp(`^[\\p{L}\\d._-]+-${chart}\\.svg$`, 'u'));
+      const fail = (message: string) => expect.fail(message);
+      const svg = new DOMParser({ errorHandler: fail }).parseFromString(text, 'image/svg+xml');
+      const lines = Array.from(svg.getElementsByTagName('text'), ({ textContent }) => textContent);
+      expect(lines).to.include(legend);
+      expect(lines.join(' ')).to.include(`${NAME}, seed 1, digest ${summary.digest}`);
+      expect(text)
+        .to.match(/<path [^>]*fill="rgb/)
+        .and.not.to.match(/var\(|class=|<script|<b /);
+      const csv = (await download(page, chart, 'csv')).text;
+      const parsed = Papa.parse<Record<string, string>>(csv, { header: true, skipEmptyLines: true });
+      expect(parsed.errors).to.deep.equal([]);
+      expect(parsed.data).not.to.have.length(0);
+      tables[chart] = parsed.data;
+    });
+
+  it('writes the figures of the summary to CSV, and neutralises formulas', () => {
+    const sum = (chart: string, column: string) => tables[chart].reduce((all, row) => all + +row[column], 0);
+    expect(sum('latency', 'answered')).to.equal(summary.requests.ok);
+    expect(sum('timeline', 'local') + sum('timeline', 'cluster')).to.equal(summary.requests.ok);
+    expect(tables['ballots'][0]['proposal']).to.equal(`'${PROPOSAL}`);
+  });
+
+  it('shows names as text', async () => {
+    expect(await page.textContent(at('name'))).to.equal(NAME);
+    expect(await page.title()).to.equal(`${NAME} – Watershed`);
+    expect(await page.locator('#injected').count()).to.equal(0);
+  });
+
+  it('has made no request, and its policy forbids one', async () => {
+    expect(errors).to.deep.equal([]);
+    expect(requested.filter((url) => !url.startsWith('blob:'))).to.have.length(1);
+    const blocked = await page.evaluate(`new Promise((resolve) => {
+      addEventListener('securitypolicyviolation', (event) => resolve(event.effectiveDirective));
+      fetch('run.html').catch(() => undefined);
+    })`);
+    expect(blocked).to.equal('connect-src');
+  });
+
+  it('leaves out a huge trace, and refuses a huge run', async () => {
+    const huge = join(folder, 'huge');
+    cpSync(run, huge, { recursive: true });
+    writeFileSync(join(huge, 'trace.jsonl'), '');
+    truncateSync(join(huge, 'trace.jsonl'), 300e6);
+    const { html, warnings } = await exportRun(huge, pageFolder);
+    expect(warnings.join()).to.include('trace.jsonl (300 MB) was left out');
+    expect(html).not.to.include('data-file="trace.jsonl"');
+    truncateSync(join(huge, 'requests.jsonl'), 300e6);
+    const { code, said } = await runLine('view ~/huge --export ~/huge.html', folder);
+    expect([code, existsSync(join(folder, 'huge.html'))]).to.deep.equal([64, false]);
+    expect(said).to.include('an export holds at most 200 MB');
+  });
+
+  it('refuses a file name that is not HTML, and a missing folder', async () => {
+    expect((await runLine('view ~/run --export ~/run/frames.jsonl', folder)).said).to.include(
+      'ends in .html',
+    );
+    expect((await runLine('view ~/run --export ~/no/run.html', folder)).said).to.include('does not exist');
   });
 });

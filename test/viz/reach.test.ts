@@ -151,8 +151,10 @@ describe('the page, on any screen and by keyboard @browser', function () {
     await page.waitForSelector(`${at('back')}:focus`);
     await page.keyboard.press('Escape');
     await page.waitForSelector('[data-cluster="us-east"]:focus');
-    await page.keyboard.press('Tab');
-    expect(await focused()).to.equal('play');
+    for (const expected of ['download-map-svg', 'download-map-csv', 'play']) {
+      await page.keyboard.press('Tab');
+      expect(await focused()).to.equal(expected);
+    }
     await page.locator(at('playhead')).focus();
     const before = Number(await page.getAttribute(at('clock'), 'data-us'));
     await page.keyboard.press('PageUp');

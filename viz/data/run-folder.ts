@@ -4,6 +4,7 @@ import { existsSync, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RUN_FILES } from '../../sim/record/files.ts';
+import { findSession, readSession } from './recording.ts';
 import type { RunFiles } from './run-files.ts';
 import { RunView } from './run-view.ts';
 import { ViewError } from './view.ts';
@@ -33,9 +34,13 @@ export async function openFolder(folder: string): Promise<RunFiles> {
   };
 }
 
-/** @throws ViewError if the folder is missing, is not a run, or has a malformed line other than a truncated last one */
+/**
+ * Opens a run, or the newest recording in the folder of a pilot or node.
+ * @throws ViewError if the folder is missing, is not a run, or has a malformed line other than a truncated last one
+ */
 export async function openRun(folder: string): Promise<RunView> {
-  return await RunView.open(await openFolder(folder), (header) =>
+  const session = findSession(folder);
+  return await RunView.open(await (session === null ? openFolder(folder) : readSession(session)), (header) =>
     createHash('sha256').update(JSON.stringify(header)).digest('hex').slice(0, 16),
   );
 }

@@ -150,6 +150,10 @@ export class RunView implements View {
   }
 
   private async readFacts(): Promise<Recorded<Fact>> {
+    if (this.header.source === 'live')
+      throw new ViewError(
+        `${this.files.label}: the recording of a live federation can explain only requests`,
+      );
     if (!this.hasFacts)
       throw new ViewError(
         `${this.files.label}: facts.jsonl is missing (older versions did not write it); run the scenario again`,

@@ -16,8 +16,8 @@ export class Clock {
   private stores: readonly Store[] = [];
   private animation = 0;
 
-  get isLive(): boolean {
-    return this.stores.some(({ isLive }) => isLive);
+  get isRunning(): boolean {
+    return this.stores.some(({ isRunning }) => isRunning);
   }
 
   /** The time of the last frame of any run. */
@@ -36,8 +36,8 @@ export class Clock {
     if (this.stores.length > 1) return this.tell('window', 'position');
     const seconds = this.untilUs / 1_000_000;
     const fitting = SPEEDS.find((speed) => speed * COMFORTABLE_SECONDS >= seconds) ?? SPEEDS.at(-1)!;
-    this.speed = store.isLive ? 1 : fitting;
-    this.isFollowing = store.isLive;
+    this.speed = store.isRunning ? 1 : fitting;
+    this.isFollowing = store.isRunning;
     this.follow();
   }
 
@@ -58,7 +58,7 @@ export class Clock {
   moveTo(timeUs: number): void {
     // Clamp to the last frame, because an interrupted run's timeline extends beyond its data.
     this.positionUs = Math.min(Math.max(timeUs, 0), this.endUs);
-    if (this.isLive) this.isFollowing = this.positionUs >= this.endUs;
+    if (this.isRunning) this.isFollowing = this.positionUs >= this.endUs;
     if (this.window.keep(this.positionUs)) this.tell('window');
     this.tell('position');
   }
@@ -73,7 +73,7 @@ export class Clock {
   /** Plays or pauses. At the end of a recorded run, it plays from the start. */
   toggle(): void {
     if (!this.isPlaying && this.positionUs >= this.endUs) {
-      if (this.isLive) return;
+      if (this.isRunning) return;
       this.moveTo(0);
     }
     this.setPlaying(!this.isPlaying);

@@ -85,7 +85,7 @@ async function assemble(root: HTMLElement, source: Source, options: DashboardOpt
   new TracePanel(store, root);
   new WhyPanel(store, root);
   followSelection(store, root);
-  if (store.isLive) followLive(store, root, signal);
+  if (store.isRunning) followLive(store, root, signal);
   else source.transport.watchConnection?.((isUp) => showUnreachable(root, !isUp), signal);
   const close = (): void => {
     closing.abort();

@@ -1,20 +1,25 @@
-import type { FrameHeader } from '../../sim/record/frame.ts';
 import { revealSide } from './inspector/side.ts';
 import type { Store } from './store.ts';
 import { element, buttonOf } from './elements.ts';
 
 /** Symbols that distinguish the verdicts without relying on colour. */
-const SIGNS: Readonly<Record<string, string>> = { pass: '✓', violated: '✕', stalled: '‖', live: '●' };
+const SIGNS: Readonly<Record<string, string>> = {
+  pass: '✓',
+  violated: '✕',
+  stalled: '‖',
+  live: '●',
+  recorded: '■',
+};
 
 export function drawHeader(store: Store, root: HTMLElement): void {
   const { header, summary } = store;
   root.querySelector('.bar h1')!.textContent = header.name;
   root.querySelector('.bar .about')!.textContent = header.about;
   const facts = root.querySelector('.facts')!;
-  facts.append(factOf('source', describeSource(header)));
+  facts.append(factOf('source', describeSource(store)));
   if (!store.isLive) facts.append(factOf('seed', String(header.seed)));
   if (summary !== null) facts.append(factOf('digest', summary.digest));
-  const verdict = summary?.verdict ?? (store.isLive ? 'live' : 'interrupted');
+  const verdict = summary?.verdict ?? (store.isRunning ? 'live' : store.isLive ? 'recorded' : 'unfinished');
   const fact = factOf('verdict', '');
   const value = fact.querySelector('dd')!;
   value.className = `verdict ${verdict}`;
@@ -32,11 +37,13 @@ export function drawHeader(store: Store, root: HTMLElement): void {
 }
 
 /** Says whether the data is simulated or live, because both look the same on the map. */
-function describeSource({ source, startedWallMs, nodes }: FrameHeader): string {
+function describeSource({ header, isRunning }: Store): string {
+  const { source, startedWallMs, nodes } = header;
   if (source === 'run') return 'simulated';
-  const since =
-    startedWallMs === undefined ? '' : ` since ${new Date(startedWallMs).toTimeString().slice(0, 5)}`;
-  return `${nodes.length} live nodes${since}`;
+  if (startedWallMs === undefined) return `${nodes.length} live nodes`;
+  const start = new Date(startedWallMs);
+  const day = isRunning ? 'since' : `from ${start.toLocaleDateString('en-GB', { dateStyle: 'medium' })},`;
+  return `${nodes.length} live nodes ${day} ${start.toTimeString().slice(0, 5)}`;
 }
 
 function factOf(name: string, value: string): HTMLElement {

@@ -29,7 +29,7 @@ export class Player {
     this.time.dataset['test'] = 'clock';
     const controls = root.querySelector('.controls')!;
     controls.append(this.play, this.time, this.drawSpeed(), ...this.drawSpan());
-    if (store.isLive) controls.append(this.drawNewest());
+    if (store.isRunning) controls.append(this.drawNewest());
     controls.append(element('span', 'unit'));
     document.addEventListener('keydown', (event) => this.onKey(event), { signal });
     this.render();
@@ -52,21 +52,21 @@ export class Player {
   private drawSpan(): HTMLElement[] {
     const { store } = this;
     const spans = SPANS.filter(
-      (minutes) => store.isLive || 2 * minutes * MINUTE_US <= store.untilUs - store.startUs,
+      (minutes) => store.isRunning || 2 * minutes * MINUTE_US <= store.untilUs - store.startUs,
     );
     if (spans.length === 0) return [];
     const choice = this.span;
     choice.setAttribute('aria-label', 'Timeline range');
     choice.dataset['test'] = 'span';
     choice.append(
-      new Option(store.isLive ? 'from the start' : 'whole run', ''),
+      new Option(store.isRunning ? 'from the start' : 'whole run', ''),
       ...spans.map(
         (minutes) => new Option(minutes < 60 ? `${minutes} min` : `${minutes / 60} h`, String(minutes)),
       ),
     );
     const apply = (): void => this.clock.zoom(choice.value === '' ? null : Number(choice.value) * MINUTE_US);
     choice.addEventListener('change', apply);
-    if (store.isLive) {
+    if (store.isRunning) {
       choice.value = String(LIVE_MINUTES);
       apply();
     }
@@ -127,7 +127,7 @@ export class Player {
   }
 
   private render(): void {
-    const { isPlaying, isFollowing, isLive, positionUs, untilUs } = this.clock;
+    const { isPlaying, isFollowing, isRunning, positionUs, untilUs } = this.clock;
     const { startUs } = this.store;
     if (this.play.dataset['state'] !== String(isPlaying)) {
       this.play.dataset['state'] = String(isPlaying);
@@ -135,7 +135,7 @@ export class Player {
       this.play.setAttribute('aria-label', isPlaying ? 'Pause' : 'Play');
       this.play.title = `${isPlaying ? 'Pause' : 'Play'} (space); arrow keys step one frame, or ten with Shift`;
     }
-    this.play.disabled = isLive && isFollowing;
+    this.play.disabled = isRunning && isFollowing;
     this.newest.setAttribute('aria-pressed', String(isFollowing));
     const now = element('strong', '', formatClock(positionUs - startUs, true));
     this.time.replaceChildren(now, ` / ${formatClock(untilUs - startUs)}`);

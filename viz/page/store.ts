@@ -117,8 +117,14 @@ export class Store {
     return this.held;
   }
 
+  /** True if the data comes from real nodes, which may have stopped since. */
   get isLive(): boolean {
     return this.header.source === 'live';
+  }
+
+  /** True if frames are still arriving. It is false for a run, and for the recording of a live federation. */
+  get isRunning(): boolean {
+    return this.isLive && !('isRecording' in this.header);
   }
 
   get endUs(): number {
@@ -235,7 +241,7 @@ export class Store {
 
   /** Loads a recorded run's decisions once, and a live federation's on every call. */
   async loadDecisions(): Promise<Decisions> {
-    if (this.decisions === null || this.isLive) this.decisions = await this.source.decisions();
+    if (this.decisions === null || this.isRunning) this.decisions = await this.source.decisions();
     return this.decisions;
   }
 

@@ -14,7 +14,7 @@ const EARLIER_KINDS = ['request', 'pod', 'model', 'node', 'agent', 'cluster', 'l
 export async function syncWithUrl(dashboard: Dashboard): Promise<void> {
   const { store } = dashboard;
   const isMomentNamed = await applyUrl(dashboard);
-  if (!isMomentNamed && !store.isLive) {
+  if (!isMomentNamed && !store.isRunning) {
     store.moveTo(chooseInitialTime(store));
     if (store.summary?.verdict === 'violated' && location.hash.length < 2)
       store.setOptions({ tab: 'events' });
