@@ -11,6 +11,10 @@ interface Benchmark {
 }
 
 const BENCHMARKS: Record<string, Benchmark> = {
+  aggregate: {
+    summary: 'five years in aggregate mode, and ten times the subscribers  [--service] [--requests N]',
+    load: () => import('./aggregate.ts'),
+  },
   directory: {
     summary: 'bytes per directory entry, and lookup time compared with a full scan',
     load: () => import('./directory.ts'),

@@ -41,3 +41,7 @@ export {
   type VoteThresholds,
   type VoteTotals,
 } from './extensions/calculations.ts';
+export { AggregateSimulation, simulateAggregate, type AggregateResult } from './aggregate/simulation.ts';
+export { zoomIn, type Zoom, type ZoomOptions } from './aggregate/zoom.ts';
+export type * from './aggregate/definitions.ts';
+export type { MonthRecord, QuintileRecord, RunRecords, VoteRecord } from './aggregate/records.ts';

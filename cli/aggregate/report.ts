@@ -3,7 +3,7 @@ import type { MonthRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { labelOf } from '../../sim/study/metric.ts';
-import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine } from '../terminal/lines.ts';
+import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine, wrap } from '../terminal/lines.ts';
 
 /** The most rows of a table, and the most warnings, that the report prints. The run folder has all of them. */
 const MOST_ROWS = 12;
@@ -30,7 +30,7 @@ export function printAggregate(
   wallMs: number,
 ): void {
   printLine(`\n${scenario.name}, seed ${scenario.seed}: ${describeAggregate(scenario)}\n`);
-  if (scenario.about !== '') printLine(`${scenario.about}\n`);
+  if (scenario.about !== '') printLine(`${wrap(scenario.about, COLUMNS).join('\n')}\n`);
   if (scenario.workloads.length > 0 && result.months.length > 0) {
     printPeriods(result);
     printQuintiles(result);

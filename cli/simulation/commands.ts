@@ -1,4 +1,5 @@
 import { Option } from 'commander';
+import { addZoomCommand } from '../aggregate/commands.ts';
 import type { StudyOptions } from '../experiments/study.ts';
 import { addStatisticsOptions } from '../experiments/study-options.ts';
 import {
@@ -63,6 +64,8 @@ export function addSimulationCommands(program: CliCommand): void {
       process.exitCode = await run(file, options);
     });
   addStatisticsOptions(runCommand, 'with --seeds: ');
+
+  addZoomCommand(program);
 
   program
     .add('validate', 'Check scenario files for errors')

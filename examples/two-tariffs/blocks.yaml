@@ -15,7 +15,7 @@ economy:
   lifeline: 10
   prepaid: 0
   blocks: [{ upTo: 500000, price: 0.004EUR }, { price: 0.008EUR }]
-  spending: [{ at: 0s, every: 1mo, for: operations, amount: 6000EUR }]
+  spending: [{ at: 0s, every: 1mo, for: operations, amount: 21000EUR }]
 parameters: { lifelineRequests: 0 }
 
 aggregate:
@@ -45,7 +45,7 @@ users:
 # After a month with a deficit, the operators vote on a price rise, at most once a year.
 governance:
   proposals:
-    - { name: raise, at: 6mo, every: 1y, when: { coveredBelow: 100% }, prices: 105%, appeal: -0.5 }
+    - { name: raise, at: 6mo, every: 1y, when: { coveredBelow: 100% }, prices: 105%, appeal: 0 }
 
 faults:
   - { at: 25.3mo, for: 10d, crash: [france/gpu-1, france/gpu-2, france/gpu-3] }

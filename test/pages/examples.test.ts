@@ -36,10 +36,10 @@ interface Example {
   readonly text: string;
 }
 
-/** test/cli/extension-guide.long.ts runs the examples of this page, which need their own folder. */
-const EXTENSIONS_PAGE = 'docs/guides/extensions.md';
+/** test/cli/{extension,aggregate}-guide.long.ts run the examples of these pages, which need their own folders. */
+const TESTED_APART = ['docs/guides/extensions.md', 'docs/guides/aggregate.md'];
 
-const examples: Example[] = PAGES.filter((page) => page.endsWith('.md') && page !== EXTENSIONS_PAGE).flatMap(
+const examples: Example[] = PAGES.filter((page) => page.endsWith('.md') && !TESTED_APART.includes(page)).flatMap(
   (page) => {
     const blocks = readFileSync(join(ROOT, page), 'utf8').matchAll(/^```(\w+)\n([^]*?)^```$/gm);
     return [...blocks].map(([, language, text]) => ({ page, language: language!, text: text! }));
