@@ -33,10 +33,13 @@ clusters:
 users:
   - { in: town, people: 200, rate: ${perSecond.toFixed(4)}/s, deadline: ${deadline}, demand: azure-conversation-2023, asks: [{ model: m }] }
 `;
-  const at = (fidelity: string) => loadScenarioText(text, 'service.yaml', { seed, settings: [{ path: 'fidelity', value: fidelity }] });
+  const at = (fidelity: string) =>
+    loadScenarioText(text, 'service.yaml', { seed, settings: [{ path: 'fidelity', value: fidelity }] });
   const asked = simulate(at('message')).world.users.requests;
   return {
     message: (100 * asked.filter(({ code }) => code === OK).length) / asked.length,
-    aggregate: simulateAggregate(at('aggregate')).measurements.find(({ metric }) => metric.name === 'answered, %')!.value!,
+    aggregate: simulateAggregate(at('aggregate')).measurements.find(
+      ({ metric }) => metric.name === 'answered, %',
+    )!.value!,
   };
 }

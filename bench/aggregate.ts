@@ -16,7 +16,10 @@ const CASES: Readonly<Record<string, ServiceCase>> = {
 const LOADS = [0.5, 0.8, 1, 1.25, 2];
 
 export function measure(args: string[]): Figures {
-  const { values } = parseArgs({ args, options: { service: { type: 'boolean' }, requests: { type: 'string', default: '3000' } } });
+  const { values } = parseArgs({
+    args,
+    options: { service: { type: 'boolean' }, requests: { type: 'string', default: '3000' } },
+  });
   return values.service === true ? measureService(Number(values.requests)) : measureSpeed();
 }
 
@@ -50,7 +53,8 @@ function measureService(requests: number): Figures {
   for (const [name, shape] of Object.entries(CASES))
     for (const load of LOADS) {
       const { message, aggregate } = compareService(shape, load, requests);
-      figures[`${name}, load ${load}`] = `message ${message.toFixed(1)} %, aggregate ${aggregate.toFixed(1)} %`;
+      figures[`${name}, load ${load}`] =
+        `message ${message.toFixed(1)} %, aggregate ${aggregate.toFixed(1)} %`;
     }
   return figures;
 }

@@ -10,9 +10,16 @@ export function addZoomCommand(program: CliCommand): void {
     )
     .argument('<run>', 'folder of an aggregate run, or its scenario file')
     .requiredOption('--month <n>', 'month of the run, from 1', positiveNumber)
-    .option('--at <time>', 'start of the hour within the month, e.g. 12d (default: just before most requests fail)')
+    .option(
+      '--at <time>',
+      'start of the hour within the month, e.g. 12d (default: just before most requests fail)',
+    )
     .option('--cluster <name>', 'include only this cluster (repeatable)', repeatable)
-    .option('--people <n>', 'most people that stand in for one group of subscribers (default: 50)', positiveNumber)
+    .option(
+      '--people <n>',
+      'most people that stand in for one group of subscribers (default: 50)',
+      positiveNumber,
+    )
     .option('--out <file>', 'output file (default: <scenario>-month-<n>.yaml)')
     .examples('zoom runs/blocks-1 --month 26 --cluster france')
     .action(async (run: string, options: ZoomCommandOptions) => {

@@ -9,6 +9,8 @@ import { printError, printLine, wrap } from '../terminal/lines.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { advance } from './advance.ts';
 
+const DAY_US = 86_400_000_000;
+
 export interface ZoomCommandOptions {
   readonly month: number;
   readonly at?: string;
@@ -48,7 +50,7 @@ export async function zoomRun(run: string, options: ZoomCommandOptions): Promise
     return refuse(error.message);
   }
   const lines = [
-    `The hour starts ${formatDuration(zoom.atUs)} into month ${month}.`,
+    `The hour starts ${describeOffset(zoom.atUs)} into month ${month}.`,
     ...(zoom.answered === null
       ? []
       : [`The aggregate model answers ${(100 * zoom.answered).toFixed(1)} % of its requests.`]),
@@ -58,6 +60,11 @@ export async function zoomRun(run: string, options: ZoomCommandOptions): Promise
   for (const line of lines) printLine(line);
   printLine(`\nReplay it with: watershed run ${out}`);
   return 0;
+}
+
+function describeOffset(us: number): string {
+  const [days, restUs] = [Math.floor(us / DAY_US), us % DAY_US];
+  return days === 0 ? formatDuration(us) : `${days}d and ${formatDuration(restUs)}`;
 }
 
 function refuse(message: string): number {

@@ -67,8 +67,13 @@ function describeEqualOutcomes({ variants, results }: StudyOutcome, analysis: An
 }
 
 /** Warns if the run ends mid-month. Users pay early in a month and operators spend late, so that skews money metrics. */
-function describePartialMonth({ clusters, parameters, durationUs }: Variant['scenario']): string[] {
-  if (clusters.every(({ economy }) => economy === undefined)) return [];
+function describePartialMonth({
+  aggregate,
+  clusters,
+  parameters,
+  durationUs,
+}: Variant['scenario']): string[] {
+  if (aggregate !== undefined || clusters.every(({ economy }) => economy === undefined)) return [];
   const month = monthOf(parameters, WALL_EPOCH_US + durationUs - 1);
   const [fromUs, untilUs] = [month, month + 1].map((one) => startOfMonth(parameters, one) - WALL_EPOCH_US);
   if (untilUs - durationUs < (untilUs - fromUs) / 10) return [];

@@ -12,6 +12,8 @@ export class RunContext {
   readonly churn: Hook<'churnBehaviours'>;
   readonly investment: Hook<'investmentBehaviours'>;
   readonly opinion: Hook<'opinionBehaviours'>;
+  /** Warnings about the run, by subject. Only the first one on each subject is kept. */
+  readonly warnings = new Map<string, string>();
   /** The current month, counted from 0. */
   month = 0;
 
@@ -36,6 +38,10 @@ export class RunContext {
 
   get endUs(): number {
     return this.nowUs + this.settings.monthUs;
+  }
+
+  warn(subject: string, text: string): void {
+    if (!this.warnings.has(subject)) this.warnings.set(subject, `${subject}: ${text}`);
   }
 
   /** Returns the month that contains a time. */

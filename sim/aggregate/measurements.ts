@@ -69,10 +69,15 @@ function measureService({ months, quintiles }: RunRecords): Measurement[] {
       'the richest quintile',
       quintiles.filter(({ quintile }) => quintile === 5),
     ),
-    proportion('monthly churn, %', sum('left'), sum('subscribers'), {
-      meaning: 'Subscribers who leave in a month',
-      per: 'subscriber-months',
-    }),
+    // A rate over many people varies little between seeds, so it does not need the interval for rare events.
+    ratio(
+      'monthly churn, %',
+      '%',
+      sum('left'),
+      sum('subscribers'),
+      'Subscribers who leave in a month',
+      'subscriber-months',
+    ),
     proportion(
       'subscribed at the end, %',
       sumOf(quintiles, (one) => one.subscribers),
@@ -153,10 +158,7 @@ function measureDecisions(votes: readonly VoteRecord[]): Measurement[] {
       "Operators' utility from the passed proposals",
       'operators times proposals',
     ),
-    mean('welfare efficiency, %', atStake === 0 ? null : 100 * (1 - lost / atStake), {
-      ...{ unit: '%', range: [0, 100], numerator: atStake - lost, denominator: atStake },
-      ...{ meaning: efficiency, per: 'utility at stake' },
-    }),
+    ratio('welfare efficiency, %', '%', atStake - lost, atStake, efficiency, 'utility at stake'),
     proportion('passed, %', counted.filter(isPassed).length, counted.length, {
       meaning: 'Proposals that passed',
       per: 'proposals voted on',

@@ -4,7 +4,7 @@ import { clamp, sumOf } from './arithmetic.ts';
 import type { Cluster } from './cluster.ts';
 import type { RunContext } from './context.ts';
 import { canServe, capacityOf, Conditions, isMemberAt, type NodeState, type Outages } from './fleet.ts';
-import { answeredShare } from './queue.ts';
+import { answeredShare, type Pool } from './queue.ts';
 import { ARREARS, type Stream, type UserGroup } from './user-group.ts';
 
 /** Requests from other clusters get the capacity that a cluster's own subscribers leave. */
@@ -98,6 +98,11 @@ class PeriodService {
     for (const { flow, atHome, rest, abroad } of overflows) {
       const there = shareAt(abroad, flow, FOREIGN);
       this.record(flow, atHome, there);
+      if (isOverestimated(flow))
+        this.context.warn(
+          flow.cluster.name,
+          `overloaded in month ${this.context.month + 1} with queues that outlast the deadline, so the share answered is too high; check it with \`watershed zoom\`, or shorten the nodes' queue`,
+        );
       const tokens = rest * there * this.seconds * flow.group.tokens;
       const capacity = sumOf(abroad, rateOf);
       for (const server of abroad)
@@ -193,19 +198,34 @@ function offer(servers: readonly Server[], priority: number, work: number): void
 /** The smallest load for which a priority's share is computed, so that a priority without requests has one too. */
 const PROBE = 1e-6;
 
-/** Returns the answered share of one priority: the throughput that it adds to that of the higher priorities. */
-function shareAt(servers: readonly Server[], { stream, group }: Flow, priority: number): number {
-  if (servers.length === 0) return 0;
-  const capacity = sumOf(servers, rateOf);
+function poolOf(servers: readonly Server[], { stream, group }: Flow): Pool {
   const slots = sumOf(servers, ({ node }) => node.slots);
-  const pool = {
+  return {
     slots,
     queue: sumOf(servers, ({ node }) => node.queueLimit),
     times: stream.times,
-    deadline: ((group.workload.deadlineUs / 1e6) * (capacity / slots)) / stream.seconds,
+    deadline: ((group.workload.deadlineUs / 1e6) * (sumOf(servers, rateOf) / slots)) / stream.seconds,
   };
-  const higher = sumOf(servers, ({ work }) => sumOf(work.slice(0, priority), (one) => one)) / capacity;
-  const own = Math.max(PROBE, sumOf(servers, ({ work }) => work[priority]) / capacity);
+}
+
+/** Returns the load of the priorities from `from` up to, but not including, `until`. */
+function loadOf(servers: readonly Server[], from: number, until: number): number {
+  return sumOf(servers, ({ work }) => sumOf(work.slice(from, until), (one) => one)) / sumOf(servers, rateOf);
+}
+
+/** Returns the answered share of one priority: the throughput that it adds to that of the higher priorities. */
+function shareAt(servers: readonly Server[], flow: Flow, priority: number): number {
+  if (servers.length === 0) return 0;
+  const pool = poolOf(servers, flow);
+  const higher = loadOf(servers, 0, priority);
+  const own = Math.max(PROBE, loadOf(servers, priority, priority + 1));
   const throughput = (load: number): number => (load === 0 ? 0 : load * answeredShare(pool, load));
   return clamp((throughput(higher + own) - throughput(higher)) / own, 0, 1);
+}
+
+/** Returns true for overload with queues that outlast the deadline, where the message level answers far fewer requests. */
+function isOverestimated(flow: Flow): boolean {
+  if (flow.home.length === 0 || loadOf(flow.home, 0, FOREIGN) < 1) return false;
+  const { queue, slots, deadline } = poolOf(flow.home, flow);
+  return queue / slots + 1 > deadline;
 }

@@ -58,7 +58,6 @@ export class AggregateSimulation {
   private readonly months: MonthRecord[] = [];
   private readonly decided: Decided[] = [];
   private readonly violations: string[] = [];
-  private readonly warnings: string[] = [];
   private hasOverflowed = false;
 
   constructor(scenario: ResolvedScenario) {
@@ -86,7 +85,7 @@ export class AggregateSimulation {
         Math.max(1, Math.round(tariff.fromUs / settings.monthUs)),
         scenario.parameters,
       );
-      if (fault !== null) this.warnings.push(`${name}, ${tariff.name}: ${TARIFF_REFUSED}${fault}`);
+      if (fault !== null) this.context.warn(`${name}, ${tariff.name}`, TARIFF_REFUSED + fault);
     }
   }
 
@@ -167,7 +166,7 @@ export class AggregateSimulation {
       verdict: violations.length > 0 ? 'violated' : isComplete ? 'pass' : 'unknown',
       reasons: violations.length > 0 || isComplete ? [...violations] : [unfinished],
       warnings: [
-        ...this.warnings,
+        ...context.warnings.values(),
         ...records.votes
           .filter(({ outcome, note }) => outcome === 'not counted' || note.includes(TARIFF_REFUSED))
           .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`),

@@ -127,6 +127,10 @@ class Hour {
       this.notes.push(
         `${standIns} people send the requests of all subscribers, and billing days and months are shortened in proportion`,
       );
+    if ([...this.nodes.values()].some(({ profile }) => profile !== undefined))
+      this.notes.push(
+        "nodes use their models' token rates instead of their profiles, as in the aggregate run",
+      );
     const demands = groups.map(({ group }) => JSON.stringify(writeDemand(group)));
     const demandName = (i: number): string => `demand-${demands.indexOf(demands[i]) + 1}`;
     const written = {
@@ -246,6 +250,7 @@ class Hour {
     const targets = { nodes: [...this.nodes.values()].map((node) => ({ ...node, name: `${node.name}-1` })) };
     return this.simulation.outages.during(fromUs, fromUs + lengthUs).flatMap(({ fault, untilUs }) => {
       const { name: _, ...unnamed } = fault;
+      if (!('nodes' in fault || 'from' in fault)) this.notes.push(`${fault.kind} faults are left out`);
       const times = {
         atUs: Math.max(0, fault.atUs - fromUs),
         untilUs: untilUs < fromUs + lengthUs ? untilUs - fromUs : null,

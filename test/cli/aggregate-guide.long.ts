@@ -27,7 +27,8 @@ describe('the guide to aggregate mode', function () {
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'watershed-aggregate-guide-'));
-    for (const name of ['two-tariffs', 'quadratic-voting']) cpSync(join(HOME, 'examples', name), folder, { recursive: true });
+    for (const name of ['two-tariffs', 'quadratic-voting'])
+      cpSync(join(HOME, 'examples', name), folder, { recursive: true });
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -57,7 +58,14 @@ describe('the guide to aggregate mode', function () {
   });
 
   it('refuses the commands that need messages', () => {
-    for (const line of ['fuzz blocks.yaml', 'live blocks.yaml', 'run blocks.yaml --trace', 'view runs/blocks-1', 'trace runs/blocks-1 1', 'why runs/blocks-1 node a'])
+    for (const line of [
+      'fuzz blocks.yaml',
+      'live blocks.yaml',
+      'run blocks.yaml --trace',
+      'view runs/blocks-1',
+      'trace runs/blocks-1 1',
+      'why runs/blocks-1 node a',
+    ])
       expect(watershed(line, 64)).to.contain('needs the message level');
   });
 });

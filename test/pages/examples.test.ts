@@ -39,12 +39,12 @@ interface Example {
 /** test/cli/{extension,aggregate}-guide.long.ts run the examples of these pages, which need their own folders. */
 const TESTED_APART = ['docs/guides/extensions.md', 'docs/guides/aggregate.md'];
 
-const examples: Example[] = PAGES.filter((page) => page.endsWith('.md') && !TESTED_APART.includes(page)).flatMap(
-  (page) => {
-    const blocks = readFileSync(join(ROOT, page), 'utf8').matchAll(/^```(\w+)\n([^]*?)^```$/gm);
-    return [...blocks].map(([, language, text]) => ({ page, language: language!, text: text! }));
-  },
-);
+const examples: Example[] = PAGES.filter(
+  (page) => page.endsWith('.md') && !TESTED_APART.includes(page),
+).flatMap((page) => {
+  const blocks = readFileSync(join(ROOT, page), 'utf8').matchAll(/^```(\w+)\n([^]*?)^```$/gm);
+  return [...blocks].map(([, language, text]) => ({ page, language: language!, text: text! }));
+});
 const written = (language: string): Example[] => examples.filter((one) => one.language === language);
 const isWhole = ({ text }: Example): boolean => text.startsWith('scenario: ');
 const scenarios = written('yaml').filter(isWhole);

@@ -59,7 +59,7 @@ const IGNORED = [
     'pods',
     'orders',
   ],
-  ...['malice', 'swarm', 'expect', 'calm', 'clusters.*.routing'],
+  ...['malice', 'swarm', 'expect', 'calm', 'clusters.*.routing', 'topology'],
   ...['gateway', 'streamed', 'cancelled', 'invalid', 'demandModel', 'asks.*.pods'].map(
     (key) => `users.*.${key}`,
   ),
@@ -125,6 +125,7 @@ export function checkAggregateLevel(
     ...listWritten(main, IGNORED),
     ...parameters.map((name) => `the parameter ${name}`),
     ...habits,
+    ...(findKeys(main, 'users.*.trace').length > 0 ? ['the timing of the requests in a trace'] : []),
     ...faults.flatMap(describeIgnored),
   ]);
 }

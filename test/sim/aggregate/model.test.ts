@@ -40,7 +40,10 @@ describe('aggregate mode', function () {
   });
 
   it('cuts use when prices rise, by the given elasticity', () => {
-    const use = ['aggregate={ use: { name: constant-elasticity, elasticity: 0.5 } }', 'economy.people={ spends: 100%, inequality: 0% }'];
+    const use = [
+      'aggregate={ use: { name: constant-elasticity, elasticity: 0.5 } }',
+      'economy.people={ spends: 100%, inequality: 0% }',
+    ];
     const sent = (price: string) => town(...use, `economy.blocks.0.price=${price}`).months[0].sent;
     expect(sent('0.04EUR') / sent('0.01EUR')).to.be.closeTo(0.5, 0.001);
   });
@@ -55,7 +58,8 @@ describe('aggregate mode', function () {
   });
 
   it('submits triggered and recurring proposals, and reports a tariff beyond the limits', () => {
-    const triggered = 'governance.proposals=[{ name: p, at: 1mo, when: { answeredBelow: 90% }, prices: 105% }]';
+    const triggered =
+      'governance.proposals=[{ name: p, at: 1mo, when: { answeredBelow: 90% }, prices: 105% }]';
     expect(town(triggered).warnings).to.deep.equal(['town, p: its condition never held']);
     expect(town(triggered, OUTAGE).votes.map(({ month }) => month)).to.deep.equal([14]);
     const { votes, warnings } = town('governance.proposals=[{ name: p, at: 1mo, every: 6mo, prices: 110% }]');
@@ -64,17 +68,34 @@ describe('aggregate mode', function () {
   });
 
   it('buys nodes as demand grows', () => {
-    const growing = ['aggregate={ growth: 100%, hardware: { price: 1000EUR, delivery: 2mo } }', 'users.0.rate=30000/d', 'economy.blocks.0.price=0.001EUR'];
+    const growing = [
+      'aggregate={ growth: 100%, hardware: { price: 1000EUR, delivery: 2mo } }',
+      'users.0.rate=30000/d',
+      'economy.blocks.0.price=0.001EUR',
+    ];
     const [bought, fixed] = [town(...growing), town(...growing, 'aggregate.investment=none')];
     const first = bought.months.findIndex(({ nodesBought }) => nodesBought > 0);
-    expect(bought.months.slice(first + 2, first + 4).map(({ nodes }) => nodes > 2)).to.deep.equal([false, true]);
+    expect(bought.months.slice(first + 2, first + 4).map(({ nodes }) => nodes > 2)).to.deep.equal([
+      false,
+      true,
+    ]);
     expect(bought.metric('answered, %')).to.be.above(fixed.metric('answered, %') + 10);
   });
 
   it('weighs votes, including delegated ones', () => {
-    const people = 'people: [{ operators: [1], weight: 20 }, { operators: [2], weight: 15, are: delegating, to: 1 }]';
-    const [vote] = town(`governance={ ${people}, proposals: [{ at: 1mo, prices: 99%, appeal: -10, for: [1] }] }`).votes;
-    expect(vote).to.include({ yes: 35, no: 28, electorate: 63, operators: 30, wantedBy: 1, outcome: 'passed' });
+    const people =
+      'people: [{ operators: [1], weight: 20 }, { operators: [2], weight: 15, are: delegating, to: 1 }]';
+    const [vote] = town(
+      `governance={ ${people}, proposals: [{ at: 1mo, prices: 99%, appeal: -10, for: [1] }] }`,
+    ).votes;
+    expect(vote).to.include({
+      yes: 35,
+      no: 28,
+      electorate: 63,
+      operators: 30,
+      wantedBy: 1,
+      outcome: 'passed',
+    });
   });
 
   it('elects council members', () => {
@@ -83,10 +104,18 @@ describe('aggregate mode', function () {
   });
 
   it('sends requests to a peer during an outage, and covers a deficit from the levy', () => {
-    const peered = town(OUTAGE, ...VALLEY, 'peerings=[{ between: [town, valley], price: 0.001EUR }]', 'users.0.asks.0.regions=anywhere');
+    const peered = town(
+      OUTAGE,
+      ...VALLEY,
+      'peerings=[{ between: [town, valley], price: 0.001EUR }]',
+      'users.0.asks.0.regions=anywhere',
+    );
     expect(peered.metric('answered, %')).to.be.above(99);
     expect(peered.months[25].fromOthers).to.be.above(50);
-    const poor = [...VALLEY, 'clusters.valley.economy={ spending: [{ at: 0s, for: operations, amount: 500EUR }] }'];
+    const poor = [
+      ...VALLEY,
+      'clusters.valley.economy={ spending: [{ at: 0s, for: operations, amount: 500EUR }] }',
+    ];
     expect(town(...poor).months.at(-1)!.cash).to.equal(0);
     expect(town(...poor, 'economy.levy=0%').months.at(-1)!.cash).to.equal(-500);
   });
