@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { AggregateSimulation, type AggregateResult } from '../../sim/aggregate/simulation.ts';
+import { without } from '../../sim/aggregate/without.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -31,8 +32,7 @@ export async function runAggregate(
     printError('stopped; the results so far are saved');
   const result = simulation.result();
   const wallMs = Math.round(performance.now() - startMs);
-  const { months: _months, votes: _votes, quintiles: _quintiles, ...totals } = result;
-  const summary = { ...totals, wallMs };
+  const summary = { ...without(result, 'months', 'votes', 'quintiles'), wallMs };
   let place: RunDestination | null = null;
   try {
     place = new RunDestination(wanted, options.out !== undefined);

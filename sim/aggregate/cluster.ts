@@ -15,8 +15,9 @@ import { MonthTotals, Subscribers } from './subscribers.ts';
 import { TariffSchedule, type NamedTariff } from './tariff-schedule.ts';
 import { priceOfTokens, Treasury } from './treasury.ts';
 import { UserGroup } from './user-group.ts';
+import { without } from './without.ts';
 
-/** A month's work, in seconds of one slot at nominal speed, and its tokens. service.ts fills it in. */
+/** A month's work, in seconds of one slot at nominal speed, and its tokens. serving.ts fills it in. */
 class Work {
   offered = 0;
   available = 0;
@@ -44,7 +45,7 @@ function freeEconomy(currency: string): ResolvedEconomy {
   return { ...usual, currency, tariffs: [tariff] };
 }
 
-/** One cluster's subscribers, nodes and money. A month is `beginMonth`, service.ts, `settle`, `invest` and `endMonth`. */
+/** One cluster's subscribers, nodes and money. A month is `beginMonth`, serving.ts, `settle`, `invest` and `endMonth`. */
 export class Cluster {
   readonly name: string;
   readonly economy: ResolvedEconomy;
@@ -173,7 +174,7 @@ export class Cluster {
     );
     this.nodesBought = Math.min(wanted, MAX_BOUGHT - bought.length);
     const joinsUs = context.endUs + Math.ceil(hardware.deliveryUs / monthUs) * monthUs;
-    const { leavesUs: _, ...kind } = model;
+    const kind = without(model, 'leavesUs');
     for (let i = 0; i < this.nodesBought; i++)
       bought.push({
         ...kind,

@@ -1,6 +1,6 @@
 /**
  * Aggregate mode steps through months instead of messages. In each month the voting bodies decide (voting-body.ts), the
- * subscribers choose their use (subscribers.ts), a queueing model serves it (service.ts), and the clusters bill, spend
+ * subscribers choose their use (subscribers.ts), a queueing model serves it (serving.ts), and the clusters bill, spend
  * and invest (cluster.ts). Bills, bookings, tallies and elections come from the protocol's functions in core/.
  */
 import { Digest } from '../../core/kernel/digest.ts';
@@ -14,7 +14,7 @@ import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
 import type { MonthRecord, RunRecords } from './records.ts';
-import { serveMonth, type Period } from './service.ts';
+import { serveMonth, type Period } from './serving.ts';
 import { shareLevy } from './treasury.ts';
 import { createBodies, TARIFF_REFUSED, type Decided, type VotingBody } from './voting-body.ts';
 

@@ -13,9 +13,10 @@ import { writeAmount, writeDuration, writeShare, writeSize } from '../scenario/w
 import { sumOf } from './arithmetic.ts';
 import type { Cluster } from './cluster.ts';
 import { isMemberAt } from './fleet.ts';
-import type { Period } from './service.ts';
+import type { Period } from './serving.ts';
 import type { AggregateSimulation } from './simulation.ts';
 import type { UserGroup } from './user-group.ts';
+import { without } from './without.ts';
 import { withRisingPrices, writeVote } from './zoom-vote.ts';
 
 export interface ZoomOptions {
@@ -216,7 +217,7 @@ class Hour {
           isOn(sides[i], 'export', model),
         ),
       );
-      const { pays: _, ...terms } = peering;
+      const terms = without(peering, 'pays');
       return [writePeering({ ...terms, exports: [left, right], fromUs: 0, untilUs: null })];
     });
   }
@@ -249,7 +250,7 @@ class Hour {
       });
     const targets = { nodes: [...this.nodes.values()].map((node) => ({ ...node, name: `${node.name}-1` })) };
     return this.simulation.outages.during(fromUs, fromUs + lengthUs).flatMap(({ fault, untilUs }) => {
-      const { name: _, ...unnamed } = fault;
+      const unnamed = without(fault, 'name');
       if (!('nodes' in fault || 'from' in fault)) this.notes.push(`${fault.kind} faults are left out`);
       const times = {
         atUs: Math.max(0, fault.atUs - fromUs),

@@ -27,7 +27,7 @@ const CASES: Case[] = [
     'people: 10',
     'people: 10\n    patience: 3s',
     '28:5: unknown key "patience"',
-    'one of in, gateway, people, rate, from, until, demand, deadline, streamed, cancelled, cancelWithin, invalid, asks',
+    'one of in, gateway, people, rate, from, until, demand, demandModel, deadline, streamed, cancelled, cancelWithin, invalid, asks',
     '',
   ],
   [
@@ -400,7 +400,7 @@ const CASES: Case[] = [
     'duration: 2min',
     'duration: 365000d',
     '2:11: duration is "365000d"',
-    'a time from 1us to 365d',
+    'a time from 1us to 365d, or to 100y in aggregate mode',
   ],
   [
     'a size that is too large',

@@ -10,7 +10,7 @@ import { countBallots } from '../../../core/governance/voting/tally.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { billTotal } from '../../../sim/aggregate/subscribers.ts';
-import { reportDecisions } from '../../../sim/checks/decisions.ts';
+import { reportDecisions, type DecisionReport } from '../../../sim/checks/decisions.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { readAccount } from '../../../sim/people/billing.ts';
 import {
@@ -113,7 +113,9 @@ describe('aggregate mode and the message level', function () {
 
   it('counts the same votes when one file runs at both fidelities', () => {
     const text = shipped('quorum-and-turnout');
-    const tallies = (votes: readonly any[]) =>
+    const tallies = (
+      votes: readonly Pick<DecisionReport, 'proposal' | 'outcome' | 'yes' | 'no' | 'wantedBy'>[],
+    ) =>
       Object.fromEntries(
         votes.map(({ proposal, outcome, yes, no, wantedBy }) => [proposal, { outcome, yes, no, wantedBy }]),
       );

@@ -4,7 +4,7 @@ import { answeredShare } from '../../../sim/aggregate/queue.ts';
 import { AggregateSimulation } from '../../../sim/aggregate/simulation.ts';
 import { zoomIn } from '../../../sim/aggregate/zoom.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import { formatProblems } from '../../../sim/scenario/scenario-error.ts';
+import { formatProblems, type ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import { load, town, TOWN } from './support.ts';
 
 const OUTAGE = 'faults=[{ at: 12.2mo, for: 20d, crash: town/gpu }]';
@@ -15,7 +15,7 @@ function refusal(...set: string[]): string {
   try {
     load(TOWN, ...set);
   } catch (error) {
-    return formatProblems((error as any).problems);
+    return formatProblems((error as ScenarioError).problems);
   }
   return 'accepted';
 }
