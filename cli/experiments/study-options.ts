@@ -46,3 +46,21 @@ const PLACES = /^--(redis|jobs|out)(=|$)/;
 export function recordCommand(words: readonly string[] = process.argv.slice(2)): string[] {
   return words.filter((word, i) => !PLACES.test(word) && PLACES.exec(words[i - 1] ?? '')?.[2] !== '');
 }
+
+/** Splits the value of `--metrics`. */
+export function wordsOf(show = ''): string[] {
+  return (
+    show
+      .split(',')
+      .map((word) => word.trim())
+      // A full name such as `answered, %` ends in a unit, which would match many other metrics.
+      .reduce<string[]>(
+        (words, word) =>
+          /^(%.*|s)$/.test(word) && words.length > 0
+            ? words.with(-1, `${words.at(-1)}, ${word}`)
+            : [...words, word],
+        [],
+      )
+      .filter((word) => word !== '')
+  );
+}

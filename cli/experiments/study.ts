@@ -15,6 +15,8 @@ import { checkSize, Study } from '../../sim/study/study.ts';
 import { writeStudyFolder } from '../../sim/study/study-folder.ts';
 import { checkFolder, type TableOptions } from '../../sim/study/table-writer.ts';
 import { keyOfVariant, StudyError, type Variant } from '../../sim/study/variant.ts';
+import { ViewError } from '../../viz/data/view.ts';
+import { checkReport, writeReport } from '../../viz/study/report-file.ts';
 import { choicesOf, settingsOf } from '../simulation/overrides.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
 import { printError, printLine } from '../terminal/lines.ts';
@@ -22,9 +24,9 @@ import { isSystemError, USAGE } from '../terminal/usage.ts';
 import { parseQueueOption, reportQueueError } from './redis.ts';
 import { parseSeeds } from './seed-range.ts';
 import { describeProgress, StatusLine } from './study-progress.ts';
-import { recordCommand, type StatisticsOptions } from './study-options.ts';
+import { recordCommand, wordsOf, type StatisticsOptions } from './study-options.ts';
 import { printStudy } from './study-report.ts';
-import { describePrecision } from './study-warnings.ts';
+import { describePrecision, listWarnings } from './study-warnings.ts';
 import { combine, loadVariants, requestDesign, type Request } from './variants.ts';
 
 export interface StudyOptions extends TableOptions, StatisticsOptions {
@@ -92,6 +94,7 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
   if (variants === null) return USAGE;
   const folder = options.out ?? folderOf(variants);
   checkFolder(folder);
+  checkReport(folder);
   const makeParts =
     exchange === null ? partsOnCores(options.jobs ?? availableParallelism()) : partsByWorkers(exchange);
   const runs = new Study(folder, variants, seeds, target);
@@ -124,7 +127,7 @@ async function execute(runs: Study, makeParts: MakeParts): Promise<Failure> {
 }
 
 /** Prints the results, writes the tables and returns the exit code. */
-function conclude(runs: Study, failure: Failure, options: StudyOptions): number {
+async function conclude(runs: Study, failure: Failure, options: StudyOptions): Promise<number> {
   const { done, total, precision } = runs.progress;
   if (failure !== null && (done === 0 || failure.error instanceof StudyError))
     return reportFailure(failure.error);
@@ -135,6 +138,7 @@ function conclude(runs: Study, failure: Failure, options: StudyOptions): number 
   else printStudy(runs, analysis, words);
   // After a disk error, the last run is missing from `parts/`.
   const isWritten = !isSystemError(failure?.error) && writeFolder(runs, analysis, options);
+  if (isWritten) await addReport(runs.folder, options);
   if (done < total) printError(`stopped after ${done} of ${total} runs; repeat the command to resume`);
   else if (precision?.isReached === false) printError(describePrecision(precision));
   const failureCode = failure === null ? null : reportFailure(failure.error);
@@ -153,7 +157,12 @@ function writeFolder(runs: Study, analysis: Analysis, options: StudyOptions): bo
   const onWritten = (count: number): void =>
     status.show(() => `writing tables: ${count} of ${runs.progress.done} runs`);
   try {
-    writeStudyFolder(runs, analysis, { ...options, command: recordCommand(), onWritten });
+    writeStudyFolder(runs, analysis, {
+      ...options,
+      command: recordCommand(),
+      notes: listWarnings(runs, analysis),
+      onWritten,
+    });
   } catch (error) {
     status.clear();
     reportFailure(error);
@@ -165,6 +174,22 @@ function writeFolder(runs: Study, analysis: Analysis, options: StudyOptions): bo
   return true;
 }
 
+/** The tables are the result of a study, so a report that cannot be written causes only a warning. */
+async function addReport(folder: string, { json }: StudyOptions): Promise<void> {
+  const status = new StatusLine();
+  status.show(() => 'writing report.html');
+  try {
+    await writeReport(folder).finally(() => status.clear());
+    if (json !== true)
+      printLine(
+        `report   ${join(folder, 'report.html')}; to open its runs, use watershed view on the folder`,
+      );
+  } catch (error) {
+    if (!(error instanceof ViewError) && !isSystemError(error)) throw error;
+    printError(`warning: report.html was not written: ${(error as Error).message}`);
+  }
+}
+
 /** Prints an expected error and returns the exit code. Rethrows any other error. */
 export function reportFailure(error: unknown): number {
   // V8 limits a string to 512 MiB, and the rows of one run are passed as strings.
@@ -174,23 +199,6 @@ export function reportFailure(error: unknown): number {
     printError((error as Error).message);
   else return reportQueueError(error);
   return USAGE;
-}
-
-function wordsOf(show = ''): string[] {
-  return (
-    show
-      .split(',')
-      .map((word) => word.trim())
-      // A full name such as `answered, %` ends in a unit, which would match many other metrics.
-      .reduce<string[]>(
-        (words, word) =>
-          /^(%.*|s)$/.test(word) && words.length > 0
-            ? words.with(-1, `${words.at(-1)}, ${word}`)
-            : [...words, word],
-        [],
-      )
-      .filter((word) => word !== '')
-  );
 }
 
 /** A single scenario exits with its worst verdict. A comparison exits with 0, because variants may be meant to fail. */

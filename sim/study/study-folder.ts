@@ -27,6 +27,8 @@ export interface StudyFile extends StudyReport {
   readonly format: 1;
   /** The arguments of `watershed`, without those that only choose where the runs take place. Null for `runStudy`. */
   readonly command: readonly string[] | null;
+  /** The caveats that the command printed below its tables. */
+  readonly notes?: readonly string[];
   /** The resolved scenario of the first variant. */
   readonly scenario: ResolvedScenario;
   readonly variants: readonly StoredVariant[];
@@ -34,6 +36,7 @@ export interface StudyFile extends StudyReport {
 
 export interface FolderOptions extends TableOptions {
   readonly command?: readonly string[];
+  readonly notes?: readonly string[];
   /** Called with the number of runs whose tables have been written. */
   readonly onWritten?: (count: number) => void;
 }
@@ -48,15 +51,16 @@ export function writeStudyFolder(study: Study, analysis: Analysis, options: Fold
     }
   }
   const summaries = () => [measuresTable(variants, results), ...estimateTables(variants, results, analysis)];
-  const manifest = manifestOf(study, analysis, options.command ?? null);
+  const manifest = manifestOf(study, analysis, options);
   writeTables(folder, { labels: variants, runs: runs(), summaries, manifest }, options);
 }
 
 /** Yields the JSON text with one variant per line, so that a large study needs no single large string. */
-function* manifestOf(study: Study, analysis: Analysis, command: StudyFile['command']): Generator<string> {
+function* manifestOf(study: Study, analysis: Analysis, options: FolderOptions): Generator<string> {
+  const { command = null, notes = [] } = options;
   const { variants, ...report } = reportStudy(study, analysis);
   const { scenario } = study.variants[0];
-  const head: Omit<StudyFile, 'variants'> = { format: 1, command, ...report, scenario };
+  const head: Omit<StudyFile, 'variants'> = { format: 1, command, ...report, notes, scenario };
   yield `${JSON.stringify(head).slice(0, -1)},"variants":[\n`;
   for (const [i, variant] of variants.entries()) {
     const { scenario: own, under } = study.variants[i];

@@ -1,0 +1,63 @@
+/** The server behind the page of a study or of an aggregate run. */
+import express from 'express';
+import { describeExtension, findLoaded } from '../../sim/extensions/registry.ts';
+import { nameBuild } from '../../sim/study/build.ts';
+import type { StudyFile } from '../../sim/study/study-folder.ts';
+import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
+import type { Viewer } from '../../viz/figures/rerun-state.ts';
+import type { StudyData } from '../../viz/figures/study-data.ts';
+import { serveView, type ServedView } from '../../viz/server.ts';
+import { Reruns } from './reruns.ts';
+
+/** Returns why the runs of a study cannot be repeated in this process, or null if they can. */
+export function findObstacle({ scenario: { extensions = [] } }: StudyFile): string | null {
+  const missing = extensions.filter((id) => findLoaded(id)?.hash !== id.hash);
+  if (missing.length === 0) return null;
+  const causes = missing.map(
+    (id) =>
+      `${describeExtension(id)}, ${findLoaded(id) === undefined ? 'which is not loaded' : 'but a different version is loaded'}`,
+  );
+  return (
+    `Runs cannot be opened, because they need the extension ${causes.join(', and ')}. ` +
+    'An extension is code, so Watershed executes it only if you name it. ' +
+    'If you trust it, restart watershed view with --extension FILE.'
+  );
+}
+
+/** `study` is null for an aggregate run. */
+export async function serveResults(
+  data: StudyData | AggregateRun,
+  study: StudyFile | null,
+  port: number,
+): Promise<ServedView> {
+  const routes = express.Router();
+  routes.get('/api/results', (_request, response) => void response.json(data));
+  const served = await serveView({ port, page: 'study', routes });
+  if (study === null) return served;
+  const reruns = new Reruns(study, (name, folder) => served.addRun(name, folder));
+  const viewer: Viewer = { build: nameBuild(), obstacle: findObstacle(study) };
+  routes.get('/api/viewer', (_request, response) => void response.json(viewer));
+  routes.get(
+    '/api/results/:run',
+    ({ params }, response) => void response.json(reruns.aggregateRun(params.run)),
+  );
+  // Another site cannot start or stop a run: browsers send PUT and DELETE across origins only if the server opts in.
+  routes
+    .route('/api/reruns/:run')
+    .put(({ params }, response) => {
+      reruns.start(params.run);
+      response.json(reruns.stateOf(params.run));
+    })
+    .delete(({ params }, response) => {
+      reruns.stop(params.run);
+      response.json(reruns.stateOf(params.run));
+    })
+    .get(({ params }, response) => void response.json(reruns.stateOf(params.run)));
+  return {
+    ...served,
+    close: async () => {
+      await served.close();
+      await reruns.close();
+    },
+  };
+}

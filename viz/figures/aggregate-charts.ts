@@ -1,0 +1,197 @@
+/** The charts of one aggregate run. */
+import { groups, sum } from 'd3-array';
+import type { MonthRecord, QuintileRecord, VoteRecord } from '../../sim/aggregate/records.ts';
+import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
+import {
+  AXIS_HEIGHT,
+  bottomAxis,
+  clip,
+  formatNumber,
+  leftAxis,
+  linearScale,
+  marginOf,
+  withLegend,
+  type Chart,
+  type Drawing,
+} from './chart.ts';
+import {
+  byMonth,
+  drawLines,
+  MAX_LINES,
+  MONTH_CHART_HEIGHT,
+  monthAxes,
+  QUANTITIES,
+  unitOf,
+} from './months.ts';
+import { ACCENT, EDGE, HARM, INK, line, MUTED, node, text, type SvgNode } from './svg.ts';
+
+export interface AggregateRun extends AggregateResult {
+  readonly kind: 'aggregate';
+  readonly about: string;
+}
+
+export function captionOfRun({ scenario, seed, digest }: AggregateRun): string {
+  return `${scenario}, seed ${seed}, digest ${digest}`;
+}
+
+export function hasSubscribers({ months }: AggregateRun): boolean {
+  return months.some(({ people }) => people > 0);
+}
+
+/** Returns a chart of the whole federation and, if there are several clusters, a chart of the largest ones. */
+export function monthCharts({ months, currency }: AggregateRun, at: number): Chart[] {
+  const quantity = QUANTITIES[at];
+  const axis = `${quantity.title.toLowerCase()}, ${unitOf(quantity, currency)}`;
+  const chartOf = (name: string, subtitle: string, parts: [string, readonly MonthRecord[]][]): Chart => {
+    const lines = parts.map(([label, records]) => ({
+      label,
+      bands: byMonth(records, quantity).map((one) => (one === null ? null : ([one, one, one] as const))),
+    }));
+    return {
+      name: `${name}-${quantity.name}`,
+      title: `${quantity.title} by month${name === 'clusters' ? ' and cluster' : ''}`,
+      subtitle,
+      draw: (width) => drawLines(lines.slice(0, MAX_LINES), axis, width),
+      columns: ['cluster', 'month', quantity.unit === '%' ? `${quantity.name}_pct` : quantity.name],
+      rows: lines.flatMap(({ label, bands }) => bands.map((band, i) => [label, i + 1, band?.[0] ?? null])),
+    };
+  };
+  const clusters = groups(months, ({ cluster }) => cluster).sort((a, b) => b[1][0].people - a[1][0].people);
+  const total = chartOf('months', 'The whole federation.', [['all clusters', months]]);
+  if (clusters.length < 2) return [total];
+  const subtitle =
+    clusters.length > MAX_LINES
+      ? `The ${MAX_LINES} largest of ${clusters.length} clusters. The CSV file has all of them.`
+      : 'One line for each cluster.';
+  return [total, chartOf('clusters', subtitle, clusters)];
+}
+
+/** Returns a ratio as a percentage for each quintile, over all clusters. */
+export function byQuintile(
+  { quintiles }: AggregateRun,
+  field: Exclude<keyof QuintileRecord, 'cluster'>,
+  per: typeof field,
+): (number | null)[] {
+  return [1, 2, 3, 4, 5].map((quintile) => {
+    const own = quintiles.filter((one) => one.quintile === quintile);
+    const whole = sum(own, (one) => one[per]);
+    return whole === 0 ? null : (100 * sum(own, (one) => one[field])) / whole;
+  });
+}
+
+export function quintileCharts(run: AggregateRun): Chart[] {
+  const kinds = [
+    [
+      'served',
+      'Demand served',
+      'answered',
+      'wanted',
+      'Answers as a share of the requests that subscribers would send if all were free.',
+    ],
+    [
+      'burden',
+      'Share of income paid',
+      'paid',
+      'income',
+      'Payments as a share of income, in the months with a subscription.',
+    ],
+    [
+      'subscribed',
+      'Still subscribed',
+      'subscribers',
+      'people',
+      'People who have a subscription at the end of the run.',
+    ],
+  ] as const;
+  return kinds.map(([name, title, field, per, subtitle]) => {
+    const values = byQuintile(run, field, per);
+    return {
+      name: `quintiles-${name}`,
+      title,
+      subtitle,
+      draw: (width) => drawBars(values, `${title.toLowerCase()}, %`, width),
+      columns: ['quintile', `${name}_pct`],
+      rows: values.map((value, i) => [i + 1, value]),
+    };
+  });
+}
+
+function drawBars(values: readonly (number | null)[], title: string, width: number): Drawing {
+  const y = linearScale([0, ...values], 200, 40, 45);
+  const left = marginOf(y);
+  const step = (width - left) / values.length;
+  const x = Object.assign((i: number) => left + (i + 0.5) * step, {
+    ticks: values.map((_, value) => ({ value, label: String(value + 1) })),
+  });
+  const bars = values.flatMap((value, i) => [
+    node('rect', {
+      x: x(i) - step * 0.3,
+      y: y(value ?? 0),
+      width: step * 0.6,
+      height: y(0) - y(value ?? 0),
+      fill: ACCENT,
+    }),
+    text(x(i), y(value ?? 0) - 5, value === null ? '–' : formatNumber(value), { 'text-anchor': 'middle' }),
+  ]);
+  const nodes = [
+    text(0, 12, clip(title, width), { fill: MUTED }),
+    ...leftAxis(y, left, width),
+    ...bars,
+    ...bottomAxis(x, 200, [left, width], 'income quintile (1 is the poorest)'),
+  ];
+  const mark = (at: number, middle: number): SvgNode =>
+    node('rect', { x: at - 5, y: middle - 5, width: 10, height: 10, fill: ACCENT });
+  return withLegend(nodes, width, 200 + AXIS_HEIGHT, [{ label: 'all clusters', mark }]);
+}
+
+const MAX_DRAWN_VOTES = 2_000;
+
+function voteMark(outcome: VoteRecord['outcome'], x: number, y: number): SvgNode {
+  if (outcome === 'passed')
+    return node('circle', { cx: x, cy: y, r: 4.5, fill: ACCENT, 'fill-opacity': 0.75 });
+  const fill = outcome === 'rejected' ? { fill: HARM, 'fill-opacity': 0.75 } : { fill: 'none', stroke: INK };
+  return node('rect', { x: x - 4, y: y - 4, width: 8, height: 8, ...fill });
+}
+
+/** Returns null if no proposal got a yes or no vote. */
+export function votesChart({ votes, months }: AggregateRun): Chart | null {
+  const counted = votes.filter(({ yes, no, wantedBy }) => yes + no > 0 && wantedBy !== null);
+  if (counted.length === 0) return null;
+  const drawn = counted.slice(0, MAX_DRAWN_VOTES);
+  const draw = (width: number): Drawing => {
+    const last = Math.max(months.at(-1)?.month ?? 1, ...drawn.map(({ month }) => month));
+    const { x, y, nodes } = monthAxes(last, [0, 100], 'in favour, %', width);
+    for (const { month, yes, no, wantedBy, operators, outcome } of drawn) {
+      const [at, cast, wanted] = [x(month), y((100 * yes) / (yes + no)), y((100 * wantedBy!) / operators)];
+      nodes.push(line(at, cast, at, wanted, EDGE, 2), line(at - 5, wanted, at + 5, wanted, MUTED, 2));
+      nodes.push(voteMark(outcome, at, cast));
+    }
+    const outcomes = [...new Set(drawn.map(({ outcome }) => outcome))].sort();
+    return withLegend(nodes, width, MONTH_CHART_HEIGHT, [
+      ...outcomes.map((one) => ({ label: one, mark: voteMark.bind(null, one) })),
+      {
+        label: 'operators privately in favour',
+        mark: (at, middle) => line(at - 5, middle, at + 5, middle, MUTED, 2),
+      },
+    ]);
+  };
+  return {
+    name: 'votes',
+    title: 'Votes in favour of each proposal',
+    subtitle:
+      'Yes votes as a share of yes and no votes, beside the share of all operators who privately favour the proposal.' +
+      (drawn.length < counted.length ? ` These are the first ${formatNumber(drawn.length)} votes.` : ''),
+    draw,
+    columns: ['month', 'body', 'proposal', 'outcome', 'yes', 'no', 'operators', 'wanted_by'],
+    rows: counted.map((one) => [
+      one.month,
+      one.body,
+      one.proposal,
+      one.outcome,
+      one.yes,
+      one.no,
+      one.operators,
+      one.wantedBy,
+    ]),
+  };
+}

@@ -1,0 +1,121 @@
+/** The opening sentences of an aggregate run's page. */
+import { greatest, groups, least, sum } from 'd3-array';
+import { byQuintile, hasSubscribers, type AggregateRun } from './aggregate-charts.ts';
+import { formatNumber } from './chart.ts';
+
+export interface Sentence {
+  readonly text: string;
+  /** The section with the evidence, and the monthly quantity to show there. */
+  readonly section: 'months' | 'quintiles' | 'votes' | 'metrics';
+  readonly quantity?: string;
+}
+
+function percent(part: number, whole = 100): string {
+  return `${formatNumber((100 * part) / whole)} %`;
+}
+
+function counted(count: number, noun: string): string {
+  return `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Returns three to five sentences. */
+export function summarizeRun(run: AggregateRun): Sentence[] {
+  const people = hasSubscribers(run)
+    ? [describeService(run), describeMoney(run), describeQuintiles(run)]
+    : [];
+  const opening = people.length > 0 ? people : [describeMajorities(run)];
+  const votes = run.votes.length > 0 || people.length === 0 ? [describeVotes(run)] : [];
+  return [...(people.length > 0 ? [...opening, ...votes] : [...votes, ...opening]), describeVerdict(run)];
+}
+
+function describeService({ months }: AggregateRun): Sentence {
+  const length = counted(months.at(-1)!.month, 'month');
+  const worst = least(
+    months.filter(({ sent }) => sent > 0),
+    ({ answered, sent }) => answered / sent,
+  );
+  const link = { section: 'months', quantity: 'answered' } as const;
+  if (worst === undefined) return { text: `The subscribers sent no requests in ${length}.`, ...link };
+  const total = `In ${length}, ${percent(
+    sum(months, (one) => one.answered),
+    sum(months, (one) => one.sent),
+  )} of requests were answered`;
+  if (worst.answered >= 0.99 * worst.sent)
+    return { text: `${total}, and no cluster fell below 99 % in any month.`, ...link };
+  const outage =
+    worst.availability < 0.995
+      ? ` and faults removed ${percent(1 - worst.availability, 1)} of that capacity`
+      : '';
+  const state =
+    worst.nodes === 0
+      ? 'it had no compute nodes'
+      : `its load was ${percent(worst.load, 1)} of capacity${outage}`;
+  return {
+    text: `${total}; the low point was ${percent(worst.answered, worst.sent)} in ${worst.cluster} in month ${worst.month}, when ${state}.`,
+    ...link,
+  };
+}
+
+function describeMoney({ months, currency }: AggregateRun): Sentence {
+  const byMonth = groups(months, ({ month }) => month).map(([, records]) => records);
+  const [before, after] = [byMonth[0], byMonth.at(-1)!].map((records) =>
+    sum(records, (one) => one.subscribers),
+  );
+  const trend =
+    before === after
+      ? `stayed at ${formatNumber(after)}`
+      : `${after > before ? 'rose' : 'fell'} from ${formatNumber(before)} to ${formatNumber(after)}`;
+  const spent = sum(months, (one) => one.spent);
+  const received = sum(months, (one) => one.revenue + one.fromOthers);
+  const covered =
+    spent === 0 ? 'nothing was spent' : `receipts covered ${percent(received, spent)} of spending`;
+  const cash = formatNumber(Math.round(sum(byMonth.at(-1)!, (one) => one.cash)));
+  return {
+    text: `Subscribers ${trend}, ${covered}, and the clusters ended with ${cash} ${currency} in cash.`,
+    section: 'months',
+    quantity: 'cash',
+  };
+}
+
+function describeQuintiles(run: AggregateRun): Sentence {
+  const [served, paid] = [byQuintile(run, 'answered', 'wanted'), byQuintile(run, 'paid', 'income')];
+  const describe = (i: number): string =>
+    (served[i] === null ? 'wanted no requests' : `had ${percent(served[i])} of its demand served`) +
+    (paid[i] === null ? '' : ` and paid ${percent(paid[i])} of its income`);
+  return { text: `The poorest quintile ${describe(0)}; the richest ${describe(4)}.`, section: 'quintiles' };
+}
+
+function describeVotes({ votes }: AggregateRun): Sentence {
+  if (votes.length === 0) return { text: 'No proposal came to a vote.', section: 'metrics' };
+  const outcomes = groups(votes, ({ outcome }) => outcome).map(
+    ([outcome, own]) => `${outcome}: ${formatNumber(own.length)}`,
+  );
+  const [name] = greatest(
+    groups(votes, ({ proposal }) => proposal.replace(/-\d+$/, '')),
+    ([, own]) => own.length,
+  )!;
+  const subject = votes.length === 1 ? `, “${name}”` : `, most often “${name}”`;
+  return {
+    text: `The operators considered ${counted(votes.length, 'proposal')}${subject} (${outcomes.join('; ')}).`,
+    section: 'votes',
+  };
+}
+
+function describeMajorities({ votes }: AggregateRun): Sentence {
+  const known = votes.filter(({ wantedBy, operators }) => wantedBy !== null && 2 * wantedBy !== operators);
+  if (known.length === 0)
+    return { text: 'The run has no subscribers, so it has no requests or bills.', section: 'metrics' };
+  const against = known.filter((one) => (one.outcome === 'passed') !== 2 * one.wantedBy! > one.operators);
+  const text = `The result went against the operators' private majority in ${formatNumber(against.length)} of ${counted(known.length, 'vote')} that had one.`;
+  return { text, section: 'votes' };
+}
+
+function describeVerdict({ verdict, reasons }: AggregateRun): Sentence {
+  const more = reasons.length > 1 ? ` (and ${formatNumber(reasons.length - 1)} more)` : '';
+  const text = {
+    pass: 'No invariant of aggregate mode was violated; this mode models months, so it does not test the protocols.',
+    violated: `An invariant was violated: ${reasons[0]}${more}.`,
+    unknown: `The run has no verdict${reasons.length > 0 ? `: ${reasons[0]}` : ', because it stopped early'}.`,
+  }[verdict];
+  return { text, section: 'metrics' };
+}

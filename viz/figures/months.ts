@@ -1,0 +1,127 @@
+/** The monthly quantities of aggregate runs, and their line chart. */
+import type { MonthRecord } from '../../sim/aggregate/records.ts';
+import {
+  AXIS_HEIGHT,
+  bottomAxis,
+  clip,
+  leftAxis,
+  linearScale,
+  marginOf,
+  withLegend,
+  type Drawing,
+  type LegendEntry,
+  type Scale,
+} from './chart.ts';
+import { line, MUTED, node, SERIES_COLOURS, text, through, type SvgNode } from './svg.ts';
+
+type Field = Exclude<keyof MonthRecord, 'cluster' | 'tariff' | 'month'>;
+
+export interface Quantity {
+  readonly name: string;
+  readonly title: string;
+  readonly unit: '%' | 'money' | 'people' | 'nodes';
+  readonly field: Field;
+  /** The denominator of a ratio. */
+  readonly per?: Field;
+}
+
+export const QUANTITIES: readonly Quantity[] = [
+  { name: 'answered', title: 'Requests answered', unit: '%', field: 'answered', per: 'sent' },
+  { name: 'served', title: 'Demand served', unit: '%', field: 'answered', per: 'wanted' },
+  { name: 'subscribers', title: 'Subscribers', unit: 'people', field: 'subscribers' },
+  { name: 'bill', title: 'Mean monthly bill', unit: 'money', field: 'charged', per: 'subscribers' },
+  { name: 'surplus', title: 'Consumer surplus per person', unit: 'money', field: 'surplus', per: 'people' },
+  { name: 'revenue', title: 'Revenue from subscribers', unit: 'money', field: 'revenue' },
+  { name: 'spent', title: 'Spending', unit: 'money', field: 'spent' },
+  { name: 'cash', title: 'Cash', unit: 'money', field: 'cash' },
+  { name: 'debt', title: 'Unpaid bills', unit: 'money', field: 'debt' },
+  { name: 'nodes', title: 'Compute nodes', unit: 'nodes', field: 'nodes' },
+];
+
+export function unitOf({ unit }: Quantity, currency: string): string {
+  return unit === 'money' ? currency : unit;
+}
+
+/** Returns a quantity for each month, summed over the clusters in `records`. A ratio without a denominator is null. */
+export function byMonth(records: readonly MonthRecord[], { field, per, unit }: Quantity): (number | null)[] {
+  const sums: [number, number][] = [];
+  for (const record of records) {
+    const sum = (sums[record.month - 1] ??= [0, 0]);
+    sum[0] += record[field];
+    if (per !== undefined) sum[1] += record[per];
+  }
+  return Array.from(sums, (sum: [number, number] | undefined) => {
+    if (sum === undefined || per === undefined) return sum?.[0] ?? null;
+    return sum[1] === 0 ? null : ((unit === '%' ? 100 : 1) * sum[0]) / sum[1];
+  });
+}
+
+/** A month's value, and the limits of the band around it. */
+export type Band = readonly [value: number, low: number, high: number];
+
+export interface Line {
+  readonly label: string;
+  /** By month. */
+  readonly bands: readonly (Band | null)[];
+}
+
+export const MAX_LINES = SERIES_COLOURS.length;
+const [TOP, BOTTOM] = [26, 266];
+export const MONTH_CHART_HEIGHT = BOTTOM + AXIS_HEIGHT;
+
+/** Draws the axes of a chart over months. */
+export function monthAxes(
+  months: number,
+  values: Iterable<number | null>,
+  title: string,
+  width: number,
+): { readonly x: Scale; readonly y: Scale; readonly nodes: SvgNode[] } {
+  const y = linearScale(values, BOTTOM, TOP, 50);
+  const [left, right] = [marginOf(y), width - 16];
+  const least = (months * 45) / (right - left);
+  const step = [1, 3, 6, 12, 24, 60, 120].find((one) => one >= least) ?? 120 * Math.ceil(least / 120);
+  const ticks = Array.from({ length: Math.floor(months / step) + 1 }, (_, i) => i * step);
+  const x = Object.assign((month: number) => left + (month / months) * (right - left), {
+    ticks: ticks.map((value) => ({ value, label: String(value) })),
+  });
+  const nodes = [
+    text(0, 12, clip(title, width), { fill: MUTED }),
+    ...leftAxis(y, left, right),
+    ...bottomAxis(x, BOTTOM, [left, right], 'month'),
+  ];
+  return { x, y, nodes };
+}
+
+/** Splits a line at its missing months. */
+function segmentsOf({ bands }: Line): (readonly [month: number, band: Band])[][] {
+  const segments: (readonly [number, Band])[][] = [[]];
+  for (const [i, band] of bands.entries())
+    if (band === null) segments.push([]);
+    else segments.at(-1)!.push([i + 1, band]);
+  return segments.filter(({ length }) => length > 0);
+}
+
+/** Draws up to `MAX_LINES` lines. `band` describes the bands in the legend, if there are any. */
+export function drawLines(lines: readonly Line[], title: string, width: number, band?: string): Drawing {
+  const months = Math.max(1, ...lines.map(({ bands }) => bands.length));
+  const values = lines.flatMap(({ bands }) => bands.flat());
+  const { x, y, nodes } = monthAxes(months, values, title, width);
+  const strokes: SvgNode[] = [];
+  const legend: LegendEntry[] = [];
+  for (const [i, one] of lines.entries()) {
+    const colour = SERIES_COLOURS[i];
+    for (const segment of segmentsOf(one)) {
+      const edge = (part: number): [number, number][] => segment.map(([at, own]) => [x(at), y(own[part])]);
+      const outline = `${through([...edge(1), ...edge(2).reverse()])}Z`;
+      if (band !== undefined) nodes.push(node('path', { d: outline, fill: colour, 'fill-opacity': 0.22 }));
+      // With round caps, `h0` makes a single month visible as a dot.
+      const style = { stroke: colour, 'stroke-width': segment.length > 1 ? 2 : 6, 'stroke-linecap': 'round' };
+      strokes.push(node('path', { d: `${through(edge(0))}h0`, fill: 'none', ...style }));
+    }
+    legend.push({ label: one.label, mark: (at, middle) => line(at - 8, middle, at + 8, middle, colour, 3) });
+  }
+  const box = { width: 16, height: 10, fill: MUTED, 'fill-opacity': 0.3 };
+  if (band !== undefined)
+    legend.push({ label: band, mark: (at, middle) => node('rect', { x: at - 8, y: middle - 5, ...box }) });
+  return withLegend([...nodes, ...strokes], width, MONTH_CHART_HEIGHT, legend);
+}

@@ -1,0 +1,49 @@
+/** Chooses the charts that suit a study. */
+import type { Chart } from './chart.ts';
+import { factorsChart } from './factors-chart.ts';
+import { heatMap } from './heat-map.ts';
+import { effectsChart, meansChart } from './interval-charts.ts';
+import { drawLines, MAX_LINES, QUANTITIES, unitOf } from './months.ts';
+import { MAX_ROWS, type StudyData } from './study-data.ts';
+
+export function metricCharts(study: StudyData, metric: number): Chart[] {
+  const { variants, factors, isDesign } = study;
+  const grid = heatMap(study, metric);
+  const isSample = isDesign && variants.length > 1 && variants.every(({ base }) => base === null);
+  const hasMany = factors.length > 0 && (isSample || variants.length > MAX_ROWS);
+  const charts = [
+    grid,
+    hasMany ? factorsChart(study, metric) : null,
+    effectsChart(study, metric),
+    meansChart(study, metric),
+  ];
+  return charts.filter((chart) => chart !== null);
+}
+
+/** `chosen` are indexes into `study.months`. */
+export function monthsChart(
+  study: StudyData,
+  quantity: number,
+  chosen: readonly number[] = [...study.months.keys()].slice(0, MAX_LINES),
+): Chart {
+  const { name, title } = QUANTITIES[quantity];
+  const axis = `${title.toLowerCase()}, ${unitOf(QUANTITIES[quantity], study.currency)}`;
+  const lines = chosen.map((i) => ({ ...study.months[i], bands: study.months[i].bands[quantity] }));
+  const counts = [...new Set(lines.map(({ runs }) => runs))].sort((a, b) => a - b);
+  const runs = counts.length > 1 ? `${counts[0]} to ${counts.at(-1)}` : (counts[0] ?? 0);
+  return {
+    name: `months-${name}`,
+    title: `${title} by month`,
+    subtitle:
+      `All clusters together. Each line is the mean of ${runs} ${runs === 1 ? 'run' : 'runs'}. ` +
+      'Its band shows how the runs differ, and is not a confidence interval.' +
+      (lines.length < study.months.length
+        ? ` These are ${lines.length} of ${study.months.length} variants.`
+        : ''),
+    draw: (width) => drawLines(lines, axis, width, '5th to 95th percentile of the runs'),
+    columns: ['variant', 'month', 'mean', 'p5', 'p95'],
+    rows: lines.flatMap(({ label, bands }) =>
+      bands.map((band, i) => [label, i + 1, ...(band ?? [null, null, null])]),
+    ),
+  };
+}

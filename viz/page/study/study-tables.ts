@@ -1,0 +1,64 @@
+import { labelOf } from '../../../sim/study/metric.ts';
+import { formatSigned } from '../../figures/chart.ts';
+import { formatMean, formatP } from '../../figures/interval-charts.ts';
+import type { Effect, StudyData } from '../../figures/study-data.ts';
+import { buttonOf, element } from '../elements.ts';
+import { tableOf, type Content } from './parts.ts';
+
+/** The table of all metrics has a column for each variant, up to this number. */
+const MAX_COLUMNS = 40;
+
+function effectCells(effect: Effect | null): string[] {
+  if (effect === null) return ['', '', '', ''];
+  const { method, p, adjustedP, isSignificant } = effect;
+  const adjusted = adjustedP === null ? 'not tested' : `${formatP(adjustedP)}${isSignificant ? ' *' : ''}`;
+  return [formatMean(effect, formatSigned), method, p === null ? '' : formatP(p), adjusted];
+}
+
+/** One metric, with a row for each variant. */
+export function metricTable(
+  { variants, metrics, factors, isDesign }: StudyData,
+  metric: number,
+): HTMLElement {
+  const hasEffects = variants.some(({ base }) => base !== null);
+  const settings = isDesign ? factors : [];
+  const header = ['Variant', ...settings.map(({ label }) => label), 'Runs', 'Mean [95 % interval]', 'Method'];
+  const rows = variants.map(({ label, levels, means, effects, base }) => [
+    label,
+    ...settings.map((factor, i) => factor.levels[levels[i]].label),
+    String(means[metric]?.count ?? 0),
+    formatMean(means[metric]),
+    means[metric]?.method ?? '',
+    ...(!hasEffects ? [] : base === null ? ['baseline', '', '', ''] : effectCells(effects[metric])),
+  ]);
+  const more = hasEffects ? ['Difference [95 % interval]', 'Method', 'p', 'Adjusted p'] : [];
+  return tableOf(`${labelOf(metrics[metric])}: table`, [...header, ...more], rows);
+}
+
+/** A row for each metric. A click on its name calls `onPick`. */
+export function overviewTable(
+  { variants, metrics }: StudyData,
+  onPick: (metric: number) => void,
+): HTMLElement {
+  const rows = metrics.map((metric, i): Content[] => {
+    const button = buttonOf('link', {}, labelOf(metric));
+    button.addEventListener('click', () => onPick(i));
+    if (variants.length > MAX_COLUMNS) {
+      const sorted = variants.flatMap(({ means }) => means[i] ?? []).sort((a, b) => a.mean - b.mean);
+      return [button, ...[0, sorted.length >> 1, -1].map((at) => formatMean(sorted.at(at) ?? null))];
+    }
+    const cells = variants.map(({ means, effects }) =>
+      effects[i]?.isSignificant === true
+        ? element('strong', '', `${formatMean(means[i])} *`)
+        : formatMean(means[i]),
+    );
+    return [button, ...cells];
+  });
+  const columns =
+    variants.length > MAX_COLUMNS
+      ? ['Lowest variant', 'Middle variant', 'Highest variant']
+      : variants.map(({ label }) => label);
+  const hasStars = variants.length <= MAX_COLUMNS && variants.some(({ base }) => base !== null);
+  const title = `Means with 95 % intervals${hasStars ? ' (* differs significantly from the baseline)' : ''}`;
+  return tableOf(title, ['Metric', ...columns], rows);
+}

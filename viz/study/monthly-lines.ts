@@ -1,0 +1,58 @@
+/** Summarises a study's months.csv as a mean and a band for each month. */
+import { mean, quantileSorted } from 'd3-array';
+import type { MonthRecord } from '../../sim/aggregate/records.ts';
+import { byMonth, QUANTITIES, type Band } from '../figures/months.ts';
+import type { MonthlyLine } from '../figures/study-data.ts';
+import { readRows, recordOf, textIn } from './csv-rows.ts';
+
+export interface RunGroup {
+  readonly label: string;
+  readonly runs: readonly string[];
+}
+
+/** Limits the digits of a number, which halves the size of a report. */
+export function rounded(value: number): number {
+  return Number(value.toPrecision(7));
+}
+
+/** Returns a line for each group that has runs with subscribers. */
+export async function readMonthlyLines(path: string, groups: readonly RunGroup[]): Promise<MonthlyLine[]> {
+  const wanted = new Set(groups.flatMap(({ runs }) => runs));
+  /** Values by run, quantity and month. */
+  const series = new Map<string, (number | null)[][]>();
+  let [current, records] = ['', [] as MonthRecord[]];
+  const finishRun = (): void => {
+    if (records.some(({ people }) => people > 0))
+      series.set(
+        current,
+        QUANTITIES.map((quantity) => byMonth(records, quantity)),
+      );
+    wanted.delete(current);
+    records = [];
+  };
+  // The rows of a run are consecutive.
+  await readRows(path, (row) => {
+    const run = textIn(row['run']);
+    if (run !== current) finishRun();
+    current = run;
+    if (wanted.has(run)) records.push(recordOf(row) as MonthRecord);
+    return wanted.size > 0;
+  });
+  finishRun();
+  return groups.flatMap(({ label, runs }) => {
+    const own = runs.map((run) => series.get(run)).filter((one) => one !== undefined);
+    if (own.length === 0) return [];
+    const length = Math.max(...own.map(([first]) => first.length));
+    const bands = QUANTITIES.map((_, quantity) =>
+      Array.from({ length }, (_, month) => bandOf(own.map((run) => run[quantity][month] ?? null))),
+    );
+    return [{ label, runs: own.length, bands }];
+  });
+}
+
+function bandOf(values: readonly (number | null)[]): Band | null {
+  const sorted = values.filter((one) => one !== null).sort((a, b) => a - b);
+  if (sorted.length === 0) return null;
+  const [low, high] = [0.05, 0.95].map((share) => rounded(quantileSorted(sorted, share)!));
+  return [rounded(mean(sorted)!), low, high];
+}

@@ -1,0 +1,183 @@
+/** Reads a study folder into the data of its page and figures. */
+import { rollups } from 'd3-array';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import type { Estimate } from '../../sim/study/statistics.ts';
+import { readStudy, type StudyFile } from '../../sim/study/study-folder.ts';
+import { findBaselines } from '../../sim/study/variant.ts';
+import { ViewError } from '../data/view.ts';
+import { formatNumber } from '../figures/chart.ts';
+import { MAX_ROWS, type Mean, type StudyData, type VariantData } from '../figures/study-data.ts';
+import { numberIn, readRows, textIn } from './csv-rows.ts';
+import { findFactors, labelVariant, valueOf, type Renames } from './labels.ts';
+import { readMonthlyLines, rounded } from './monthly-lines.ts';
+
+/** The most runs whose values a page holds, and the most variants. Means and intervals always cover all seeds. */
+export interface Limits {
+  readonly runs: number;
+  readonly variants: number;
+}
+
+export const VIEW_LIMITS: Limits = { runs: 10_000, variants: 2_500 };
+const MAX_SEEDS = 500;
+const MAX_FAILURES = 20;
+/** A study with more metrics than this gets proportionally lower limits. */
+const USUAL_METRICS = 40;
+
+/** @throws ViewError if study.json is unreadable */
+export function openStudy(folder: string): StudyFile {
+  try {
+    const study = readStudy(folder);
+    if (!(study.variants.length > 0)) throw new Error('it has no variants');
+    return study;
+  } catch (error) {
+    throw new ViewError(
+      `${join(folder, 'study.json')} cannot be read (${(error as Error).message}); repeat the study's command, which reuses the stored runs`,
+    );
+  }
+}
+
+/** @throws ViewError if a table is unreadable */
+export async function readStudyData(
+  folder: string,
+  study: StudyFile,
+  limits: Limits,
+  renames: Renames = new Map(),
+): Promise<StudyData> {
+  const { variants: all, scenario, format: _format, notes = [], ...report } = study;
+  const share = Math.min(1, USUAL_METRICS / study.metrics.length);
+  const shown = all.slice(0, Math.max(MAX_ROWS, Math.floor(limits.variants * share)));
+  const seeds = Math.min(MAX_SEEDS, Math.ceil((limits.runs * share) / shown.length));
+  const firstRuns = shown.map(({ runs }) => runs.slice(0, seeds));
+  const values = await readValues(folder, study, new Set(firstRuns.flat().map(({ run }) => run)));
+  const factors = findFactors(all, shown, renames);
+  const bases = findBaselines(shown);
+  const variants = shown.map((variant, i): VariantData => {
+    const { measures, differences } = variant;
+    const effects = study.metrics.map(({ name }) => differences?.[name] ?? null);
+    return {
+      label: labelVariant(variant, factors, renames),
+      levels: factors.map(({ path, levels }) =>
+        levels.findIndex(({ value }) => value === valueOf(variant, path)),
+      ),
+      base: differences === undefined ? null : bases[i],
+      means: study.metrics.map(({ name }) => measures[name] && meanOf(measures[name])),
+      effects: (differences === undefined ? [] : effects).map(
+        (one) =>
+          one && { ...meanOf(one), p: one.p, adjustedP: one.adjustedP, isSignificant: one.isSignificant },
+      ),
+      runs: firstRuns[i].map(({ run, seed, digest, verdict }) => ({
+        run,
+        seed,
+        digest,
+        verdict,
+        values: values.get(run)!,
+      })),
+    };
+  });
+  // Repeated rows of a design share their runs.
+  const runs = [
+    ...new Map(all.flatMap((variant) => variant.runs.map((one) => [one.run, { one, variant }]))).values(),
+  ];
+  const scenarios = all.map(({ changes }) => ({
+    ...scenario,
+    ...Object.fromEntries(changes.removed.map((key) => [key, undefined])),
+    ...changes.set,
+  }));
+  const groups = variants.map(({ label, runs: own }) => ({ label, runs: own.map(({ run }) => run) }));
+  const pooled = [{ label: 'all variants', runs: [...values.keys()] }];
+  const monthsPath = join(folder, 'months.csv');
+  return {
+    ...report,
+    kind: 'study',
+    scenarios: rollups(
+      scenarios,
+      ([first]) => describeScenario(first),
+      ({ name }) => name,
+    ).map(([, one]) => one),
+    checks: all[0].checks,
+    extensions: scenario.extensions ?? [],
+    notes,
+    isDesign: all[0].designRow !== undefined,
+    factors,
+    fixed: Object.entries(all[0].settings).filter(([path]) => factors.every((one) => one.path !== path)),
+    variants,
+    variantCount: all.length,
+    significantCount: all
+      .flatMap(({ differences = {} }) => Object.values(differences))
+      .filter((one) => one?.isSignificant).length,
+    verdicts: rollups(
+      runs,
+      ({ length }) => length,
+      ({ one }) => one.verdict,
+    ),
+    failures: runs
+      .filter(({ one }) => one.verdict !== 'pass')
+      .slice(0, MAX_FAILURES)
+      .map(({ one: { run, seed, digest, verdict }, variant }) => ({
+        run,
+        seed,
+        digest,
+        verdict,
+        variant: labelVariant(variant, factors, renames),
+      })),
+    months: existsSync(monthsPath)
+      ? await readMonthlyLines(monthsPath, all.length > MAX_ROWS ? pooled : groups)
+      : [],
+    currency: [...new Set(scenarios.flatMap(({ aggregate }) => aggregate?.currency ?? []))].join(' or '),
+  };
+}
+
+function meanOf({ count, mean, interval, method }: Estimate): Mean {
+  return {
+    count,
+    mean: rounded(mean),
+    interval: interval && [rounded(interval[0]), rounded(interval[1])],
+    method,
+  };
+}
+
+function describeScenario({
+  name,
+  about,
+  nodes,
+  clusters,
+  durationUs,
+  aggregate,
+}: ResolvedScenario): StudyData['scenarios'][number] {
+  const counted = (count: number, noun: string): string =>
+    `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
+  const time =
+    aggregate === undefined
+      ? `${formatNumber(durationUs / 1_000_000)} s at the message level`
+      : `${counted(aggregate.months, 'month')} in aggregate mode`;
+  return {
+    name,
+    about,
+    size: `${counted(clusters.length, 'cluster')}, ${counted(nodes.length, 'node')}, ${time}`,
+  };
+}
+
+/** Returns the values of these runs, by metric. */
+async function readValues(
+  folder: string,
+  { metrics }: StudyFile,
+  runs: ReadonlySet<string>,
+): Promise<Map<string, (number | null)[]>> {
+  const path = join(folder, 'measures.csv');
+  const values = new Map<string, (number | null)[]>();
+  await readRows(path, (row) => {
+    const run = textIn(row['run']);
+    if (runs.has(run) && metrics.every(({ column }) => row[column] !== undefined))
+      values.set(
+        run,
+        metrics.map(({ column }) => numberIn(row[column])).map((one) => one && rounded(one)),
+      );
+    return values.size < runs.size;
+  });
+  if (values.size === runs.size) return values;
+  throw new ViewError(
+    `${path} lacks runs or columns that study.json lists; repeat the study's command, which reuses the stored runs`,
+  );
+}
