@@ -32,7 +32,7 @@ class Work {
 }
 
 /** The group name of the nodes that a cluster buys. */
-export const BOUGHT = 'bought';
+const BOUGHT = 'bought';
 
 const expectNodes = (result: unknown): string | null =>
   Number.isInteger(result) ? expectNumber(0, MAX_BOUGHT)(result) : 'a whole number of nodes';
