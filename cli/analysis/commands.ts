@@ -1,15 +1,28 @@
 import type { TopologyOptions } from './topology.ts';
-import { EXCEL_HELP, portNumber, wholeNumber, type CliCommand } from '../terminal/command.ts';
+import { EXCEL_HELP, portNumber, repeatable, wholeNumber, type CliCommand } from '../terminal/command.ts';
 import type { TablesOptions } from './tables.ts';
+import type { ViewRunOptions } from './view.ts';
 
 export function addAnalysisCommands(program: CliCommand): void {
   program
-    .add('view', 'Open a run in the dashboard')
-    .argument('[run]', 'folder of a run, pilot or node (default: the newest in runs/)')
+    .add('view', 'Open a run or a study in the dashboard')
+    .argument('[run]', 'folder of a run, study, pilot or node (default: the newest in runs/)')
     .option('--port <n>', 'port to listen on', portNumber, 4173)
     .option('--export <file>', 'write one HTML file that works offline, and exit')
-    .examples('view', 'view runs/quickstart-1 --port 8080', 'view runs/quickstart-1 --export run.html')
-    .action(async (run: string | undefined, options: { port: number; export?: string }) => {
+    .option('--figures <dir>', 'write the charts of a study or an aggregate run as SVG and CSV, and exit')
+    .option('--metrics <words>', 'with --figures: only metrics whose names contain one of these words')
+    .option(
+      '--label <old=new>',
+      "rename a study's factor, value or file in the charts (repeatable)",
+      repeatable,
+    )
+    .examples(
+      'view',
+      'view runs/quickstart-1 --port 8080',
+      'view runs/quickstart-1 --export run.html',
+      'view runs/my-study --figures figures --metrics answered',
+    )
+    .action(async (run: string | undefined, options: ViewRunOptions) => {
       const { viewRun } = await import('./view.ts');
       process.exitCode = await viewRun(run, options);
     });

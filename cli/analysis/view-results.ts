@@ -19,6 +19,7 @@ import { findObstacle, serveResults } from './serve-results.ts';
 
 export interface ResultsOptions {
   readonly port: number;
+  /** The HTML file to write instead of starting a server. */
   readonly export?: string;
   /** The folder for SVG and CSV files. */
   readonly figures?: string;

@@ -3,32 +3,44 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError } from '../../viz/data/view.ts';
-import { refusesAggregateRun } from '../aggregate/refusal.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { exportView } from './view-export.ts';
+import {
+  findMisusedOption,
+  hasResults,
+  serveResultsIn,
+  writeResults,
+  type ResultsOptions,
+} from './view-results.ts';
 
 const RUNS = 'runs';
 
-export interface ViewRunOptions {
-  readonly port: number;
+export interface ViewRunOptions extends ResultsOptions {
   readonly open?: boolean;
-  /** The HTML file to write instead of starting a server. */
-  readonly export?: string;
 }
 
-/** `watershed view`: serves a run until Ctrl-C. Returns the exit code. */
+/** `watershed view`: serves a run or a study until Ctrl-C. Returns the exit code. */
 export async function viewRun(run: string | undefined, options: ViewRunOptions): Promise<number> {
   const folder = run ?? findNewestRun(RUNS);
   if (folder === null) {
     printError(`there is no run in ${RUNS}/; create one with watershed run <file>`);
     return USAGE;
   }
-  if (refusesAggregateRun('view', folder)) return USAGE;
+  const misuse = findMisusedOption(folder, options);
+  if (misuse !== null) {
+    printError(misuse);
+    return USAGE;
+  }
+  const isResults = hasResults(folder);
+  if (isResults && (options.export ?? options.figures) !== undefined)
+    return await writeResults(folder, options);
   if (options.export !== undefined) return await exportView(folder, options.export);
   let served: ServedView;
   try {
-    served = await serveView({ source: folder, port: options.port });
+    served = await (isResults
+      ? serveResultsIn(folder, options)
+      : serveView({ source: folder, port: options.port }));
   } catch (error) {
     if (!(error instanceof ViewError)) throw error;
     printError(error.message + (error instanceof PortTaken ? '; use --port 0 to pick a free port' : ''));
@@ -44,8 +56,8 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
 function findNewestRun(parent: string): string | null {
   if (!existsSync(parent)) return null;
   const runs = readdirSync(parent)
-    .map((name) => join(parent, name, 'frames.jsonl'))
-    .filter((path) => existsSync(path))
+    .flatMap((name) => ['frames.jsonl', 'months.csv', 'study.json'].map((file) => join(parent, name, file)))
+    .filter((path) => existsSync(path) && (path.endsWith('frames.jsonl') || hasResults(join(path, '..'))))
     .map((path) => ({ path, writtenMs: statSync(path).mtimeMs }))
     .sort((left, right) => right.writtenMs - left.writtenMs);
   return runs.length === 0 ? null : join(runs[0].path, '..');

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { ExtensionId } from '../../sim/extensions/definition.ts';
 import { repeatable } from './command.ts';
 
-/** The commands that resolve or simulate scenarios. `view`, `why` and `trace` only read the files of a run. */
+/** The commands that resolve or simulate scenarios. `view` simulates the runs of a study on demand. */
 const COMMANDS = [
   'run',
   'validate',
@@ -17,6 +17,7 @@ const COMMANDS = [
   'fuzz',
   'shrink',
   'check',
+  'view',
 ];
 
 let named: { readonly paths: readonly string[]; readonly ids: readonly ExtensionId[] } = {

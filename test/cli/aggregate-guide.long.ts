@@ -62,7 +62,6 @@ describe('the guide to aggregate mode', function () {
       'fuzz blocks.yaml',
       'live blocks.yaml',
       'run blocks.yaml --trace',
-      'view runs/blocks-1',
       'trace runs/blocks-1 1',
       'why runs/blocks-1 node a',
     ])

@@ -71,7 +71,7 @@ function drawPanels(study: StudyData, metric: number, panels: [string, number[]]
   const wanted = left + across.levels.length * Math.max(56, widest(across.levels) + 4) + 20;
   const perRow = Math.max(1, Math.min(panels.length, Math.floor((width + 20) / wanted)));
   const panelWidth = (width + 20) / perRow - 20;
-  const cellWidth = Math.min(160, (panelWidth - left) / across.levels.length);
+  const cellWidth = Math.min(360, (panelWidth - left) / across.levels.length);
   const cellHeight = Math.max(4, Math.min(32, 520 / down.levels.length));
   const headings = panels.map(([title]) => wrap(title, panelWidth));
   const headingHeight = Math.max(...headings.map(({ length }) => length)) * LINE_HEIGHT;

@@ -57,10 +57,15 @@ function choose(indexes: number[], valueOf: (i: number) => number | undefined): 
   return [[...sorted.slice(0, 6), ...sorted.slice(-6)], note];
 }
 
-function describeDots({ variants, seeds, done, total }: StudyData): string {
+/** Explains wide intervals and missing dots. */
+function caveatsOf({ variants, seeds, done, total }: StudyData, rows: readonly Row[]): string {
+  const isBounded = rows.some(({ estimate }) => estimate?.method === 'bounded' && estimate.interval !== null);
   const shown = Math.max(...variants.map(({ runs }) => runs.length));
   const isCut = done === total && shown < seeds.to - seeds.from + 1;
-  return isCut ? ` The dots show only the first ${shown === 1 ? 'seed' : `${shown} seeds`}.` : '';
+  return (
+    (isBounded ? ' Distribution-free intervals are wide, because they allow for rare extreme runs.' : '') +
+    (isCut ? ` The dots show only the first ${shown === 1 ? 'seed' : `${shown} seeds`}.` : '')
+  );
 }
 
 const COLUMNS = ['variant', 'kind', 'seed', 'run', 'value', 'low', 'high', 'runs', 'method'];
@@ -96,7 +101,7 @@ export function meansChart(study: StudyData, metric: number): Chart {
   return {
     name: 'means',
     title: `${name}: ${variants.length === 1 ? 'mean across seeds' : 'mean of each variant'}`,
-    subtitle: `Means with 95 % confidence intervals.${note}${describeDots(study)}`,
+    subtitle: `Means with 95 % confidence intervals.${note}${caveatsOf(study, rows)}`,
     draw: (width) => drawRows(study, rows, width, { axis: name, legend, dot: 'one seed' }),
     columns: COLUMNS,
     rows: rows.flatMap((row) => cellsOf(study, row)),
@@ -135,7 +140,7 @@ export function effectsChart(study: StudyData, metric: number): Chart | null {
     title: `${name}: difference from the baseline`,
     subtitle:
       `Baseline: ${baseline}. Runs are paired by seed. The p-values have Holm's correction for ` +
-      `${formatNumber(comparisons.count)} ${comparisons.count === 1 ? 'test' : 'tests'}; the intervals have none.${note}${describeDots(study)}`,
+      `${formatNumber(comparisons.count)} ${comparisons.count === 1 ? 'test' : 'tests'}; the intervals have none.${note}${caveatsOf(study, rows)}`,
     draw: (width) => drawRows(study, rows, width, { axis, legend, dot: 'one pair of runs', hasZero: true }),
     columns: [...COLUMNS, 'baseline', 'p', 'p_adjusted', 'is_significant'],
     rows: rows.flatMap((row) => {
