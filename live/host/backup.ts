@@ -18,11 +18,11 @@ import { BackupError, decrypt, encrypt, MAX_MESSAGE_BYTES } from './backup-forma
 
 const CONTENTS = 'contents';
 /**
- * The top-level names that a backup omits: data keys, journals, logs, models, and the files of a running process. Without the
- * record log's marker (`.here`), the node recognises that it was restored.
+ * The top-level names that a backup omits: data keys, journals, logs, dashboard recordings, models, and the files of a
+ * running process. Without the record log's marker (`.here`), the node recognises that it was restored.
  */
 const OMITTED =
-  /^(keys|loaded|models|lock|pid|reserve|admin\.sock|lost\+found|\..*|journal-.*|(node|stderr)\.log|.*\.here)$/;
+  /^(dashboard|keys|loaded|models|lock|pid|reserve|admin\.sock|lost\+found|\..*|journal-.*|(node|stderr)\.log|.*\.here)$/;
 /** Files that are being written. */
 const TEMPORARY = /\.(new|lock|erasing)$/;
 const STAGING = '.restoring';

@@ -63,6 +63,7 @@ export class DashboardRoutes {
         feed,
         findGrant: () => sessions.newest,
         isLoggedIn: (other: IncomingMessage) => sessions.find(this.secretOf(other)) !== null,
+        onUnrecorded: this.onFault,
         onClosed: (error?: unknown) => {
           this.dashboard = null;
           if (error !== undefined) this.onFault(error);

@@ -7,6 +7,7 @@ import type { ActivityFeed } from './activity-feed.ts';
 import { ClusterRecorder } from './cluster-recorder.ts';
 import type { Grant } from './grant.ts';
 import { FRAME_PERIOD_MS } from './live-recorder.ts';
+import { SessionWriter } from './session-writer.ts';
 
 /** The recording ends this long after the last request from a browser. */
 const IDLE_MS = 15 * 60_000;
@@ -17,6 +18,8 @@ export interface DashboardHost {
   /** Returns the grant of any valid session. */
   findGrant(): Grant | null;
   isLoggedIn(request: IncomingMessage): boolean;
+  /** Called when the dashboard's history cannot be stored. The dashboard keeps working. */
+  onUnrecorded(error: unknown): void;
   /** Called when the dashboard has closed, with the error that closed it, if any. */
   onClosed(error?: unknown): void;
 }
@@ -25,6 +28,7 @@ export class Dashboard {
   private readonly host: DashboardHost;
   private readonly recorder: ClusterRecorder;
   private view: MountedView | null = null;
+  private writer: SessionWriter | null = null;
   private timer: NodeJS.Timeout | undefined;
   private usedMs = performance.now();
 
@@ -43,6 +47,8 @@ export class Dashboard {
   private constructor(host: DashboardHost) {
     this.host = host;
     this.recorder = new ClusterRecorder(host.live, host.feed, (source) => {
+      this.writer?.close();
+      this.writer = new SessionWriter(source, host.live.folder, (error) => host.onUnrecorded(error));
       this.view?.close();
       this.view = mountLiveView(source, (request) => host.isLoggedIn(request));
     });
@@ -56,6 +62,7 @@ export class Dashboard {
   close(error?: unknown): void {
     clearInterval(this.timer);
     this.recorder.close();
+    this.writer?.close();
     this.view?.close();
     this.host.onClosed(error);
   }

@@ -15,6 +15,7 @@ import { removeFederationFile, writeFederationFile } from './federation-file.ts'
 import { lockFolder } from '../base/folder-lock.ts';
 import { LiveMoney } from './live-money.ts';
 import { FRAME_PERIOD_MS, LiveRecorder } from '../ops/live-recorder.ts';
+import { SessionWriter } from '../ops/session-writer.ts';
 import { openLog } from '../base/log.ts';
 import { NodeChild } from './node-child.ts';
 import type { NodeView } from '../node/node-view.ts';
@@ -138,6 +139,7 @@ class LiveFederation implements Federation {
   private readonly restartAfterMs: number | null;
   private readonly renewals: Renewals;
   private readonly money: LiveMoney;
+  private readonly writer: SessionWriter;
 
   static async create(
     scenario: ResolvedScenario,
@@ -188,6 +190,9 @@ class LiveFederation implements Federation {
     this.renewals = new Renewals(resolve(folder), this.log, () => this.renewable);
     this.money = new LiveMoney(resolve(folder), billing, recorder.startedWallUs, () => this.nodes);
     recorder.source.readMoney = () => this.money.read();
+    this.writer = new SessionWriter(recorder.source, resolve(folder), (error) =>
+      this.log.warn({ reason: String(error) }, 'the dashboard could not be recorded'),
+    );
   }
 
   get source(): FrameSource {
@@ -234,9 +239,11 @@ class LiveFederation implements Federation {
   async stop(): Promise<void> {
     this.isStopping = true;
     this.renewals.close();
+    await this.writer.readLastMoney();
     await Promise.all(this.members.map(({ child }) => child?.stop()));
     removeFederationFile(this.folder);
     this.recorder.close();
+    this.writer.close();
     this.log.info('stopped');
     this.release();
   }

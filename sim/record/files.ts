@@ -107,6 +107,8 @@ export class RunFolder implements Reel {
     writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(resolved, null, 1)}\n`);
     this.frames = new LineFile(join(path, 'frames.jsonl'));
     this.frames.write(header);
+    // The dashboard can open a run as soon as its header is on disk.
+    this.frames.flush();
     this.stories = new LineFile(join(path, 'requests.jsonl'));
     this.facts = new LineFile(join(path, 'facts.jsonl'));
     this.podStories = scenario.pods === undefined ? null : new LineFile(join(path, 'pod-requests.jsonl'));

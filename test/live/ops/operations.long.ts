@@ -8,6 +8,7 @@ import { clientFetch } from '../../../live/base/client-fetch.ts';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { peerRequest } from '../../../live/net/peer-tls.ts';
 import { GRANT_HEADER, signGrant } from '../../../live/ops/grant.ts';
+import { openRun } from '../../../viz/data/run-folder.ts';
 import { startBrowser, type TestBrowser } from '../../viz/browser.ts';
 import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
 
@@ -282,6 +283,15 @@ describe('operating a cluster on separate hosts', function () {
       expect(await metric(lyon, 'watershed_members_reachable')).to.equal(2);
       await must('cluster', 'dashboard', '--logout', ...as(bo, lyon));
       await page.getByText('You are not logged in').waitFor();
+    });
+
+    it('has recorded the session on the node that served it, and nothing on the others', async () => {
+      await lyon.stop('SIGTERM');
+      const view = await openRun(lyon.folder);
+      expect(view.frameCount).to.be.above(2);
+      expect(view.requestNames).to.have.length(2);
+      expect((await view.decisions()).proposals.map(({ title }) => title)).to.deep.equal(['Ann leaves']);
+      expect(String(await openRun(paris.folder).catch(String))).to.contain('this node has no recording');
     });
   });
 });
