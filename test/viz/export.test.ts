@@ -1,4 +1,3 @@
-import { DOMParser } from '@xmldom/xmldom';
 import { expect } from 'chai';
 import { cpSync, existsSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -87,9 +86,11 @@ describe('an exported run @browser', function () {
       await page.waitForSelector(drawn, { state: 'attached' });
       const { name, text } = await download(page, chart, 'svg');
       expect(name).to.match(new RegExp(`^[\\p{L}\\d._-]+-${chart}\\.svg$`, 'u'));
-      const fail = (message: string) => expect.fail(message);
-      const svg = new DOMParser({ errorHandler: fail }).parseFromString(text, 'image/svg+xml');
-      const lines = Array.from(svg.getElementsByTagName('text'), ({ textContent }) => textContent);
+      const lines = await page.evaluate<string[]>(`{
+        const svg = new DOMParser().parseFromString(${JSON.stringify(text)}, 'image/svg+xml');
+        if (svg.querySelector('parsererror') !== null) throw new Error('the SVG is not well-formed');
+        [...svg.querySelectorAll('text')].map(({ textContent }) => textContent);
+      }`);
       expect(lines).to.include(legend);
       expect(lines.join(' ')).to.include(`${NAME}, seed 1, digest ${summary.digest}`);
       expect(text)
