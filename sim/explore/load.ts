@@ -1,11 +1,7 @@
 /** Loads scenarios for running: `sim/scenario/` resolves the file, and the generators expand its `swarm` section. */
 import { withSwarm } from './generators/storm.ts';
-import {
-  checkIfLibrary,
-  readScenarioFile,
-  resolveScenarioText,
-  type LoadOptions,
-} from '../scenario/read-scenario.ts';
+import { FILES_ON_DISK, readScenarioFile } from '../scenario/read-scenario.ts';
+import { checkIfLibrary, resolveScenarioText, type LoadOptions } from '../scenario/resolve-text.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { ScenarioError } from '../scenario/scenario-error.ts';
 import type { RawScenario } from '../scenario/raw-scenario.ts';
@@ -22,7 +18,7 @@ export function loadScenario(path: string, options: LoadOptions = {}): ResolvedS
 
 /** Like `loadScenario`, for text. Errors call the text `path`, and included files are relative to it. */
 export function loadScenarioText(text: string, path: string, options: LoadOptions = {}): ResolvedScenario {
-  return resolveScenarioText(text, path, options, withSwarm);
+  return resolveScenarioText(text, path, options, withSwarm, FILES_ON_DISK);
 }
 
 /** Like `loadScenario`, but returns null for a valid library, which is a file for scenarios to include. */

@@ -1,4 +1,5 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
+import { isResolved } from './resolved-file.ts';
 import type { Problem } from './scenario-error.ts';
 import { problemOfFile } from './source.ts';
 import { decodeText, SAVE_AS_UTF8 } from './text-encoding.ts';
@@ -35,10 +36,6 @@ export function readText(path: string): { text: string } | { problem: Problem } 
   } finally {
     closeSync(file);
   }
-}
-
-export function isResolved(text: string): boolean {
-  return /^\s*\{\s*"hash":\s*"sha256:/.test(text);
 }
 
 /** Returns the first characters of a file in either UTF-8 or UTF-16. */

@@ -1,6 +1,5 @@
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { hashScenario } from './hash.ts';
-import { isResolved } from './read-text.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { ScenarioError, type Problem } from './scenario-error.ts';
 import { problemOfFile } from './source.ts';
@@ -13,6 +12,10 @@ export interface ResolvedFile {
 
 export function wrapResolved(scenario: ResolvedScenario): ResolvedFile {
   return { hash: `sha256:${hashScenario(scenario)}`, scenario };
+}
+
+export function isResolved(text: string): boolean {
+  return /^\s*\{\s*"hash":\s*"sha256:/.test(text);
 }
 
 /** Parses a JSON object. Returns null for any other text. */
