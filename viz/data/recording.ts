@@ -44,7 +44,7 @@ export function findSession(folder: string): string | null {
     existsSync(join(one, SESSION_FILES.header)),
   );
   if (session !== undefined) return session;
-  if (has('federation.log'))
+  if (has('nodes') && has('attestors'))
     throw new ViewError(
       `${folder}: this pilot has no recording; start it again with watershed live to record one`,
     );

@@ -30,7 +30,10 @@ export function chooseInitialTime(store: Store): number {
     const turn = happenings.findLast((one) => one.kind === kind);
     if (turn !== undefined) return turn.atUs;
   }
-  return findMost(frames, ({ loads }) => sumOf(loads))?.timeUs ?? store.startUs;
+  // At the start of a live recording, the nodes are not running yet.
+  return (
+    findMost(frames, ({ loads }) => sumOf(loads))?.timeUs ?? (store.isLive ? store.endUs : store.startUs)
+  );
 }
 
 /** Scores a frame by its partitioned links, nodes that are not up, and failure rate. */
