@@ -153,5 +153,6 @@ describe('an exported run @browser', function () {
     expect((await runLine('view ~/run --export ~/run/frames.jsonl', folder)).said).to.include(
       'ends in .html',
     );
+    expect((await runLine('view ~/run --export ~/no/run.html', folder)).said).to.include('does not exist');
   });
 });
