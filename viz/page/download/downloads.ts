@@ -3,7 +3,7 @@ import { buttonOf, element } from '../elements.ts';
 import type { Store } from '../store.ts';
 import { standaloneSvg, type Figure } from './standalone-svg.ts';
 
-export type Cell = string | number | boolean | null;
+type Cell = string | number | boolean | null;
 
 export interface ChartData {
   /** Column names in snake case, with units, e.g. `time_s`. */
