@@ -1,10 +1,11 @@
 /** Implements `watershed view --export`. */
 import { statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { RUN_FILES } from '../sim/record/files.ts';
 import { readBytes } from './data/line-file.ts';
 import { openRun } from './data/run-folder.ts';
 import { ViewError } from './data/view.ts';
+import type { Comparison } from './pair/comparison.ts';
 import { standaloneHtml } from './standalone.ts';
 
 /** The browser holds all files of an export in memory. */
@@ -21,28 +22,62 @@ export interface ExportedRun {
  * @throws ViewError if the run is unreadable or too large, or the dashboard is not built
  */
 export async function exportRun(folder: string, pageFolder?: string): Promise<ExportedRun> {
+  const { name, files, warnings } = await readForExport(folder, MAX_BYTES);
+  return {
+    html: standaloneHtml({ page: 'export', title: `${name} – Watershed`, files, pageFolder }),
+    warnings,
+  };
+}
+
+/** Like `exportRun`, for two runs side by side. Each run may use half of the size limit. */
+export async function exportPair(
+  folders: readonly [string, string],
+  compare: () => Promise<Comparison>,
+  pageFolder?: string,
+): Promise<ExportedRun> {
+  const runs = [
+    await readForExport(folders[0], MAX_BYTES / 2),
+    await readForExport(folders[1], MAX_BYTES / 2),
+  ];
+  // The file is meant for sharing, so it does not reveal where the folders are.
+  const labels = folders.map((folder) => basename(resolve(folder)));
+  const files: Record<string, Uint8Array | string> = {
+    'comparison.json': JSON.stringify({ ...(await compare()), labels }),
+  };
+  for (const [i, run] of runs.entries())
+    for (const [name, content] of Object.entries(run.files)) files[`${'ab'[i]}/${name}`] = content;
+  const html = standaloneHtml({
+    page: 'compare',
+    title: `${labels.join(' and ')} – Watershed`,
+    files,
+    pageFolder,
+  });
+  return {
+    html,
+    warnings: runs.flatMap(({ warnings }, i) => warnings.map((text) => `${folders[i]}: ${text}`)),
+  };
+}
+
+async function readForExport(
+  folder: string,
+  maxBytes: number,
+): Promise<{ name: string; files: Record<string, Uint8Array>; warnings: string[] }> {
   const sizeOf = (name: string): number => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
   // Check the size before opening the run, because indexing a huge run is slow.
   const needed = RUN_FILES.filter((name) => name !== TRACE);
   const bytes = needed.reduce((sum, name) => sum + sizeOf(name), 0);
-  if (bytes > MAX_BYTES)
+  if (bytes > maxBytes)
     throw new ViewError(
-      `${folder}: the run has ${megabytes(bytes)} of data, and an export holds at most ${megabytes(MAX_BYTES)}. Record a shorter run with watershed run --until, or view this one without --export`,
+      `${folder}: the run has ${megabytes(bytes)} of data, and an export holds at most ${megabytes(maxBytes)}. Record a shorter run with watershed run --until, or view this one without --export`,
     );
-  const hasRoom = bytes + sizeOf(TRACE) <= MAX_BYTES;
+  const hasRoom = bytes + sizeOf(TRACE) <= maxBytes;
   const view = await openRun(folder);
   try {
     const files: Record<string, Uint8Array> = {};
     for (const name of [...needed, 'money.json', ...(hasRoom ? [TRACE] : [])])
       if (view.files.has(name)) files[name] = await readBytes(view.files, name);
-    const html = standaloneHtml({
-      page: 'export',
-      title: `${view.header.name} – Watershed`,
-      files,
-      pageFolder,
-    });
-    const omitted = `${TRACE} (${megabytes(sizeOf(TRACE))}) was left out, because an export holds at most ${megabytes(MAX_BYTES)} of data`;
-    return { html, warnings: hasRoom ? [] : [omitted] };
+    const omitted = `${TRACE} (${megabytes(sizeOf(TRACE))}) was left out, because an export holds at most ${megabytes(maxBytes)} of data`;
+    return { name: view.header.name, files, warnings: hasRoom ? [] : [omitted] };
   } finally {
     await view.close();
   }

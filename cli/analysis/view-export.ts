@@ -1,21 +1,25 @@
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ViewError } from '../../viz/data/view.ts';
-import { exportRun, megabytes } from '../../viz/export.ts';
+import { exportRun, megabytes, type ExportedRun } from '../../viz/export.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
 /** A larger file is too big for most mail servers, and takes several seconds to open. */
 const LARGE_BYTES = 20e6;
 
-/** `watershed view RUN --export FILE`. Returns the exit code. */
-export async function exportView(folder: string, path: string): Promise<number> {
+/** `watershed view RUN --export FILE`. `create` replaces the export of the single run. Returns the exit code. */
+export async function exportView(
+  folder: string,
+  path: string,
+  create: () => Promise<ExportedRun> = () => exportRun(folder),
+): Promise<number> {
   try {
     if (!/\.html?$/i.test(path))
       throw new ViewError(`--export ${path}: expected a file name that ends in .html`);
     if (statSync(dirname(path), { throwIfNoEntry: false })?.isDirectory() !== true)
       throw new ViewError(`--export ${path}: the folder ${dirname(path)} does not exist`);
-    const { html, warnings } = await exportRun(folder);
+    const { html, warnings } = await create();
     writeWhole(path, html);
     const bytes = Buffer.byteLength(html);
     for (const warning of warnings) printError(`warning: ${warning}`);

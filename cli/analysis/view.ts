@@ -1,10 +1,9 @@
-import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
-import { ViewError } from '../../viz/data/view.ts';
+import { serveView } from '../../viz/server.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import { serveUntilStopped } from './serve.ts';
 import { exportView } from './view-export.ts';
 import {
   findMisusedOption,
@@ -36,21 +35,9 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
   if (isResults && (options.export ?? options.figures) !== undefined)
     return await writeResults(folder, options);
   if (options.export !== undefined) return await exportView(folder, options.export);
-  let served: ServedView;
-  try {
-    served = await (isResults
-      ? serveResultsIn(folder, options)
-      : serveView({ source: folder, port: options.port }));
-  } catch (error) {
-    if (!(error instanceof ViewError)) throw error;
-    printError(error.message + (error instanceof PortTaken ? '; use --port 0 to pick a free port' : ''));
-    return USAGE;
-  }
-  console.log(`Dashboard for ${folder}: ${served.url}   (Ctrl-C to stop)`);
-  if (options.open === true) openBrowser(served.url);
-  await untilStopped();
-  await served.close();
-  return 0;
+  return await serveUntilStopped(`Dashboard for ${folder}`, options, () =>
+    isResults ? serveResultsIn(folder, options) : serveView({ source: folder, port: options.port }),
+  );
 }
 
 function findNewestRun(parent: string): string | null {
@@ -61,23 +48,4 @@ function findNewestRun(parent: string): string | null {
     .map((path) => ({ path, writtenMs: statSync(path).mtimeMs }))
     .sort((left, right) => right.writtenMs - left.writtenMs);
   return runs.length === 0 ? null : join(runs[0].path, '..');
-}
-
-function openBrowser(url: string): void {
-  const [command, ...rest] =
-    process.platform === 'darwin'
-      ? ['open']
-      : process.platform === 'win32'
-        ? ['cmd', '/c', 'start', '']
-        : ['xdg-open'];
-  const child = spawn(command, [...rest, url], { stdio: 'ignore', detached: true });
-  // Ignore failure on machines without a desktop: the URL has already been printed.
-  child.on('error', () => undefined);
-  child.unref();
-}
-
-function untilStopped(): Promise<void> {
-  return new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
-  });
 }

@@ -1,0 +1,46 @@
+import { VERSION } from '../../core/node/version.ts';
+import type { Pair } from '../../sim/explore/divergence.ts';
+import { exportPair } from '../../viz/export.ts';
+import type { Comparison } from '../../viz/pair/comparison.ts';
+import { RunPair } from '../../viz/pair/run-pair.ts';
+import { servePair } from '../../viz/pair/serve-pair.ts';
+import { printError } from '../terminal/lines.ts';
+import { USAGE } from '../terminal/usage.ts';
+import { serveUntilStopped } from './serve.ts';
+import { exportView } from './view-export.ts';
+import { findMisusedOption, hasResults } from './view-results.ts';
+import type { ViewRunOptions } from './view.ts';
+
+/** `watershed view A B`: shows two runs side by side. Returns the exit code. */
+export async function viewPair(folders: Pair<string>, options: ViewRunOptions): Promise<number> {
+  const results = folders.find((folder) => hasResults(folder));
+  const misuse =
+    results === undefined
+      ? findMisusedOption(folders[0], options)
+      : `${results} is a study or an aggregate run, and only message-level runs can be shown side by side; view it alone`;
+  if (misuse !== null) {
+    printError(misuse);
+    return USAGE;
+  }
+  const both = folders.join(' and ');
+  if (options.export !== undefined)
+    return await exportView(both, options.export, () => exportPair(folders, () => compare(folders)));
+  return await serveUntilStopped(`Dashboard for ${both}`, options, () =>
+    servePair(folders, VERSION, { port: options.port }),
+  );
+}
+
+/** Completes the comparison, and shows its progress on a terminal. */
+async function compare(folders: Pair<string>): Promise<Comparison> {
+  const pair = await RunPair.open(folders);
+  const show = (text: string): void => void (process.stderr.isTTY && process.stderr.write(`\r${text}\x1b[K`));
+  const timer = setInterval(() => {
+    const { divergence } = pair.comparison;
+    if (divergence.state === 'searching')
+      show(`Searching for the first difference: ${Math.floor(divergence.share * 100)} %`);
+  }, 200);
+  await pair.search(VERSION);
+  clearInterval(timer);
+  show('');
+  return pair.comparison;
+}

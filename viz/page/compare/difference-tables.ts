@@ -1,0 +1,131 @@
+/** The tables of settings and results that differ between two runs. */
+import type { Pair } from '../../../sim/explore/divergence.ts';
+import type { Summary } from '../../../sim/record/summary.ts';
+import type { SettingDifference } from '../../../sim/scenario/differences.ts';
+import { labelOf, PLACE_LABELS, PLACES } from '../../words/outcomes.ts';
+import { element } from '../elements.ts';
+import type { Store } from '../store.ts';
+import { tableOf, type Cell, type Column } from '../table.ts';
+
+const MAX_ROWS = 200;
+const ABSENT = '–';
+
+export function drawSettings(settings: readonly SettingDifference[] | null): HTMLElement {
+  if (settings === null)
+    return panelOf('settings', 'Settings', [], [], 'A run has no readable scenario.json.');
+  const rows = settings.slice(0, MAX_ROWS).map(({ setting, a, b }) => [setting, a ?? ABSENT, b ?? ABSENT]);
+  const rest = settings.length - rows.length;
+  const note =
+    settings.length === 0
+      ? 'Both runs have the same scenario and seed.'
+      : rest > 0
+        ? `${rest} more settings differ.`
+        : '';
+  const columns = ['Setting', 'A', 'B'].map((heading) => ({ heading }));
+  return panelOf('settings', 'Settings that differ', columns, rows, note);
+}
+
+interface Result {
+  readonly value: number | string | null;
+  /** The value in a run that lacks this result. */
+  readonly absent?: 0;
+  readonly unit?: string;
+}
+
+export function drawResults(stores: Pair<Store>): HTMLElement {
+  const [a, b] = stores.map(({ summary }) => (summary === null ? null : resultsOf(summary as Summary)));
+  if (a === null || b === null)
+    return panelOf(
+      'results',
+      'Results',
+      [],
+      [],
+      `Run ${a === null ? 'A' : 'B'} has no summary, so its results are unknown.`,
+    );
+  const rows: Cell[][] = [];
+  // Insert the results that only B has after their predecessor, so that related rows stay together.
+  const names = [...a.keys()];
+  let place = 0;
+  for (const name of b.keys()) {
+    if (a.has(name)) place = names.indexOf(name) + 1;
+    else names.splice(place++, 0, name);
+  }
+  for (const name of names) {
+    const { absent = null, unit = '' } = a.get(name) ?? b.get(name)!;
+    const [left, right] = [a, b].map((results) => results.get(name)?.value ?? absent);
+    if (left === right) continue;
+    const change = typeof left === 'number' && typeof right === 'number' ? right - left : null;
+    const signed =
+      change === null ? '' : `${change > 0 ? '+' : ''}${format(change, unit === '%' ? 'pp' : unit)}`;
+    rows.push([name, format(left, unit), format(right, unit), signed]);
+  }
+  const columns = [
+    { heading: 'Result' },
+    ...['A', 'B', 'B − A'].map((heading) => ({ heading, isNumber: true as const })),
+  ];
+  const note =
+    rows.length === 0
+      ? 'The results are the same.'
+      : 'Small differences between two single runs can be chance. watershed compare tests them over many seeds.';
+  return panelOf('results', 'Results that differ', columns, rows, note);
+}
+
+/** Lists a run's results by their label. Summaries of earlier releases lack some fields. */
+function resultsOf(summary: Partial<Summary> & Pick<Summary, 'verdict' | 'requests'>): Map<string, Result> {
+  const results = new Map<string, Result>([['Verdict', { value: summary.verdict }]]);
+  const measure = (name: string, value: Result['value'] | undefined, unit = ''): void =>
+    void results.set(name, { value: value ?? null, unit });
+  const count = (name: string, value = 0): void => void results.set(name, { value, absent: 0 });
+  const countAll = (label: (key: string) => string, counts: Readonly<Record<string, number>> = {}): void =>
+    Object.entries(counts).forEach(([key, value]) => count(label(key), value));
+  const { requests } = summary;
+  for (const [name, { violated }] of Object.entries(summary.invariants ?? {}))
+    count(`Violations of ${name}`, violated);
+  measure('Simulated time', (summary.simulatedUs ?? 0) / 1_000_000, 's');
+  count('Requests', requests.total);
+  measure('Answered', requests.total === 0 ? null : (100 * requests.ok) / requests.total, '%');
+  countAll((code) => `Failed: ${labelOf(code)}`, requests.errors);
+  for (const rank of ['p50', 'p95', 'p99'] as const)
+    measure(`Latency, ${rank}`, summary.latencyMs?.[rank], 'ms');
+  for (const rank of ['p50', 'p95'] as const)
+    measure(`Time to first token, ${rank}`, summary.firstTokenMs?.[rank], 'ms');
+  for (const place of PLACES) count(`Served ${PLACE_LABELS[place]}`, requests.servedBy[place]);
+  countAll((how) => `Pod requests: ${labelOf(how)}`, summary.pods?.ended);
+  countAll((how) => `Agents: ${labelOf(how)}`, summary.agents?.ended);
+  for (const { proposal, cluster, fate } of summary.proposals ?? [])
+    measure(`Proposal ${proposal} in ${cluster}`, fate);
+  // Later months replace earlier ones.
+  for (const { cluster, cashMicros, currency } of summary.money ?? [])
+    measure(`Final cash of ${cluster}`, cashMicros / 1_000_000, currency);
+  for (const { name, value, unit } of summary.metrics ?? [])
+    measure(name, unit === '%' && value !== null ? 100 * value : value, unit);
+  count(
+    'Messages sent',
+    Object.values(summary.messages ?? {}).reduce((sum, one) => sum + one, 0),
+  );
+  countAll((fate) => `Messages dropped: ${fate}`, summary.dropped);
+  return results;
+}
+
+function format(value: Result['value'], unit: string): string {
+  if (typeof value !== 'number') return value ?? ABSENT;
+  const digits = Math.abs(value) < 0.01 ? { maximumSignificantDigits: 2 } : { maximumFractionDigits: 2 };
+  return `${value.toLocaleString('en-US', digits).replace('-', '−')} ${unit}`.trim();
+}
+
+function panelOf(
+  test: string,
+  caption: string,
+  columns: readonly Column[],
+  rows: readonly Cell[][],
+  note: string,
+): HTMLElement {
+  const table = rows.length === 0 ? element('h3', '', caption) : tableOf(caption, columns, rows);
+  const panel = element('div', `panel ${test}`, table, ...(note === '' ? [] : [element('p', 'note', note)]));
+  panel.dataset['test'] = test;
+  // The panel scrolls, so keyboard users must be able to focus it.
+  panel.tabIndex = 0;
+  panel.role = 'group';
+  panel.setAttribute('aria-label', caption);
+  return panel;
+}
