@@ -1,7 +1,7 @@
-/** `npm run build`: compiles into dist/, records the sources used, and bundles the dashboard and the fuzz worker. */
+/** `npm run build`: compiles into dist/, records the sources used, and bundles the web pages and the fuzz worker. */
 import { spawnSync } from 'node:child_process';
 import { recordSources } from '../live/base/fresh-build.ts';
-import { buildAllPages } from '../viz/build.ts';
+import { buildAllPages, buildPlayground } from '../viz/build.ts';
 import { bundleSeeds } from './bundle-seeds.ts';
 
 const beganMs = Date.now();
@@ -12,4 +12,4 @@ if (status !== 0) process.exit(status ?? 1);
 const dist = new URL('../dist/', import.meta.url);
 recordSources(dist, beganMs);
 bundleSeeds(dist);
-await buildAllPages();
+await Promise.all([buildAllPages(), buildPlayground()]);

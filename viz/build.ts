@@ -1,11 +1,23 @@
 import { build } from 'esbuild';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { htmlDocument } from './html.ts';
+import type { PlaygroundStart } from './playground-start.ts';
 
 const ENTRIES = fileURLToPath(new URL('page/entries', import.meta.url));
 const OUT = fileURLToPath(new URL('../dist/viz/page', import.meta.url));
+const PLAYGROUND = fileURLToPath(new URL('page/playground', import.meta.url));
+const PLAYGROUND_OUT = fileURLToPath(new URL('../dist/playground', import.meta.url));
+const SCENARIOS = fileURLToPath(new URL('../scenarios', import.meta.url));
+
+const BUNDLE = {
+  bundle: true,
+  minify: true,
+  target: 'es2022',
+  legalComments: 'none',
+  logLevel: 'warning',
+} as const;
 
 /**
  * Bundles entry points into a folder of static files. `page/entries/NAME.ts` becomes NAME.js, NAME.css and NAME.html.
@@ -16,12 +28,8 @@ export async function buildPage(outFolder = OUT, names: readonly string[] = ['ma
   await build({
     entryPoints: names.map((name) => join(ENTRIES, `${name}.ts`)),
     outdir: outFolder,
-    bundle: true,
-    minify: true,
     format: 'esm',
-    target: 'es2022',
-    legalComments: 'none',
-    logLevel: 'warning',
+    ...BUNDLE,
   });
   for (const name of names) {
     const head = [
@@ -41,4 +49,41 @@ export async function buildAllPages(outFolder = OUT): Promise<void> {
     outFolder,
     names.map((file) => basename(file, '.ts')),
   );
+}
+
+/** A static host sends no policy header, so the page carries its own. It forbids eval, which only the worker needs. */
+const PLAYGROUND_POLICY =
+  "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; base-uri 'none'; form-action 'none'";
+const FIRST_SCENARIO = 'pilot-three-clusters.yaml';
+
+/** Writes the playground: a folder of static files that needs nothing outside it. */
+export async function buildPlayground(outFolder = PLAYGROUND_OUT): Promise<void> {
+  await Promise.all([
+    build({ entryPoints: [join(PLAYGROUND, 'main.ts')], outdir: outFolder, format: 'esm', ...BUNDLE }),
+    build({
+      entryPoints: { worker: join(PLAYGROUND, 'worker/main.ts') },
+      outdir: outFolder,
+      format: 'iife',
+      // The sources are modules, so they rely on strict mode.
+      banner: { js: '"use strict";' },
+      alias: { 'node:crypto': join(PLAYGROUND, 'worker/node-crypto.ts') },
+      ...BUNDLE,
+    }),
+  ]);
+  const names = readdirSync(SCENARIOS).filter((name) => name.endsWith('.yaml'));
+  const builtIn = Object.fromEntries(
+    names.sort().map((name) => [name, readFileSync(join(SCENARIOS, name), 'utf8')]),
+  );
+  const start: PlaygroundStart = { builtIn, name: FIRST_SCENARIO, text: builtIn[FIRST_SCENARIO] };
+  writeFileSync(join(outFolder, 'start.json'), JSON.stringify(start));
+  const head = [
+    `<meta http-equiv="Content-Security-Policy" content="${PLAYGROUND_POLICY}">`,
+    '<link rel="stylesheet" href="main.css">',
+    '<script type="module" src="main.js"></script>',
+  ];
+  // Browsers do not run module scripts from file: URLs. The script removes this text.
+  const body = [
+    '<p id="loading">Loading the playground. It must be opened from a web server, not as a local file.</p>',
+  ];
+  writeFileSync(join(outFolder, 'index.html'), htmlDocument('Watershed playground', head, body));
 }

@@ -7,6 +7,7 @@ export function addAnalysisCommands(program: CliCommand): void {
   program
     .add('view', 'Open a run or a study in the dashboard')
     .argument('[run]', 'folder of a run, study, pilot or node (default: the newest in runs/)')
+    .argument('[other]', 'folder of a second run, to show beside the first')
     .option('--port <n>', 'port to listen on', portNumber, 4173)
     .option('--export <file>', 'write one HTML file that works offline, and exit')
     .option('--figures <dir>', 'write the charts of a study or an aggregate run as SVG and CSV, and exit')
@@ -20,11 +21,24 @@ export function addAnalysisCommands(program: CliCommand): void {
       'view',
       'view runs/quickstart-1 --port 8080',
       'view runs/quickstart-1 --export run.html',
+      'view runs/quickstart-1 runs/quickstart-2',
       'view runs/my-study --figures figures --metrics answered',
     )
-    .action(async (run: string | undefined, options: ViewRunOptions) => {
-      const { viewRun } = await import('./view.ts');
-      process.exitCode = await viewRun(run, options);
+    .action(async (run: string | undefined, other: string | undefined, options: ViewRunOptions) => {
+      process.exitCode =
+        other === undefined
+          ? await (await import('./view.ts')).viewRun(run, options)
+          : await (await import('./view-pair.ts')).viewPair([run!, other], options);
+    });
+
+  program
+    .add('playground', 'Edit and rerun a scenario in the browser')
+    .argument('[scenario]', 'scenario file, or the folder of a run (default: a built-in scenario)')
+    .option('--port <n>', 'port to listen on', portNumber, 4174)
+    .examples('playground', 'playground scenarios/canary.yaml', 'playground runs/quickstart-1')
+    .action(async (path: string | undefined, options: { port: number }) => {
+      const { openPlayground } = await import('./playground.ts');
+      process.exitCode = await openPlayground(path, options);
     });
 
   program

@@ -163,7 +163,10 @@ describe('two runs side by side', function () {
           .to.contain('at: 40s, for: 20s')
           .and.contain(MARKUP);
         expect(await page.locator('#injected').count()).to.equal(0);
-        expect(await page.textContent(at('results'))).to.contain('Messages sent');
+        const [cutA, cutB] = ['late', 'early'].map(
+          (name) => JSON.parse(readFileSync(pathOf(`${name}/summary.json`), 'utf8')).dropped.cut,
+        );
+        expect(await page.textContent(at('results'))).to.contain(`Messages dropped: cut${cutA}${cutB}`);
         await page.selectOption('.series-heading select', { label: 'Lost messages/s' });
         const rows = (await download(page, 'difference', 'csv')).text
           .trim()

@@ -21,7 +21,8 @@ export function parseGraphml(content: Uint8Array | string): Graph {
     throw new DataError(0, 'this is not a GraphML file; export the graph as GraphML');
   normalizeKeys(document);
   normalizeElements(document);
-  return graphml.parse(graphology.MultiGraph, document);
+  // With the browser's type declarations, `parse` asks for a complete DOM document, of which it uses only a part.
+  return graphml.parse(graphology.MultiGraph, document as never);
 }
 
 /** XML may declare a single-byte encoding. */
