@@ -175,6 +175,7 @@ export default tseslint.config(
       ),
     },
   },
+  // One exception, which this rule does not see: `runStudy` loads viz/study/report-file.ts on demand.
   { files: AT_THE_EDGE, rules: noImports(notFrom('live|viz|cli|test|bench', 'the world imports core')) },
   ...roomsOf('sim', SIM_ROOMS, true),
   ...roomsOf('live', LIVE_ROOMS),

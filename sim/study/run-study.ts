@@ -27,7 +27,7 @@ export interface StudyOptions extends AnalysisOptions, Omit<LoadOptions, 'seed' 
   readonly seeds?: Seeds;
   /** Adds seeds until every interval of a metric is at most this wide. `maxSeeds` defaults to 1,000. */
   readonly untilWidth?: { readonly metric: string; readonly width: number; readonly maxSeeds?: number };
-  /** The folder for the tables, `study.json` and the stored runs. Without it, nothing is kept. */
+  /** The folder for the tables, `study.json`, `report.html` and the stored runs. Without it, nothing is kept. */
   readonly out?: string;
   /** `guarantees` skips the internal checks, which is faster. Defaults to `all`. */
   readonly checks?: Checks;
@@ -75,12 +75,16 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     if (!isValid) throw new StudyError(problem);
   const variants = sources.map((source) => loadVariant(source, checks, load));
   if (out !== undefined) checkFolder(out);
+  // The report's page is in viz/, which programs that keep no files should not have to load.
+  const reportFile = out === undefined ? null : await import('../../viz/study/report-file.ts');
+  reportFile?.checkReport(out!);
   const folder = out ?? mkdtempSync(join(tmpdir(), 'watershed-study-'));
   try {
     const study = new Study(folder, variants, seeds, target);
     await study.run(partsOnCores(jobs), onProgress, () => signal?.aborted === true);
     const analysis = analyse(variants, study.results, { metrics, intervals });
     if (out !== undefined) writeStudyFolder(study, analysis);
+    await reportFile?.writeReport(folder);
     return reportStudy(study, analysis);
   } finally {
     if (out === undefined) rmSync(folder, { recursive: true, force: true });

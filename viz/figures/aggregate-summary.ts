@@ -11,7 +11,8 @@ export interface Sentence {
 }
 
 function percent(part: number, whole = 100): string {
-  return `${formatNumber((100 * part) / whole)} %`;
+  const value = (100 * part) / whole;
+  return `${formatNumber(value >= 10 && value < 99.9 ? Number(value.toFixed(1)) : value)}\u00a0%`;
 }
 
 function counted(count: number, noun: string): string {
@@ -44,12 +45,12 @@ function describeService({ months }: AggregateRun): Sentence {
     return { text: `${total}, and no cluster fell below 99 % in any month.`, ...link };
   const outage =
     worst.availability < 0.995
-      ? ` and faults removed ${percent(1 - worst.availability, 1)} of that capacity`
+      ? `faults removed ${percent(1 - worst.availability, 1)} of its capacity and `
       : '';
   const state =
     worst.nodes === 0
       ? 'it had no compute nodes'
-      : `its load was ${percent(worst.load, 1)} of capacity${outage}`;
+      : `${outage}its load was ${percent(worst.load, 1)}`;
   return {
     text: `${total}; the low point was ${percent(worst.answered, worst.sent)} in ${worst.cluster} in month ${worst.month}, when ${state}.`,
     ...link,
