@@ -38,6 +38,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'study runs per second with `--checks guarantees`, compared with all checks  [--scenario F] [--seeds N]',
     load: () => import('./checks.ts'),
   },
+  report: {
+    summary: 'CPU time and size of report.html, compared with its study  [--scenario F] [--seeds N]',
+    load: () => import('./report.ts'),
+  },
   subscribers: {
     summary: 'CPU time of twelve billing months, compared with a quarter of the subscribers  [--people N]',
     load: () => import('./subscribers.ts'),

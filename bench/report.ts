@@ -35,7 +35,11 @@ export async function measure(args: string[]): Promise<Figures> {
   try {
     const startMs = cpuMs();
     const study = new Study(folder, variants, seeds);
-    await study.run(runHere, () => undefined, () => false);
+    await study.run(
+      runHere,
+      () => undefined,
+      () => false,
+    );
     writeStudyFolder(study, analyse(variants, study.results));
     const studyMs = cpuMs() - startMs;
     await writeReport(folder);

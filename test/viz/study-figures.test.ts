@@ -24,31 +24,50 @@ describe('the figures of a study', function () {
   before(async () => {
     writeFileSync(join(folder, 'co-op.yaml'), CO_OP);
     const sets = ['--set', 'economy.fixed=1EUR,6EUR', '--set', 'aggregate.growth=0%,40%'];
-    expect(watershed(folder, 'sweep', 'co-op.yaml', ...sets, '--seeds', '1..5', '--jobs', '1', '--out', grid).status).to.equal(0);
+    expect(
+      watershed(folder, 'sweep', 'co-op.yaml', ...sets, '--seeds', '1..5', '--jobs', '1', '--out', grid)
+        .status,
+    ).to.equal(0);
     expect((await view([grid, '--figures', figures, ...OPTIONS])).code).to.equal(0);
   });
   after(() => rmSync(folder, { recursive: true }));
 
   it("show the study's own effects, and a paired difference for each seed", () => {
     const rows = readCsv(join(figures, 'monthly_bill_eur-effects.csv'));
-    const stored = readCsv(join(grid, 'differences.csv')).filter(({ metric }) => metric === 'monthly_bill_eur');
+    const stored = readCsv(join(grid, 'differences.csv')).filter(
+      ({ metric }) => metric === 'monthly_bill_eur',
+    );
     const means = rows.filter(({ kind }) => kind === 'mean');
     expect(means).to.have.length(2);
     for (const [i, row] of means.entries()) {
-      for (const [shown, own] of [['value', 'mean'], ['low', 'low'], ['high', 'high'], ['p_adjusted', 'p_adjusted']])
+      for (const [shown, own] of [
+        ['value', 'mean'],
+        ['low', 'low'],
+        ['high', 'high'],
+        ['p_adjusted', 'p_adjusted'],
+      ])
         expect(Number(row[shown]), shown).to.be.closeTo(Number(stored[i][own]), 1e-5);
       expect(row['is_significant']).to.equal(stored[i]['is_significant']);
       const dots = rows.filter(({ kind, variant }) => kind === 'run' && variant === row['variant']);
       expect(dots.map(({ seed }) => seed)).to.deep.equal(['1', '2', '3', '4', '5']);
-      expect(dots.reduce((sum, { value }) => sum + Number(value), 0) / 5).to.be.closeTo(Number(stored[i]['mean']), 1e-4);
+      expect(dots.reduce((sum, { value }) => sum + Number(value), 0) / 5).to.be.closeTo(
+        Number(stored[i]['mean']),
+        1e-4,
+      );
     }
   });
 
   it('put each mean into the cell of its settings', () => {
     const stored = readCsv(join(grid, 'estimates.csv')).filter(({ metric }) => metric === 'monthly_bill_eur');
     const cells = readCsv(join(figures, 'monthly_bill_eur-heat-map.csv'));
-    expect(cells.map((one) => [one['economy.fixed'], one['aggregate.growth'], Number(one['mean'])])).to.deep.equal(
-      stored.map((one) => [one['set.economy.fixed'], one['set.aggregate.growth'], Number(Number(one['mean']).toPrecision(7))]),
+    expect(
+      cells.map((one) => [one['economy.fixed'], one['aggregate.growth'], Number(one['mean'])]),
+    ).to.deep.equal(
+      stored.map((one) => [
+        one['set.economy.fixed'],
+        one['set.aggregate.growth'],
+        Number(Number(one['mean']).toPrecision(7)),
+      ]),
     );
   });
 
@@ -56,7 +75,9 @@ describe('the figures of a study', function () {
     const runs = readCsv(join(grid, 'runs.csv')).slice(0, 5);
     const last = readCsv(join(grid, 'months.csv')).filter(({ month }) => month === '12');
     const totals = runs
-      .map(({ run }) => last.filter((one) => one['run'] === run).reduce((sum, { cash }) => sum + Number(cash), 0))
+      .map(({ run }) =>
+        last.filter((one) => one['run'] === run).reduce((sum, { cash }) => sum + Number(cash), 0),
+      )
       .sort((a, b) => a - b);
     const { month, mean, p5, p95 } = readCsv(join(figures, 'months-cash.csv'))[11];
     expect(month).to.equal('12');
@@ -73,7 +94,9 @@ describe('the figures of a study', function () {
       const fail = (problem: unknown) => expect.fail(`${name}: ${String(problem)}`);
       const svg = new DOMParser({ errorHandler: fail }).parseFromString(text, 'image/svg+xml');
       expect(text, name).not.to.match(/var\(|NaN|undefined|<b /);
-      expect(svg.documentElement.textContent, name).to.contain('</script>').and.contain('co-op, seeds 1 to 5');
+      expect(svg.documentElement.textContent, name)
+        .to.contain('</script>')
+        .and.contain('co-op, seeds 1 to 5');
     }
     expect(readCsv(join(figures, 'monthly_bill_eur-means.csv'))[0]['variant']).to.match(/^'=<\/title>/);
   });
@@ -85,7 +108,9 @@ describe('the figures of a study', function () {
       writeFileSync(join(copy, name), BYTE_ORDER_MARK + forExcel(readFileSync(join(grid, name), 'utf8')));
     await view([copy, '--figures', again, ...OPTIONS]);
     for (const name of readdirSync(figures))
-      expect(readFileSync(join(again, name), 'utf8'), name).to.equal(readFileSync(join(figures, name), 'utf8'));
+      expect(readFileSync(join(again, name), 'utf8'), name).to.equal(
+        readFileSync(join(figures, name), 'utf8'),
+      );
   });
 
   it('keep the means of all seeds when only the first seeds have dots, and say so', async () => {
@@ -127,7 +152,12 @@ describe('the figures of a study', function () {
   it("are also in the report that runStudy writes, which never replaces a user's file", async () => {
     const { runStudy } = await import(new URL('../../dist/sim/index.js', import.meta.url).href);
     const [out, path] = [join(folder, 'library'), join(folder, 'library', 'report.html')];
-    const options = { variants: [{ file: join(folder, 'co-op.yaml') }], seeds: { from: 1, to: 2 }, jobs: 1, out };
+    const options = {
+      variants: [{ file: join(folder, 'co-op.yaml') }],
+      seeds: { from: 1, to: 2 },
+      jobs: 1,
+      out,
+    };
     mkdirSync(out);
     writeFileSync(path, 'mine');
     expect(await runStudy(options).catch(String)).to.contain('would replace this file');
@@ -149,7 +179,9 @@ describe('the parts of a figure', () => {
   it('give a scale with distinct labels even to equal, tiny or missing values', () => {
     for (const values of [[], [null], [0, 0], [100, 100], [-3], [1e-9, 2e-9], [1e9, 1e9 + 5]]) {
       const scale = linearScale(values, 0, 400, 80);
-      expect(new Set(scale.ticks.map(({ label }) => label)).size, String(values)).to.equal(scale.ticks.length).and.above(1);
+      expect(new Set(scale.ticks.map(({ label }) => label)).size, String(values))
+        .to.equal(scale.ticks.length)
+        .and.above(1);
       for (const value of values) expect(scale(value ?? 0)).to.be.within(0, 400);
     }
   });
@@ -157,10 +189,21 @@ describe('the parts of a figure', () => {
   it('shorten paths until they are just distinct, and number long values', () => {
     const variants = ['1', '2'].map((n) => ({
       name: n,
-      settings: { 'users.0.rate': n, 'users.1.rate': n, 'parameters.retries': n, economy: n.repeat(50), same: '1' },
+      settings: {
+        'users.0.rate': n,
+        'users.1.rate': n,
+        'parameters.retries': n,
+        economy: n.repeat(50),
+        same: '1',
+      },
     }));
     const factors = findFactors(variants, variants, new Map([['#2', 'Flat']]));
-    expect(factors.map(({ label }) => label)).to.deep.equal(['users.0.rate', 'users.1.rate', 'retries', 'economy']);
+    expect(factors.map(({ label }) => label)).to.deep.equal([
+      'users.0.rate',
+      'users.1.rate',
+      'retries',
+      'economy',
+    ]);
     expect(factors[3].levels.map(({ label }) => label)).to.deep.equal(['#1', 'Flat']);
   });
 });

@@ -62,8 +62,26 @@ describe('the page of a study @browser', function () {
     writeFileSync(join(folder, 'co-op.yaml'), CO_OP);
     writeFileSync(join(folder, 'town.yaml'), REQUESTS);
     writeFileSync(join(folder, 'sent.mjs'), EXTENSION);
-    study('grid', 'co-op.yaml', '--set', 'economy.fixed=1EUR,6EUR', '--set', 'aggregate.growth=0%,40%', '--seeds', '1..4');
-    study('town', 'town.yaml', '--set', 'users.0.rate=30/min,90/min', '--seeds', '1..2', '--extension', 'sent.mjs');
+    study(
+      'grid',
+      'co-op.yaml',
+      '--set',
+      'economy.fixed=1EUR,6EUR',
+      '--set',
+      'aggregate.growth=0%,40%',
+      '--seeds',
+      '1..4',
+    );
+    study(
+      'town',
+      'town.yaml',
+      '--set',
+      'users.0.rate=30/min,90/min',
+      '--seeds',
+      '1..2',
+      '--extension',
+      'sent.mjs',
+    );
     page = await browser.browser.newPage();
     page.on('request', (request) => requested.push(request.url()));
     page.on('pageerror', (error) => errors.push(error.message));
@@ -89,16 +107,23 @@ describe('the page of a study @browser', function () {
     await page.context().setOffline(true);
     await open(url);
     await page.selectOption(at('metric'), 'monthly_bill_eur');
-    const counts = await Promise.all(['heat-map', 'effects', 'means'].map((one) => page.locator(dots(one)).count()));
+    const counts = await Promise.all(
+      ['heat-map', 'effects', 'means'].map((one) => page.locator(dots(one)).count()),
+    );
     expect(counts).to.deep.equal([4, 8, 16]);
     expect(await page.textContent('pre')).to.equal(
       'watershed sweep co-op.yaml --set economy.fixed=1EUR,6EUR --set aggregate.growth=0%,40% --seeds 1..4',
     );
-    expect(await page.textContent('#assumptions')).to.contain('economy.fixed: 1EUR; 6EUR').and.contain('1 to 4').and.contain("Holm's");
+    expect(await page.textContent('#assumptions'))
+      .to.contain('economy.fixed: 1EUR; 6EUR')
+      .and.contain('1 to 4')
+      .and.contain("Holm's");
     expect(await page.textContent('header')).to.contain(MARKUP);
     expect(await page.locator('#injected').count()).to.equal(0);
 
-    const stored = readCsv(join(folder, 'grid', 'estimates.csv')).find(({ metric }) => metric === 'monthly_bill_eur')!;
+    const stored = readCsv(join(folder, 'grid', 'estimates.csv')).find(
+      ({ metric }) => metric === 'monthly_bill_eur',
+    )!;
     const csv = await download(page, 'means', 'csv');
     expect(csv.name).to.equal('co-op-monthly_bill_eur-means.csv');
     expect(Number(parseCsv(csv.text)[0]['low'])).to.be.closeTo(Number(stored['low']), 1e-4);
@@ -123,7 +148,9 @@ describe('the page of a study @browser', function () {
     const [highest] = readCsv(join(folder, 'grid', 'measures.csv'))
       .slice(4, 8)
       .sort((a, b) => Number(b['monthly_bill_eur']) - Number(a['monthly_bill_eur']));
-    const { digest } = readStudy(join(folder, 'grid')).variants[1].runs.find(({ run }) => run === highest['run'])!;
+    const { digest } = readStudy(join(folder, 'grid')).variants[1].runs.find(
+      ({ run }) => run === highest['run'],
+    )!;
     expect(await page.textContent('#metrics')).to.contain(digest);
     await page.goBack();
     expect(await page.inputValue(at('metric'))).to.equal('monthly_bill_eur');
@@ -132,7 +159,9 @@ describe('the page of a study @browser', function () {
   it('does not execute an extension that the command does not name, and says so', async () => {
     rmSync(join(folder, 'executed'));
     const url = await view('town');
-    expect(await page.textContent('header')).to.contain('sent.mjs').and.contain('--extension FILE');
+    expect(await page.textContent('header'))
+      .to.contain('sent.mjs')
+      .and.contain('--extension FILE');
     await page.locator(dots('means')).first().dispatchEvent('click');
     await panelSays('--extension FILE');
     const rerun = `${url}api/reruns/${readStudy(join(folder, 'town')).variants[0].runs[0].run}`;
@@ -174,12 +203,27 @@ describe('the page of a study @browser', function () {
   it('ranks the factors of a large design, and fits a phone', async () => {
     const rows = Array.from({ length: 42 }, (_, i) => `${(i * 11) % 7},${1 + i / 4}`);
     writeFileSync(join(folder, 'rows.csv'), ['aggregate.growth (%),economy.fixed (EUR)', ...rows].join('\n'));
-    study('design', 'co-op.yaml', '--design', 'rows.csv', '--seeds', '1..1', '--set', 'duration=2mo', '--set', 'faults=[]', '--set', 'governance.proposals=[]');
+    study(
+      'design',
+      'co-op.yaml',
+      '--design',
+      'rows.csv',
+      '--seeds',
+      '1..1',
+      '--set',
+      'duration=2mo',
+      '--set',
+      'faults=[]',
+      '--set',
+      'governance.proposals=[]',
+    );
     await page.setViewportSize({ width: 390, height: 800 });
     await page.emulateMedia({ colorScheme: 'dark' });
     await open(`${pathToFileURL(join(folder, 'design', 'report.html')).href}?metric=monthly_bill_eur`);
     expect(await page.locator(dots('factors')).count()).to.equal(2 * 42);
-    expect(await page.textContent(`${at('chart-factors')} svg`)).to.match(/ρ = (0\.9\d|1\.00).*fixed, EUR.*growth, %/);
+    expect(await page.textContent(`${at('chart-factors')} svg`)).to.match(
+      /ρ = (0\.9\d|1\.00).*fixed, EUR.*growth, %/,
+    );
     expect(await page.locator(dots('means')).count()).to.equal(12);
     expect(await page.evaluate('document.documentElement.scrollWidth')).to.equal(390);
     await expectAccessible(page);

@@ -48,9 +48,7 @@ function describeService({ months }: AggregateRun): Sentence {
       ? `faults removed ${percent(1 - worst.availability, 1)} of its capacity and `
       : '';
   const state =
-    worst.nodes === 0
-      ? 'it had no compute nodes'
-      : `${outage}its load was ${percent(worst.load, 1)}`;
+    worst.nodes === 0 ? 'it had no compute nodes' : `${outage}its load was ${percent(worst.load, 1)}`;
   return {
     text: `${total}; the low point was ${percent(worst.answered, worst.sent)} in ${worst.cluster} in month ${worst.month}, when ${state}.`,
     ...link,

@@ -21,6 +21,8 @@ export interface Limits {
 
 export const VIEW_LIMITS: Limits = { runs: 10_000, variants: 2_500 };
 const MAX_SEEDS = 500;
+/** The percentiles of each month need all values in memory, so they use about this number of runs in all. */
+const MONTHLY_RUNS = 2_000;
 const MAX_FAILURES = 20;
 /** A study with more metrics than this gets proportionally lower limits. */
 const USUAL_METRICS = 40;
@@ -85,8 +87,11 @@ export async function readStudyData(
     ...Object.fromEntries(changes.removed.map((key) => [key, undefined])),
     ...changes.set,
   }));
-  const groups = variants.map(({ label, runs: own }) => ({ label, runs: own.map(({ run }) => run) }));
-  const pooled = [{ label: 'all variants', runs: [...values.keys()] }];
+  const groups = variants.map(({ label, runs: own }) => ({
+    label,
+    runs: own.slice(0, Math.ceil(MONTHLY_RUNS / shown.length)).map(({ run }) => run),
+  }));
+  const pooled = [{ label: 'all variants', runs: [...new Set(groups.flatMap((group) => group.runs))] }];
   const monthsPath = join(folder, 'months.csv');
   return {
     ...report,
