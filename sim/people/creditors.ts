@@ -41,7 +41,31 @@ interface Claim {
   saidAs: string;
   /** The amount of the last payment entered in the ledger. */
   micros: number;
+  /** The record of the statement that is being collected, or null if there is none. */
+  debt: OpenDebt | null;
 }
+
+/** A bill between two clusters. Creditors collect bills in order, so bills after an unpaid one may be missing. */
+export interface DebtReport {
+  /** The cluster that served the requests. */
+  readonly creditor: string;
+  /** The cluster that owes the money. */
+  readonly debtor: string;
+  /** The currency of the peering. */
+  readonly currency: string;
+  /** The amount of the bill, in millionths of the currency. */
+  readonly micros: number;
+  /** The end of the billed month. */
+  readonly issuedUs: number;
+  /** When the creditor recorded a payment. Null if it did not. */
+  readonly paidUs: number | null;
+  /** The amount of that payment. */
+  readonly paidMicros: number;
+  /** The balance of the creditor's solidarity levy when it last could not cover the bill. Null if it never fell short. */
+  readonly levyMicros: number | null;
+}
+
+type OpenDebt = { -readonly [Field in keyof DebtReport]: DebtReport[Field] };
 
 export interface Remitted {
   readonly atUs: number;
@@ -54,6 +78,7 @@ export interface Remitted {
 /** Simulates operators collecting debts between clusters: they read statements from a bridge and enter incoming payments. */
 export class Creditors implements Actor {
   readonly remitted: Remitted[] = [];
+  readonly debts: DebtReport[] = [];
   private readonly world: World;
   private readonly claims: readonly Claim[];
 
@@ -82,6 +107,7 @@ export class Creditors implements Actor {
       levied: 0,
       saidAs: '',
       micros: 0,
+      debt: null,
     }));
   }
 
@@ -117,6 +143,9 @@ export class Creditors implements Actor {
     else if (kind === REMITTANCE_RESULT && (body as RemittanceResult).fault === '') {
       claim.number++;
       this.note(claim);
+      if (claim.debt !== null)
+        Object.assign(claim.debt, { paidUs: this.world.nowUs, paidMicros: claim.micros });
+      claim.debt = null;
     }
   }
 
@@ -135,8 +164,11 @@ export class Creditors implements Actor {
     const { leftMicros, rightMicros, wallUs: endWallUs } = statement;
     const owed = isLeft ? leftMicros - rightMicros : rightMicros - leftMicros;
     const micros = Math.floor((owed * paying.sharePpm) / ALL_PPM);
-    if (micros <= 0) claim.number++;
-    else if (
+    if (owed > 0) claim.debt ??= this.openDebt(claim, owed, endWallUs - WALL_EPOCH_US);
+    if (micros <= 0) {
+      claim.number++;
+      claim.debt = null;
+    } else if (
       nowUs >= Math.max(paying.fromUs, endWallUs - WALL_EPOCH_US + paying.afterUs) &&
       this.hasMoney(claim, micros)
     ) {
@@ -154,11 +186,26 @@ export class Creditors implements Actor {
     }
   }
 
+  private openDebt({ cluster, debtor, account }: Claim, micros: number, issuedUs: number): OpenDebt {
+    const { clusters } = this.world.scenario;
+    const debt = {
+      ...{ creditor: clusters[cluster].name, debtor: clusters[debtor].name, currency: account.currency },
+      ...{ micros, issuedUs, paidUs: null, paidMicros: 0, levyMicros: null },
+    };
+    this.debts.push(debt);
+    return debt;
+  }
+
   /** Returns true if the payment is funded. If the creditor's levy pays, this deducts the amount from it. */
   private hasMoney(claim: Claim, micros: number): boolean {
     const { paying, number, levied, cluster } = claim;
     if (paying.isByLevy !== true || levied === number) return true;
-    if (!this.world.treasurers.payByLevy(cluster, micros)) return false;
+    const { treasurers } = this.world;
+    if (!treasurers.payByLevy(cluster, micros)) {
+      claim.debt!.levyMicros =
+        treasurers.list.find((one) => one.cluster === cluster)?.outlays.levyMicros ?? 0;
+      return false;
+    }
     claim.levied = number;
     return true;
   }

@@ -35,6 +35,34 @@ export interface FrameHeader {
   readonly models?: readonly string[];
   /** The planned faults. Empty in live mode. */
   readonly faults: readonly PlannedFault[];
+  /** The Byzantine nodes. Absent if there are none, and in older runs. */
+  readonly byzantine?: readonly ByzantineNode[];
+  /** The guarantees that the simulator can check. Absent in older runs. */
+  readonly guarantees?: readonly GuaranteeText[];
+}
+
+/** A node that the scenario makes misbehave. */
+export interface ByzantineNode {
+  /** Node name. */
+  readonly node: string;
+  /** The adversary role, e.g. `region-liar`. */
+  readonly role: string;
+  /** When the node starts to misbehave. */
+  readonly fromUs: number;
+  /** When it stops. Null means the end of the run. */
+  readonly untilUs: number | null;
+  /** The falsely claimed region. Empty for roles that claim none. */
+  readonly claimedRegion: string;
+}
+
+/** The description of a guarantee. */
+export interface GuaranteeText {
+  /** Invariant name. */
+  readonly name: string;
+  /** The property, as one sentence. */
+  readonly statement: string;
+  /** True if the scenario lists the invariant under `expect.always`. Otherwise absent. */
+  readonly isExpected?: true;
 }
 
 export interface PlannedFault {
@@ -50,6 +78,8 @@ export interface PlannedFault {
   readonly name?: string;
   /** True if an event at or after `atUs` triggers the fault, so its start time is not known in advance. */
   readonly isAnchored?: true;
+  /** The pairs of sides that a `cut` or `hold` separates, as cluster and node names. Absent if only some message types are blocked. */
+  readonly sides?: readonly { from: readonly string[]; to: readonly string[]; bothWays: boolean }[];
 }
 
 /** The static description of a node. */
@@ -103,6 +133,8 @@ export interface Frame {
   readonly regards?: readonly (readonly [number, MembershipView])[];
   /** For each pod host: its replicas, how many of them are under-replicated, and its pending deletions. */
   readonly pods?: readonly (readonly [node: number, held: number, short: number, deleting: number])[];
+  /** The running pod hosts that are in quarantine and serve no replicas. Absent if there are none. */
+  readonly quarantined?: readonly number[];
   /** Pairs of a pod host and another host whose deletion confirmation it awaits. Live mode only. */
   readonly awaited?: readonly (readonly [host: number, of: number])[];
   /** Pairs of peered clusters in which the first has no bridge session with the second. */
@@ -139,6 +171,8 @@ export interface RequestStory {
   readonly gateway: string;
   /** The requested model. */
   readonly model: string;
+  /** The regions in which the prompt may be processed. Absent in live mode and in older runs. */
+  readonly regions?: readonly string[];
   /** Prompt length in tokens. Absent in live mode. */
   readonly contextTokens?: number;
   /** Answer length in tokens, or null if there was no answer. Absent in live mode. */

@@ -14,6 +14,7 @@ import { DiskReplicas } from './disk-replicas.ts';
 import { labelOfFault } from '../faults/faults.ts';
 import { Facts } from './facts.ts';
 import type { Fact, Frame, FrameHeader, NodeState, PodStory, RequestStory, StoryStep } from './frame.ts';
+import { describeByzantine, describeGuarantees, describeSides } from './causes.ts';
 import type { Machine } from '../world/machine.ts';
 import { nameRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/owned-pod.ts';
@@ -156,6 +157,9 @@ export class Recorder implements Watcher {
     }
     this.lastTraffic.set(tally.traffic);
     this.lastLost.set(tally.untransmitted);
+    const quarantined = world.machines
+      .filter(({ isUp, node }) => isUp && node.pods?.isQuarantined === true)
+      .map(({ index }) => index);
     this.reel.frame({
       timeUs: world.nowUs,
       states: world.machines.map(stateOf),
@@ -166,6 +170,7 @@ export class Recorder implements Watcher {
       ...this.views.take(world),
       silent: findLostSessions(world),
       ...(behind === undefined ? {} : { behind }),
+      ...(quarantined.length === 0 ? {} : { quarantined }),
       traffic,
       outcomes: this.outcomes,
       servedBy: this.served,
@@ -213,7 +218,10 @@ export function headerOf(scenario: ResolvedScenario): FrameHeader {
       untilUs: 'untilUs' in fault ? fault.untilUs : fault.atUs,
       ...(fault.name === undefined ? {} : { name: fault.name }),
       ...(fault.after === undefined ? {} : { isAnchored: true as const }),
+      ...describeSides(fault),
     })),
+    ...describeByzantine(scenario),
+    guarantees: describeGuarantees(scenario),
   };
 }
 
@@ -226,6 +234,7 @@ function storyOf(world: World, request: UserRequest, steps: readonly StoryStep[]
     cluster: world.scenario.clusters[request.cluster].name,
     gateway: world.users.gatewayOf(request).spec.name,
     model: request.want.model,
+    regions: request.want.allowedRegions,
     contextTokens: request.want.contextTokens,
     generatedTokens: answer?.generatedTokens ?? null,
     waitedUs: answer?.queuedUs ?? null,

@@ -17,6 +17,7 @@ import {
   type TariffReport,
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
+import type { DebtReport } from '../people/creditors.ts';
 import { endOf } from '../people/owned-pod.ts';
 import { phasesOf, type Phase } from '../checks/phases.ts';
 import { findSinglePoints } from '../base/topology.ts';
@@ -111,6 +112,8 @@ export interface Summary {
   readonly tariffs?: readonly TariffReport[];
   /** Service of lifeline (free allowance) and other requests, by cluster and day. Absent if no cluster has billing. */
   readonly lifelines?: readonly LifelineReport[];
+  /** The bills between clusters, in order of issue. Absent if there were none, and in older runs. */
+  readonly debts?: readonly DebtReport[];
   /** The metrics that extensions define. Absent if there are none. */
   readonly metrics?: readonly MetricValue[];
   /** End-to-end latency of successful requests. */
@@ -211,6 +214,9 @@ export function summarize(
           tariffs: reportTariffs(world),
           lifelines: reportLifelines(world),
         }
+      : {}),
+    ...(world.creditors.debts.length > 0
+      ? { debts: world.creditors.debts.map((debt) => ({ ...debt })) }
       : {}),
     latencyMs: latenciesOf(ended),
     ...(streamed.length > 0

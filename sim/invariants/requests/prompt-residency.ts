@@ -44,7 +44,7 @@ export class PromptResidencyCheck extends Guarantee {
     if (isAtHome) return;
     this.violate(
       world,
-      `${labelOf(request)}: allowed in ${allowedRegions.join(', ')}, but ${KINDS[kind]!.name} carried it to ${spec.name} in ${spec.region}`,
+      `${labelOf(request)}: allowed in ${allowedRegions.join(', ')}, but a ${KINDS[kind]!.name} message carried its content to ${spec.name} in ${spec.region}`,
       request,
     );
   }
