@@ -3,6 +3,7 @@
  * a run in memory calls it directly. It must not import Node modules.
  */
 import type { Frame } from '../sim/record/frame.ts';
+import { groupFailures } from './data/failures.ts';
 import { readBytes } from './data/line-file.ts';
 import { LiveView } from './data/live-view.ts';
 import { RunView } from './data/run-view.ts';
@@ -54,6 +55,7 @@ const QUERIES: Readonly<Record<string, Query>> = {
   },
   affairs: async (view, params) =>
     viewStatus(await recorded(view).histories(spanOf(params).untilUs), view.header),
+  failures: (view) => groupFailures(recorded(view)),
   events: (view) => (view instanceof RunView ? view.events() : []),
   why: async (view, params) => {
     const run = recorded(view);

@@ -131,7 +131,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
 
   it('is operated by keyboard: few stops, arrows within them, and the focus comes back', async () => {
     await page.locator(`${at('verdict')} button`).focus();
-    for (const expected of ['view-map', 'link']) {
+    for (const expected of ['overview-link', 'view-map', 'link']) {
       await page.keyboard.press('Tab');
       expect(await focused()).to.equal(expected);
     }
@@ -151,7 +151,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
     await page.waitForSelector(`${at('back')}:focus`);
     await page.keyboard.press('Escape');
     await page.waitForSelector('[data-cluster="us-east"]:focus');
-    for (const expected of ['download-map-svg', 'download-map-csv', 'play']) {
+    for (const expected of ['node', 'download-map-svg', 'download-map-csv', 'play']) {
       await page.keyboard.press('Tab');
       expect(await focused()).to.equal(expected);
     }

@@ -123,7 +123,7 @@ describe('views of the page @browser', function () {
   it('among the tabs the one that is open is reached by keyboard, also if an address has opened it', async () => {
     const page = await openPage(`${served.url}#view=requests&tab=trust`);
     await page.waitForSelector(at('request-row'));
-    await page.locator(`${at('verdict')} button`).focus();
+    await page.locator(at('overview-link')).first().focus();
     await page.keyboard.press('Tab');
     expect(await page.locator(':focus').getAttribute('data-test')).to.equal('view-requests');
     await page.keyboard.press('ArrowLeft');

@@ -1,6 +1,9 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { NamedViolation } from '../../sim/checks/checker.ts';
+import type { DebtReport } from '../../sim/people/creditors.ts';
+import { formatMoney } from '../words/money.ts';
+import type { FailureGroup } from './failures.ts';
 import { Histories } from './histories.ts';
 import { labelOfCluster } from '../words/sentences.ts';
 
@@ -12,14 +15,20 @@ export type EventKind =
   | 'certificate'
   | 'trust'
   | 'decision'
-  | 'contested';
+  | 'contested'
+  | 'bill'
+  | 'payment'
+  | 'debt';
 
 export interface RunEvent {
   readonly atUs: number;
   readonly kind: EventKind;
   readonly text: string;
   /** The subject to open in the inspector, if any. */
-  readonly subject: { readonly kind: Fact['sort'] | 'request' | 'proposal'; readonly name: string } | null;
+  readonly subject: {
+    readonly kind: Fact['sort'] | 'request' | 'proposal' | 'cluster';
+    readonly name: string;
+  } | null;
   /** For `trust` events, the new level (1 to 4). */
   readonly level?: number;
 }
@@ -54,6 +63,34 @@ export function findDecisions({ proposals }: Decisions, header: FrameHeader): Ru
         : [{ atUs: contestedUs, kind: 'contested' as const, text: `${label}, “${title}”`, subject }]),
     ]);
   });
+}
+
+/** Returns an event for each bill between clusters, for each payment, and for the first refusal because of debt. */
+export function findDebts(
+  debts: readonly DebtReport[],
+  refusals: FailureGroup | undefined,
+  header: FrameHeader,
+): RunEvent[] {
+  const events = debts.flatMap(
+    ({ creditor, debtor, currency, micros, issuedUs, paidUs, paidMicros }): RunEvent[] => {
+      const [to, from] = [creditor, debtor].map((name) => labelOfCluster(header, name));
+      const subject = { kind: 'cluster' as const, name: debtor };
+      const paid = `${to} received ${formatMoney(paidMicros)} ${currency} for its bill to ${from}`;
+      return [
+        {
+          atUs: issuedUs,
+          kind: 'bill',
+          text: `${from} owes ${to} ${formatMoney(micros)} ${currency}`,
+          subject,
+        },
+        ...(paidUs === null ? [] : [{ atUs: paidUs, kind: 'payment' as const, text: paid, subject }]),
+      ];
+    },
+  );
+  if (refusals === undefined) return events;
+  const { firstUs, example, clusters } = refusals;
+  const text = `requests from ${labelOfCluster(header, clusters[0])} are refused because of unpaid bills`;
+  return [...events, { atUs: firstUs, kind: 'debt', text, subject: { kind: 'request', name: example } }];
 }
 
 class EventFinder {

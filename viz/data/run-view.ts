@@ -5,7 +5,8 @@ import type { Summary } from '../../sim/record/summary.ts';
 import { Histories } from './histories.ts';
 import { mergeFrames } from './frame-merge.ts';
 import type { LatencyBucket, LatencyQuery } from './latencies.ts';
-import { findDecisions, findEvents, type RunEvent } from './run-events.ts';
+import { findDebtRefusals, groupFailures } from './failures.ts';
+import { findDebts, findDecisions, findEvents, type RunEvent } from './run-events.ts';
 import { parseLine, readBytes, readLines } from './line-file.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
 import { TraceFile } from './trace-file.ts';
@@ -164,10 +165,12 @@ export class RunView implements View {
 
   /** Returns the run's events in time order. Without facts.jsonl, these are only violations and decisions. */
   async events(): Promise<readonly RunEvent[]> {
-    const { breaches = [] } = (this.summary ?? {}) as Partial<Summary>;
+    const { breaches = [], debts = [] } = (this.summary ?? {}) as Partial<Summary>;
     const facts = this.hasFacts ? (await this.readFacts()).items : [];
     const decided = findDecisions(await this.decisions(), this.header);
-    const events = [...findEvents(facts, breaches, this.header), ...decided];
+    const refusals = debts.length === 0 ? undefined : findDebtRefusals(await groupFailures(this));
+    const billed = findDebts(debts, refusals, this.header);
+    const events = [...findEvents(facts, breaches, this.header), ...decided, ...billed];
     return events.sort((left, right) => left.atUs - right.atUs);
   }
 

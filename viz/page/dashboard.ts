@@ -1,10 +1,12 @@
 /** Assembles a dashboard. `Store` holds its data and UI state. The views, timeline and inspector subscribe to it. */
 import './style.css';
 import { Clock } from './clock.ts';
+import { drawFinder } from './finder.ts';
 import { drawHeader, showConnection, showNotice, showUnreachable } from './header.ts';
 import { TracePanel } from './inspector/request-trace.ts';
 import { followSelection } from './inspector/side.ts';
 import { WhyPanel } from './inspector/why-panel.ts';
+import { drawOverview } from './overview/panel.ts';
 import { Player } from './player.ts';
 import type { Source } from './source/source.ts';
 import { Store } from './store.ts';
@@ -34,19 +36,21 @@ const layoutOf = (panes: 'main' | 'div'): string => `
     <p class="about"></p>
     <dl class="facts"></dl>
   </header>
-  <div class="views" role="tablist" aria-label="Views" hidden></div>
+  <section class="overview" aria-label="Overview" data-test="overview" hidden></section>
+  <nav aria-label="Views"><div class="views" role="tablist" aria-label="Views" hidden></div></nav>
   <p class="notice" role="alert" hidden></p>
   <${panes} class="panes">
     <div class="view" role="tabpanel"></div>
     <section class="timeline" aria-label="Timeline">
       <div class="controls"></div>
+      <div class="key" data-test="timeline-legend"></div>
       <div class="chart"><svg role="group" aria-label="Requests over time, by outcome"></svg></div>
     </section>
     <aside class="side" aria-label="Statistics and lists">
       <button type="button" class="back" data-test="back" title="Back to the list (Escape)" hidden>← Back</button>
       <div class="lists"></div>
-      <section class="reasons" aria-label="Explanation" data-test="reasons" hidden></section>
-      <section class="story" aria-label="Request trace" data-test="story" hidden></section>
+      <section class="reasons" aria-label="Explanation" data-test="reasons" tabindex="0" hidden></section>
+      <section class="story" aria-label="Request trace" data-test="story" tabindex="0" hidden></section>
     </aside>
   </${panes}>`;
 
@@ -79,8 +83,9 @@ async function assemble(root: HTMLElement, source: Source, options: DashboardOpt
   const closing = new AbortController();
   const { signal } = closing;
   drawHeader(store, root);
+  if (!store.isLive) await drawOverview(store, root);
   const views = new ViewSwitch(store, root, VIEWS, signal);
-  new Player(store, root, signal);
+  new Player(store, root, signal, drawFinder(store, root));
   new Timeline(store, root, signal);
   new TracePanel(store, root);
   new WhyPanel(store, root);

@@ -19,6 +19,9 @@ export const EVENT_LABELS: Readonly<Record<TimelineEvent['kind'], string>> = {
   trust: 'trust changed',
   decision: 'decided',
   contested: 'conflicting decisions',
+  bill: 'bill between clusters',
+  payment: 'bill paid',
+  debt: 'refused for debt',
   joined: 'joined',
   dead: 'declared dead',
   left: 'left',
@@ -36,6 +39,9 @@ const SHAPES: Readonly<Record<TimelineEvent['kind'], string>> = {
   trust: 'M-4.5,4.5V1H-1.5V-2H1.5V-5H4.5V4.5Z',
   decision: 'M0,-4.5A4.5,4.5 0 1 1 0,4.5A4.5,4.5 0 1 1 0,-4.5Z',
   contested: 'M-4.5,-4.5H-1V4.5H-4.5ZM1,-4.5H4.5V4.5H1Z',
+  bill: 'M0,-5L5,0L0,5L-5,0ZM0,-2.6L-2.6,0L0,2.6L2.6,0Z',
+  payment: 'M-4.5,0L-3,-1.5L-1,0.8L3.3,-4L4.8,-2.5L-1,4Z',
+  debt: 'M0,-5A5,5 0 1 1 0,5A5,5 0 1 1 0,-5ZM-3.2,-1H3.2V1H-3.2Z',
   joined: 'M0,-4L4,3H-4Z',
   back: 'M0,-4L4,3H-4Z',
   dead: 'M0,4L4,-3H-4Z',
@@ -61,8 +67,10 @@ function gatherEvents(events: readonly TimelineEvent[], x: (timeUs: number) => n
       last.set(event.kind, mark);
     }
   }
-  // Draw violations last, so that they appear on top.
-  return marks.sort((left, right) => Number(left.kind === 'violation') - Number(right.kind === 'violation'));
+  // Membership changes are drawn first and violations last, so that the rarer events appear on top.
+  const layerOf = ({ kind }: EventMark): number =>
+    kind === 'violation' ? 2 : MEMBERS.includes(kind) ? 0 : 1;
+  return marks.sort((left, right) => layerOf(left) - layerOf(right));
 }
 
 export function drawEventMarks(

@@ -26,7 +26,7 @@ interface Row {
 }
 
 export const LANE_HEIGHT = 17;
-const MOST_LANES = 4;
+const MOST_LANES = 8;
 const FONT_SIZE = 12;
 /** Gap between a band and its label, in px. */
 const GAP = 6;

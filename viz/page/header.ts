@@ -1,4 +1,5 @@
 import { revealSide } from './inspector/side.ts';
+import { VERDICT } from './overview/verdict.ts';
 import type { Store } from './store.ts';
 import { element, buttonOf } from './elements.ts';
 
@@ -25,8 +26,9 @@ export function drawHeader(store: Store, root: HTMLElement): void {
   value.className = `verdict ${verdict}`;
   value.dataset['value'] = verdict;
   const button = buttonOf('', {}, `${SIGNS[verdict] ?? '?'} ${verdict}`);
-  button.title = 'Show the events and the reasons for this verdict';
+  button.title = summary === null ? 'Show the events' : 'Show the reasons for this verdict';
   button.addEventListener('click', () => {
+    if (summary !== null) return store.select(VERDICT);
     store.select(null);
     store.showView('map');
     store.setOptions({ tab: 'events' });

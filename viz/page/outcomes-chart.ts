@@ -57,7 +57,7 @@ export function drawOutcomes(
   const most = max(bins, ({ counts }) => counts.reduce((sum, count) => sum + count, 0)) ?? 0;
   const y = scaleLinear([0, Math.max(most, 1)], [bottom, top]).nice(3);
   parent.selectAll('*').remove();
-  const ticks = y.ticks(3).filter((tick) => Number.isInteger(tick) && tick > 0);
+  const ticks = y.ticks(3).filter((tick) => Number.isInteger(tick) && tick > 0 && most > 0);
   const grid = parent.selectAll('g.grid').data(ticks).join('g').attr('class', 'grid');
   grid.append('path').attr('d', (tick) => `M${left},${y(tick)}H${right}`);
   grid
@@ -103,12 +103,19 @@ export function describeBin(store: Store, bin: Bin): string[] {
   const { series, startUs } = store;
   const lines = [`${formatClock(bin.fromUs - startUs)} – ${formatClock(bin.untilUs - startUs)}`];
   bin.counts.forEach((count, s) => {
-    if (count > 0) lines.push(`${formatCount(count)}  ${labelOfSeries(series[s])}`);
+    if (count > 0) lines.push(`${formatCount(count)}  ${labelOfSeries(series[s], store)}`);
   });
   return lines;
 }
 
-export function labelOfSeries(name: string): string {
-  if (isOfPods(name)) return `pods: ${labelOf(endOfSeries(name))}`;
+/** Requests for a deleted pod get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
+export function labelOfPodOutcome({ failures }: Store, outcome: string): string {
+  const groups = failures?.pods.filter((group) => group.outcome === outcome) ?? [];
+  if (!groups.some(({ reason }) => reason === 'the pod has been deleted')) return labelOf(outcome);
+  return groups.length === 1 ? 'refused, pod deleted' : 'refused, deleted or by policy';
+}
+
+export function labelOfSeries(name: string, store: Store): string {
+  if (isOfPods(name)) return `pods: ${labelOfPodOutcome(store, endOfSeries(name))}`;
   return name in PLACE_LABELS ? `answered ${PLACE_LABELS[name as Place]}` : labelOf(name);
 }

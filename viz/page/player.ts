@@ -1,4 +1,4 @@
-import { formatClock } from '../words/clock.ts';
+import { formatClock, formatSpan } from '../words/clock.ts';
 import { SPEEDS, type Clock } from './clock.ts';
 import type { Store } from './store.ts';
 import { element, buttonOf } from './elements.ts';
@@ -15,14 +15,16 @@ export class Player {
   private readonly store: Store;
   private readonly clock: Clock;
   private readonly root: HTMLElement;
+  private readonly openFinder: () => void;
   private readonly play = buttonOf('play', { test: 'play' });
   private readonly time = element('output', '');
   private readonly speed = element('select', '');
   private readonly span = element('select', '');
   private readonly newest = element('button', '');
 
-  constructor(store: Store, root: HTMLElement, signal: AbortSignal) {
+  constructor(store: Store, root: HTMLElement, signal: AbortSignal, openFinder: () => void) {
     this.store = store;
+    this.openFinder = openFinder;
     this.clock = store.clock;
     this.root = root;
     this.play.addEventListener('click', () => this.clock.toggle());
@@ -87,7 +89,11 @@ export class Player {
   private showChoices(): void {
     const { speed, window } = this.clock;
     this.speed.value = String(speed);
-    this.span.value = window.spanUs === null ? '' : String(window.spanUs / MINUTE_US);
+    const value = window.spanUs === null ? '' : String(window.spanUs / MINUTE_US);
+    // A URL can name any span.
+    if (window.spanUs !== null && ![...this.span.options].some((option) => option.value === value))
+      this.span.append(new Option(formatSpan(window.spanUs), value));
+    this.span.value = value;
   }
 
   private onKey(event: KeyboardEvent): void {
@@ -99,7 +105,7 @@ export class Player {
       event.ctrlKey ||
       event.metaKey ||
       event.altKey ||
-      target.closest('select, input, textarea, [contenteditable]') !== null
+      target.closest('select, input, textarea, dialog, [contenteditable]') !== null
     )
       return;
     // Let the space bar activate a focused button.
@@ -119,11 +125,28 @@ export class Player {
       Home: () => store.moveTo(store.startUs),
       End: () => clock.moveTo(clock.endUs),
       Escape: () => store.goBack(),
+      n: () => this.skip(1),
+      p: () => this.skip(-1),
+      '/': this.openFinder,
+      '?': this.openFinder,
     };
     const act = acts[event.key];
     if (act === undefined) return;
     event.preventDefault();
     act();
+  }
+
+  /** Pauses at the next or previous event, or start or end of a fault. */
+  private skip(direction: 1 | -1): void {
+    const { happenings, faults, positionUs } = this.store;
+    const [timeUs] = [
+      ...happenings.map(({ atUs }) => atUs),
+      ...faults.flatMap(({ atUs, untilUs }) => [atUs, untilUs ?? atUs]),
+    ]
+      .filter((atUs) => (atUs - positionUs) * direction > 0)
+      .sort((left, right) => (left - right) * direction);
+    this.clock.setPlaying(false);
+    if (timeUs !== undefined) this.clock.moveTo(timeUs);
   }
 
   private render(): void {

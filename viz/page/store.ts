@@ -1,16 +1,22 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, MemberChange, PlannedFault, RequestStory } from '../../sim/record/frame.ts';
+import type { Summary } from '../../sim/record/summary.ts';
+import type { Failures } from '../data/failures.ts';
 import { thinFrames } from '../data/frame-merge.ts';
 import type { Money } from '../data/money.ts';
 import type { EventKind, RunEvent } from '../data/run-events.ts';
 import { isOfPods, PLACES, podSeriesOf } from '../words/outcomes.ts';
 import { labelOfCluster, shortOf } from '../words/sentences.ts';
 import type { Clock } from './clock.ts';
+import type { Target } from './overview/sentence.ts';
 import type { RunData, Source } from './source/source.ts';
 import type { TimeWindow } from './time-window.ts';
 
 /** The fields of summary.json that the dashboard uses. */
-export interface RunSummary extends Partial<Money> {
+export interface RunSummary
+  extends
+    Partial<Money>,
+    Partial<Pick<Summary, 'invariants' | 'breaches' | 'malice' | 'refused' | 'agents' | 'debts'>> {
   readonly verdict: string;
   readonly reasons?: readonly string[];
   readonly digest: string;
@@ -22,7 +28,7 @@ export interface RunSummary extends Partial<Money> {
     readonly servedBy: Readonly<Record<string, number>>;
   };
   readonly latencyMs?: Readonly<Record<'p50' | 'p95', number | null>>;
-  readonly pods?: { readonly ended: Readonly<Record<string, number>> };
+  readonly pods?: { readonly total: number; readonly ended: Readonly<Record<string, number>> };
   /** The actual start and end of each fault in the header. Absent in older runs. */
   readonly faults?: readonly { readonly beganUs?: number | null; readonly endedUs?: number | null }[];
 }
@@ -71,6 +77,9 @@ export class Store {
   readonly idPrefix: string;
   /** The most recent result of `loadDecisions`. */
   decisions: Decisions | null = null;
+  /** The failed requests by reason, and the view and time that the run is about. Live data has neither. */
+  failures: Failures | null = null;
+  opening: Target = {};
   readonly header: FrameHeader;
   readonly summary: RunSummary | null;
   /** Faults with their actual times. A fault that an event triggers has no planned time. */

@@ -2,6 +2,8 @@ import { pointer, scaleLinear, select, type ScaleLinear, type Selection } from '
 import { formatClock, speakClock } from '../words/clock.ts';
 import { colourOf } from '../words/outcomes.ts';
 import { drawDownloads, originOf } from './download/downloads.ts';
+import type { LegendEntry } from './download/standalone-svg.ts';
+import { element } from './elements.ts';
 import { describeEvents, drawEventMarks, legendOfEvents, type EventMark } from './event-marks.ts';
 import { arrangeFaults, describeFault, drawBands, LANE_HEIGHT, type Band } from './fault-bands.ts';
 import { describeBin, drawOutcomes, labelOfSeries, niceSpanAbove, type Bin } from './outcomes-chart.ts';
@@ -13,6 +15,9 @@ type Layer = Selection<SVGGElement, unknown, null, undefined>;
 const LEFT = 44;
 const RIGHT = 28;
 const AXIS_HEIGHT = 20;
+/** The height of the row of event markers, and of the playhead's knob above the fault lanes, in px. */
+const MARKS_HEIGHT = 16;
+const KNOB_HEIGHT = 8;
 /** Minimum distance between axis labels, in px. */
 const TICK_PITCH = 90;
 
@@ -22,6 +27,7 @@ export const TIME_AXIS = 'time since the start, in minutes:seconds';
 export class Timeline {
   private readonly store: Store;
   private readonly svg: Selection<SVGSVGElement, unknown, null, undefined>;
+  private readonly section: HTMLElement;
   private readonly unit: Element;
   private x: ScaleLinear<number, number> = scaleLinear();
   private bins: readonly Bin[] = [];
@@ -34,6 +40,7 @@ export class Timeline {
   constructor(store: Store, root: HTMLElement, signal: AbortSignal) {
     this.store = store;
     this.svg = select(root.querySelector<SVGSVGElement>('.timeline .chart svg')!);
+    this.section = root.querySelector('.timeline')!;
     this.unit = root.querySelector('.controls .unit')!;
     const observer = new ResizeObserver(() => this.draw());
     observer.observe(root.querySelector('.timeline .chart')!);
@@ -49,6 +56,17 @@ export class Timeline {
     });
   }
 
+  private get legend(): LegendEntry[] {
+    const { store } = this;
+    return [
+      ...store.series
+        .filter((_, s) => this.bins.some(({ counts }) => counts[s] > 0))
+        .map((name) => ({ label: labelOfSeries(name, store), colour: colourOf(name) })),
+      ...(store.faults.length === 0 ? [] : [{ label: 'fault', colour: 'var(--harm-soft)' }]),
+      ...legendOfEvents(this.svg.node()!),
+    ];
+  }
+
   private drawDownloads(): HTMLElement {
     const { store } = this;
     return drawDownloads({
@@ -58,13 +76,7 @@ export class Timeline {
         title: 'Requests over time, by outcome',
         subtitle: `Vertical axis: ${this.unit.textContent}. Horizontal axis: ${TIME_AXIS}.`,
         svg: this.svg.node()!,
-        legend: [
-          ...store.series
-            .filter((_, s) => this.bins.some(({ counts }) => counts[s] > 0))
-            .map((name) => ({ label: labelOfSeries(name), colour: colourOf(name) })),
-          ...(store.faults.length === 0 ? [] : [{ label: 'fault', colour: 'var(--harm-soft)' }]),
-          ...legendOfEvents(this.svg.node()!),
-        ],
+        legend: this.legend,
       }),
       data: () => ({
         columns: ['from_s', 'until_s', ...store.series],
@@ -75,24 +87,33 @@ export class Timeline {
 
   private draw(): void {
     const { store, svg } = this;
-    const { width, height } = svg.node()!.getBoundingClientRect();
-    if (width < 10 || height < 10) return;
-    svg.attr('viewBox', `0 0 ${width} ${height}`).selectAll('*').remove();
+    const { width } = svg.node()!.getBoundingClientRect();
+    if (width < 10) return;
     const shown = store.window.range(store.startUs, store.untilUs);
     this.x = scaleLinear(shown, [LEFT, width - RIGHT]);
     const faults = arrangeFaults(store.faults, this.x);
     const lanes = Math.max(0, ...faults.bands.map(({ lane }) => lane + 1));
-    this.top = lanes * LANE_HEIGHT + 16;
+    // The timeline grows with its fault lanes, and shrinks if there are no requests to chart.
+    const hasRequests = store.isLive || store.ofPods.length + (store.totals.at(-1) ?? 0) > 0;
+    this.section.toggleAttribute('data-empty', !hasRequests);
+    this.section.style.setProperty('--lanes', `${lanes * LANE_HEIGHT}px`);
+    const { height } = svg.node()!.getBoundingClientRect();
+    if (height < 10) return;
+    svg.attr('viewBox', `0 0 ${width} ${height}`).selectAll('*').remove();
+    this.top = KNOB_HEIGHT + lanes * LANE_HEIGHT + MARKS_HEIGHT;
     this.bottom = height - AXIS_HEIGHT;
     const layer = (name: string): Layer => svg.append('g').attr('class', name) as unknown as Layer;
-    drawBands(layer('faults'), faults, this.bottom);
+    drawBands(
+      layer('faults').attr('transform', `translate(0,${KNOB_HEIGHT})`),
+      faults,
+      this.bottom - KNOB_HEIGHT,
+    );
     const [fromUs, untilUs] = shown;
     const events = store.happenings.filter(({ atUs }) => atUs >= fromUs && atUs <= untilUs);
-    drawEventMarks(layer('changes'), events, this.x, this.top - 8);
     const { bins, unit } = drawOutcomes(layer('outcomes'), store, this.x, this.top, this.bottom);
     this.bins = bins;
-    this.unit.textContent = unit;
-    drawAxis(layer('axis'), this.x, this.bottom);
+    this.unit.textContent = hasRequests ? unit : 'no requests in this run';
+    drawAxis(layer('axis'), this.x, this.bottom, store.header.startedWallMs);
     this.storySpan = layer('span');
     this.head = layer('head');
     this.head
@@ -102,7 +123,13 @@ export class Timeline {
       .attr('aria-label', 'Playback position')
       .attr('data-test', 'playhead');
     this.head.append('path').attr('class', 'line').attr('d', `M0,2V${this.bottom}`);
-    this.head.append('path').attr('class', 'knob').attr('d', `M-6,0H6V6L0,12L-6,6Z`);
+    this.head
+      .append('path')
+      .attr('class', 'knob')
+      .attr('d', `M-6,0H6V4L0,${KNOB_HEIGHT + 1}L-6,4Z`);
+    // The markers are drawn last, so that the playhead does not hide the event that it is on.
+    drawEventMarks(layer('changes'), events, this.x, this.top - MARKS_HEIGHT / 2);
+    this.section.querySelector('.key')!.replaceChildren(...this.legend.map(drawKey));
     this.placeHead();
     this.markFault();
     this.markStory();
@@ -183,15 +210,36 @@ export class Timeline {
   }
 }
 
+function drawKey({ label, colour = '', path = 'M-4.5,-4.5H4.5V4.5H-4.5Z' }: LegendEntry): HTMLElement {
+  const key = element('span', '');
+  const symbol = select(key).append('svg').attr('viewBox', '-6 -6 12 12').attr('aria-hidden', 'true');
+  symbol
+    .append('path')
+    .attr('d', path)
+    .attr('fill-rule', 'evenodd')
+    .style('fill', colour)
+    .classed('band', label === 'fault');
+  key.append(label);
+  return key;
+}
+
 function faultUnder({ target }: PointerEvent): ShownFault | null {
   const band = select<Element, Band>(target as Element);
   return band.classed('band') ? band.datum().fault : null;
 }
 
-export function drawAxis(parent: Layer, x: ScaleLinear<number, number>, bottom: number): void {
+/** Draws a time axis. With `startedWallMs`, the labels also give the local time of day. */
+export function drawAxis(
+  parent: Layer,
+  x: ScaleLinear<number, number>,
+  bottom: number,
+  startedWallMs?: number,
+): void {
   const [fromUs, untilUs] = x.domain();
   const [left, right] = x.range();
-  const pitchUs = niceSpanAbove(((untilUs - fromUs) * TICK_PITCH) / Math.max(1, right - left));
+  const pitchUs = niceSpanAbove(
+    ((untilUs - fromUs) * TICK_PITCH * (startedWallMs === undefined ? 1 : 1.4)) / Math.max(1, right - left),
+  );
   const ticks: number[] = [];
   for (let timeUs = Math.ceil(fromUs / pitchUs) * pitchUs; timeUs <= untilUs; timeUs += pitchUs)
     ticks.push(timeUs);
@@ -202,5 +250,8 @@ export function drawAxis(parent: Layer, x: ScaleLinear<number, number>, bottom: 
   tick
     .append('text')
     .attr('y', 15)
-    .text((timeUs) => formatClock(timeUs));
+    .text((timeUs) => {
+      if (startedWallMs === undefined) return formatClock(timeUs);
+      return `${formatClock(timeUs)} (${new Date(startedWallMs + timeUs / 1_000).toTimeString().slice(0, 5)})`;
+    });
 }

@@ -2,11 +2,12 @@ import type { Dashboard } from './dashboard.ts';
 import { showNotice } from './header.ts';
 import type { Store, Subject } from './store.ts';
 import { chooseInitialTime } from './initial-time.ts';
+import { showOpening } from './overview/panel.ts';
 
 /** Minimum delay between URL updates during playback. */
 const PAUSE_MS = 400;
 /** URL parameters that are not view options. */
-const OWN = ['run', 'view', 't', 'select'];
+const OWN = ['run', 'view', 't', 'span', 'select'];
 /** Older URLs have no `view` parameter, and give the selection as e.g. `node=france/front`. */
 const EARLIER_KINDS = ['request', 'pod', 'model', 'node', 'agent', 'cluster', 'link', 'pod-request'];
 
@@ -15,9 +16,8 @@ export async function syncWithUrl(dashboard: Dashboard): Promise<void> {
   const { store } = dashboard;
   const isMomentNamed = await applyUrl(dashboard);
   if (!isMomentNamed && !store.isRunning) {
-    store.moveTo(chooseInitialTime(store));
-    if (store.summary?.verdict === 'violated' && location.hash.length < 2)
-      store.setOptions({ tab: 'events' });
+    if (location.hash.length < 2) showOpening(store);
+    else store.moveTo(chooseInitialTime(store));
   }
   history.replaceState(null, '', hashOf(store));
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -28,7 +28,7 @@ export async function syncWithUrl(dashboard: Dashboard): Promise<void> {
       // Add a history entry, so that the browser's Back button restores the previous view and selection.
       if (opened !== pageIn(location.hash, store.view)) history.pushState(null, '', hashOf(store));
     }
-    if (!changed.has('position') && !changed.has('options')) return;
+    if (!changed.has('position') && !changed.has('options') && !changed.has('window')) return;
     timer ??= setTimeout(() => {
       timer = undefined;
       history.replaceState(null, '', hashOf(store));
@@ -61,6 +61,8 @@ async function applyUrl({ store, views, root }: Dashboard): Promise<boolean> {
   else showNotice(root, `The view “${view}” in the URL is not available for this run.`);
   store.replaceOptions(optionsIn(wanted));
   if (atUs !== undefined) store.moveTo(atUs);
+  const spanSeconds = Number(wanted.get('span'));
+  if (spanSeconds >= 1 && spanSeconds < Infinity) store.clock.zoom(spanSeconds * 1_000_000);
   store.select(isMissing ? null : subject, story);
   return atUs !== undefined;
 }
@@ -81,6 +83,7 @@ function hashOf(store: Store): string {
   const { view, options, selection, positionUs, clock } = store;
   const parts = new URLSearchParams({ run: store.source.runId, view });
   if (!clock.isFollowing) parts.set('t', String(Math.round(positionUs / 100_000) / 10));
+  if (clock.window.spanUs !== null) parts.set('span', String(clock.window.spanUs / 1_000_000));
   for (const [name, value] of Object.entries(options)) parts.set(name, value);
   if (selection !== null) parts.set('select', `${selection.kind}:${selection.name}`);
   // Colons and slashes are legal in a fragment, and easier to read unescaped.

@@ -1,4 +1,5 @@
 /** Explains outcomes for `watershed why` and the dashboard. It replays a run's recorded facts, and one module per subject turns them into text. */
+import type { Summary } from '../../sim/record/summary.ts';
 import type { Histories } from '../data/histories.ts';
 import type { RunView } from '../data/run-view.ts';
 import { ViewError, type Explanation } from '../data/view.ts';
@@ -38,7 +39,10 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
     // A request is always explained in full, regardless of `atUs`.
     const title = `request ${name} of ${header.name}, seed ${header.seed}`;
     const story = await view.story(name);
-    if (story !== null) return { lines: [title, ...explainRequest(story)] };
+    const violations = ((view.summary as Partial<Summary> | null)?.breaches ?? [])
+      .filter(({ request }) => request === name)
+      .map(({ invariant, what }) => `It violated ${invariant}: ${what}.`);
+    if (story !== null) return { lines: [title, ...violations, ...explainRequest(story)] };
     const ofPods = await view.podStories();
     const ofPod = ofPods.find(({ id }) => id === name);
     if (ofPod !== undefined) return { lines: [title, ...explainPodRequest(ofPod)] };

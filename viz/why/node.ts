@@ -1,5 +1,6 @@
 import type { Fact, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
+import { describeBehaviour } from '../words/byzantine.ts';
 import { explainListing } from './listing.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
@@ -16,7 +17,11 @@ export function explainNode(
   const node = header.nodes.find((one) => one.name === name)!;
   const history = histories.nodes.get(name);
   const { claimedTrust: claimed, attestedTrust: attested } = node;
-  const lines = [...describeAvailability(history?.facts ?? []), ...explainListing(node, histories, header)];
+  const lines = [
+    ...describeMisbehaviour(name, header),
+    ...describeAvailability(history?.facts ?? []),
+    ...explainListing(node, histories, header),
+  ];
   if (claimed !== undefined && attested !== undefined)
     lines.push(
       `It claims trust level ${LEVELS[claimed]} and is attested as ${LEVELS[attested]}. The lower level applies: ${LEVELS[node.trust]}.`,
@@ -31,6 +36,15 @@ export function explainNode(
   if (steps.length > 0) lines.push('History:');
   for (const fact of steps.slice(-MOST_STEPS)) lines.push(`  ${at(fact.timeUs)}  ${describeStep(fact)}`);
   return lines;
+}
+
+function describeMisbehaviour(name: string, header: FrameHeader): string[] {
+  return (header.byzantine ?? [])
+    .filter(({ node }) => node === name)
+    .map((one) => {
+      const span = `from ${at(one.fromUs)}${one.untilUs === null ? '' : ` until ${at(one.untilUs)}`}`;
+      return `The scenario makes it Byzantine ${span}: it ${describeBehaviour(header, one)}. The lines below show what its cluster believes.`;
+    });
 }
 
 function describeAvailability(facts: readonly Fact[]): string[] {

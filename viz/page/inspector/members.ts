@@ -1,11 +1,20 @@
 import { formatClock } from '../../words/clock.ts';
-import { element, headingOf, rowOf, textOf } from '../elements.ts';
+import { element, headingOf, messageOf, rowOf, textOf } from '../elements.ts';
 import { EVENT_LABELS } from '../event-marks.ts';
 import { describeLink, markPartitions, findLink, measureTraffic } from '../link-state.ts';
 import { explainShortage } from './live-pods.ts';
-import { describeNode, nodesOf, MEMBERSHIP_LABELS, membershipIn, STATE_LABELS } from '../nodes.ts';
+import {
+  describeNode,
+  MAIN_TYPES,
+  nodesOf,
+  MEMBERSHIP_LABELS,
+  membershipIn,
+  STATE_LABELS,
+} from '../nodes.ts';
 import { countOf, shortOf } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
+
+const MAX_LISTED = 30;
 
 export function drawCluster(store: Store, name: string): HTMLElement[] {
   const { header, index, frames, positionUs } = store;
@@ -18,8 +27,31 @@ export function drawCluster(store: Store, name: string): HTMLElement[] {
   return [
     paragraphOf(`${cluster.region}, as of ${formatClock(positionUs, true)}`, 'as-of'),
     paragraphOf(`${up} of ${countOf(nodes.length, 'node')} up, ${countOf(jobs, 'job')} running or queued.`),
-    listNodes(store, nodes),
+    ...(nodes.length <= MAX_LISTED ? [listNodes(store, nodes)] : summariseNodes(store, nodes)),
   ];
+}
+
+/** Counts a large cluster's nodes by role, and lists only those with problems or the most jobs. */
+function summariseNodes(store: Store, nodes: readonly number[]): HTMLElement[] {
+  const { header, index, frames } = store;
+  const frame = frames[index] ?? null;
+  const roles = MAIN_TYPES.flatMap((type) => {
+    const those = nodes.filter((node) => header.nodes[node].types.includes(type));
+    const up = those.filter((node) => frame?.states[node] === 'up').length;
+    return those.length === 0
+      ? []
+      : paragraphOf(`${type.replace('-', ' ')}: ${up} of ${those.length} up`, 'under');
+  });
+  const doubted = new Map(frame?.regards);
+  const urgencyOf = (node: number): number =>
+    frame?.states[node] !== 'up' || doubted.has(node) ? Number.MAX_SAFE_INTEGER : frame.loads[node];
+  const notable = nodes
+    .filter((node) => urgencyOf(node) > 0)
+    .sort((left, right) => urgencyOf(right) - urgencyOf(left));
+  const list = listNodes(store, notable.slice(0, MAX_LISTED));
+  list.prepend(headingOf('With problems or jobs', notable.length, 'node'));
+  list.append(messageOf('To find any other node, press / and type its name.'));
+  return [...roles, list];
 }
 
 /** Describes the traffic between two clusters and lists their bridges. */

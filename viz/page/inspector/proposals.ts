@@ -5,6 +5,8 @@ import { statusHeading, describeChange, explainStatus, describeVoters } from '..
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { describeConditions } from '../protocol-changes.ts';
+import { explainCourse } from '../overview/decisions.ts';
+import { plainText } from '../overview/sentence.ts';
 import { paragraphOf } from './members.ts';
 import { element } from '../elements.ts';
 
@@ -25,7 +27,7 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
     paragraphOf(`${author} proposed it at ${formatClock(proposedUs)}, on the ${track} track:`),
     ...changes.map((change) => paragraphOf(describeChange(change, decisions), 'under')),
     ...(isVotedOn(proposal)
-      ? drawVote(decisions, proposal, positionUs)
+      ? drawVote(store, decisions, proposal)
       : [describeRecorded(proposal, positionUs)]),
     ...(comments.length === 0 ? [] : [element('h3', '', 'Comments')]),
     ...comments.map(({ atUs, operator, text }) =>
@@ -34,7 +36,9 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
   ];
 }
 
-function drawVote(decisions: Decisions, proposal: ProposalHistory, atUs: number): HTMLElement[] {
+function drawVote(store: Store, decisions: Decisions, proposal: ProposalHistory): HTMLElement[] {
+  const { header, faults, frames, positionUs: atUs } = store;
+  const course = explainCourse({ header, faults, frames, decisions }, proposal, atUs);
   const stands = [
     ...explainStatus(decisions, proposal, atUs),
     ...describeConditions(decisions, proposal, atUs),
@@ -43,6 +47,8 @@ function drawVote(decisions: Decisions, proposal: ProposalHistory, atUs: number)
   return [
     element('h3', '', statusHeading(findStatus(proposal, atUs))),
     ...stands.map((line) => paragraphOf(line)),
+    ...(course.length === 0 ? [] : [element('h3', '', 'Why it took longer')]),
+    ...course.map((sentence) => paragraphOf(plainText(sentence))),
     ...(voters.length === 0 ? [] : [element('h3', '', 'Votes')]),
     ...voters.map((line) => paragraphOf(line)),
   ];

@@ -9,6 +9,9 @@ import {
   type Naming,
   type Sentence,
 } from '../../words/sentences.ts';
+import { isMisbehaving } from '../../words/byzantine.ts';
+import { describeByzantine } from '../overview/faults.ts';
+import { drawPhrase } from '../overview/panel.ts';
 import type { Store } from '../store.ts';
 import { element, swatchOf, textOf } from '../elements.ts';
 
@@ -67,9 +70,21 @@ export class TracePanel {
   }
 
   private drawHead(story: RequestStory): HTMLElement {
-    const { startUs } = this.store;
+    const { startUs, summary, header } = this.store;
     const swatch = swatchOf(colourOf(seriesOf(story.outcome, story.servedBy)));
-    const title = element('h2', '', swatch, labelOf(story.outcome), textOf('id', story.id));
+    const violations = (summary?.breaches ?? []).filter(({ request }) => request === story.id);
+    const label = `${labelOf(story.outcome)}${violations.length === 0 ? '' : ', with a violation'}`;
+    const title = element(
+      'h2',
+      violations.length === 0 ? '' : 'violated',
+      swatch,
+      label,
+      textOf('id', story.id),
+    );
+    const involved = new Set(story.steps.flatMap(({ node, about }) => [node, about]));
+    const byzantine = (header.byzantine ?? []).filter(
+      (one) => involved.has(one.node) && isMisbehaving(one, story.endedUs),
+    );
     title.dataset['test'] = 'story-outcome';
     title.dataset['outcome'] = story.outcome;
     const from = formatClock(story.askedUs - startUs, true);
@@ -78,7 +93,14 @@ export class TracePanel {
       'header',
       '',
       title,
+      ...violations.map(({ invariant, what }) => element('p', 'violation', `${invariant}: ${what}.`)),
+      ...byzantine.map((one) =>
+        element('p', 'violation', ...drawPhrase(this.store, describeByzantine(header, one, story.endedUs))),
+      ),
       element('p', 'question', describeRequest(story, this.naming)),
+      ...(story.regions === undefined
+        ? []
+        : [element('p', '', `Allowed regions: ${story.regions.join(', ')}.`)]),
       element('p', 'answer', describeOutcome(story, this.naming)),
       element('p', 'when', `${from} – ${until}${story.detail === '' ? '' : ` · ${story.detail}`}`),
     );

@@ -4,6 +4,7 @@ import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { findLink, titleOfLink } from '../link-state.ts';
 import { drawProposal, titleOfProposal } from './proposals.ts';
+import { drawVerdict, titleOfVerdict } from './verdict.ts';
 import { drawFault } from './faults.ts';
 import { drawCluster, drawLink, drawLiveNode, paragraphOf } from './members.ts';
 
@@ -37,6 +38,7 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
     },
     tell: drawFault,
   },
+  verdict: { titleOf: titleOfVerdict, tell: drawVerdict },
   proposal: { titleOf: titleOfProposal, tell: drawProposal },
   pod: { tell: (store, name) => drawExplanation(store, 'pod', name) },
   model: { tell: (store, name) => drawExplanation(store, 'model', name) },

@@ -25,6 +25,7 @@ const MAIN = `
     <figure class="ballots" data-test="ballots" hidden>
       <figcaption>
         <strong></strong>
+        Number of votes:
         <span class="yes">yes</span><span class="no">no</span><span class="abstained">abstained</span>
         <span class="votes-needed">quorum</span><span class="yes-needed">yes votes needed</span>
       </figcaption>

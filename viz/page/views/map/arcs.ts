@@ -13,9 +13,9 @@ const LEAST_BOW = 0.1;
 const BOW_PER_PX = 0.00026;
 const MOST_BOW = 0.34;
 
-export function arcBetween(x1: number, y1: number, x2: number, y2: number): Arc {
+export function arcBetween(x1: number, y1: number, x2: number, y2: number, mostBow = MOST_BOW): Arc {
   const [dx, dy] = [x2 - x1, y2 - y1];
-  const bow = Math.min(LEAST_BOW + BOW_PER_PX * Math.hypot(dx, dy), MOST_BOW);
+  const bow = Math.min(LEAST_BOW + BOW_PER_PX * Math.hypot(dx, dy), mostBow);
   // Choose the side by west-east direction, so that A→B and B→A give the same curve.
   const side = dx >= 0 ? 1 : -1;
   return { x1, y1, cx: (x1 + x2) / 2 + side * dy * bow, cy: (y1 + y2) / 2 - side * dx * bow, x2, y2 };

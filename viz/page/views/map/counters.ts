@@ -1,6 +1,7 @@
 import { formatCount } from '../../../words/clock.ts';
 import { colourOf, endOfSeries, labelOf, PLACE_LABELS, PLACES, reasonOf } from '../../../words/outcomes.ts';
 import { drawLatencies } from './latency-table.ts';
+import { labelOfPodOutcome } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { element, swatchOf } from '../../elements.ts';
@@ -26,7 +27,7 @@ export class Counters {
     this.store = store;
     const heading = store.isLive ? 'all' : 'whole run';
     this.requests = createTable('Requests', heading);
-    this.pods = createTable('Pods', heading);
+    this.pods = createTable('Pod requests', heading);
     const counters = side.querySelector('.counters')!;
     counters.append(this.requests, this.pods);
     if (store.summary?.requests.ok !== 0) counters.append(drawLatencies(store, signal));
@@ -42,7 +43,7 @@ export class Counters {
     requests.tBodies[0].replaceChildren(...rowsOf(store).map(drawRow));
     pods.tBodies[0].replaceChildren(...ofPods.map(drawRow));
     pods.hidden = ofPods.length === 0;
-    requests.hidden = !pods.hidden && store.summary?.requests.total === 0;
+    requests.hidden = store.summary?.requests.total === 0;
   }
 }
 
@@ -59,7 +60,7 @@ function podRowsOf(store: Store): Row[] {
     const inAll = store.summary?.pods?.ended[end] ?? store.sumAt(series, newest);
     return {
       key: series,
-      label: labelOf(end),
+      label: labelOfPodOutcome(store, end),
       hint: '',
       className: 'part',
       colour: colourOf(series),

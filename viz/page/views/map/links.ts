@@ -23,11 +23,17 @@ const LOSSY_SHARE = 0.02;
 export const MAX_LINKS = 150;
 const LEAST_WIDTH = 0.8;
 const MOST_WIDTH = 5;
+const MOST_SCALE = 1.7;
 
-function linksOf(header: FrameHeader, layout: MapLayout): Link[] {
-  return linkStatesOf(header).map((state) => {
-    const [a, b] = [layout.places[state.left], layout.places[state.right]];
-    return { ...state, arc: arcBetween(a.x, a.y, b.x, b.y) };
+/** Links between panels are nearly straight, so that their symbols stay in the gaps. */
+const PANEL_BOW = 0.04;
+
+function linksOf(header: FrameHeader, { places, cell }: MapLayout): Link[] {
+  const placeOf = new Map(places.map((place) => [place.cluster, place]));
+  return linkStatesOf(header).flatMap((state) => {
+    const [a, b] = [placeOf.get(state.left), placeOf.get(state.right)];
+    if (a === undefined || b === undefined) return [];
+    return { ...state, arc: arcBetween(a.x, a.y, b.x, b.y, cell === null ? undefined : PANEL_BOW) };
   });
 }
 
@@ -51,7 +57,7 @@ export class Links {
   ) {
     this.header = header;
     this.links = linksOf(header, layout);
-    this.scale = layout.scale;
+    this.scale = Math.min(layout.scale, MOST_SCALE);
     this.parent = parent;
     this.draw(this.links.slice(0, MAX_LINKS));
     for (let i = SMOOTHED_FRAMES - 1; i < frames.length; i += SMOOTHED_FRAMES) this.measure(frames, i);

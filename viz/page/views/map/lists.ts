@@ -1,4 +1,12 @@
-import type { StatusView, ModelRow, PodRow, PodState, TrustRow } from '../../../data/status-view.ts';
+import { Histories } from '../../../data/histories.ts';
+import {
+  viewStatus,
+  type StatusView,
+  type ModelRow,
+  type PodRow,
+  type PodState,
+  type TrustRow,
+} from '../../../data/status-view.ts';
 import { throttleFetch } from '../../polling.ts';
 import {
   buttonOf,
@@ -112,10 +120,12 @@ export class Lists {
   private async ask(): Promise<void> {
     const { tab } = this;
     if (tab === 'requests') return;
-    if (tab === 'events' || this.store.isLive) {
+    if (tab === 'events' || (tab === 'pods' && this.store.isLive)) {
       this.fill(tab === 'events' ? drawEvents(this.store) : drawLivePods(this.store));
       return;
     }
+    // Live nodes report no history, so these lists show what the header says about each node.
+    if (this.store.isLive) return this.draw(viewStatus(new Histories(), this.store.header));
     try {
       const view = await this.store.source.status(this.store.positionUs);
       if (this.tab === tab) this.draw(view);
@@ -136,16 +146,19 @@ export class Lists {
         : this.tab === 'models'
           ? this.drawModels(view.models)
           : this.drawTrust(view.trust);
+    if (this.store.isLive && rows.length > 0)
+      rows.push(messageOf('As reported when the dashboard’s server started.'));
     this.fill(rows.length === 0 ? [messageOf('Nothing to list for this run.')] : rows);
   }
 
   private drawPods(pods: readonly PodRow[]): HTMLElement[] {
     const counts = POD_ORDER.map((state) => [state, pods.filter((pod) => pod.state === state)] as const);
-    return counts.flatMap(([state, those]) =>
+    const rows = counts.flatMap(([state, those]) =>
       those.length === 0
         ? []
-        : [headingOf(`${POD_STATES[state]}`, those.length), ...those.map((pod) => this.drawPod(pod))],
+        : [headingOf(POD_STATES[state], those.length, 'pod'), ...those.map((pod) => this.drawPod(pod))],
     );
+    return [drawHostLegend(), ...rows];
   }
 
   private drawPod(pod: PodRow): HTMLElement {
@@ -168,7 +181,9 @@ export class Lists {
       place.title = `its policy does not allow ${region}`;
       hosts.append(place);
     }
-    if (hosts.childElementCount > 0) row.button.append(hosts);
+    if (hosts.childElementCount === 0) return row.item;
+    hosts.prepend(textOf('hosts-label', 'hosts:'));
+    row.button.append(hosts);
     return row.item;
   }
 
@@ -239,12 +254,11 @@ export class Lists {
 function tabsFor({ header, isLive, summary }: Store): Tab[] {
   if (isLive) {
     const hasPods = header.nodes.some(({ types }) => types.includes('pod-host'));
-    return ['requests', ...(hasPods ? ['pods' as const] : []), 'events'];
+    return ['requests', ...(hasPods ? ['pods' as const] : []), 'events', 'models', 'trust'];
   }
   // Older runs did not record the facts that the other tabs need.
   if (header.models === undefined) return ['requests', 'events'];
-  // Hide the Requests tab if the run has only pod requests.
-  const isAsked = summary?.requests.total !== 0 || header.pods === undefined;
+  const isAsked = summary?.requests.total !== 0;
   const hasModels =
     (header.models ?? []).length > 0 && header.nodes.some(({ types }) => types.includes('compute'));
   return [
@@ -254,6 +268,16 @@ function tabsFor({ header, isLive, summary }: Store): Tab[] {
     ...(hasModels ? ['models' as const] : []),
     'trust',
   ];
+}
+
+function drawHostLegend(): HTMLElement {
+  const chips = [
+    textOf('host has wanted', 'has replica'),
+    textOf('host has', 'surplus'),
+    textOf('host wanted', 'missing'),
+    textOf('host forbidden', 'forbidden'),
+  ];
+  return element('li', 'message hosts', textOf('hosts-label', 'Hosts:'), ...chips);
 }
 
 function noteOf({ state, hosts, copies: [there, wanted], missing }: PodRow): string {

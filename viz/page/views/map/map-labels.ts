@@ -8,7 +8,7 @@ export interface Label {
   readonly y: number;
 }
 
-export interface Box {
+interface Box {
   readonly left: number;
   readonly top: number;
   readonly right: number;
@@ -29,13 +29,11 @@ export function placeLabels(
   fontSize: number,
   width: number,
   height: number,
-  others: readonly Box[],
 ): Label[] {
   const taken: Box[] = places.map(({ x, y, radius }) => ({
     ...{ left: x - radius, right: x + radius },
     ...{ top: y - radius, bottom: y + radius },
   }));
-  taken.push(...others);
   return places.map(({ x, y, radius }, i) => {
     const lines = breakName(names[i], fontSize * MOST_WIDTH, fontSize);
     const wide = Math.max(...lines.map((line) => widthOf(line, fontSize, 600))) + 4;

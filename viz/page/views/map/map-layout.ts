@@ -18,17 +18,22 @@ export interface ClusterPlace {
   readonly y: number;
   readonly radius: number;
   readonly marks: readonly Mark[];
+  /** The size of the cluster's rectangle, if it is drawn as a panel. */
+  readonly panel?: { readonly width: number; readonly height: number };
 }
 
 export interface MapLayout {
   readonly width: number;
   readonly height: number;
-  readonly projection: GeoProjection;
+  /** Null if the clusters are drawn as panels, without geography. */
+  readonly projection: GeoProjection | null;
   readonly places: readonly ClusterPlace[];
   /** Scale factor for markers and text; 1 on a small map. */
   readonly scale: number;
   /** True if there is no room for node markers, so that each cluster is drawn as one marker. */
   readonly isCompact: boolean;
+  /** The space for each named node, if the clusters are drawn as panels. */
+  readonly cell: { readonly width: number; readonly height: number } | null;
 }
 
 /** The margin around the outermost clusters, and the minimum extent of the map. */
@@ -41,6 +46,11 @@ const MARK_PITCH = 12.5;
 const LABEL_HEIGHT = 15;
 /** The map switches to compact mode if clusters would cover more than this share of it. */
 const MOST_COVERED = 0.2;
+/** Above this number of nodes, updating a marker for each one would slow down playback. */
+const MAX_MARKS = 400;
+/** The range of a cluster's radius in compact mode, in px at scale 1, and the share of the map that all may cover. */
+const RING_RADII = [15, 44];
+const RINGS_COVER = 0.11;
 
 export function layOutMap(header: FrameHeader, width: number, height: number): MapLayout {
   const scale = Math.min(Math.max(Math.min(width / 940, height / 470), 0.8), 1.7);
@@ -50,8 +60,8 @@ export function layOutMap(header: FrameHeader, width: number, height: number): M
     return arrangeMarks(orderByType(header, nodes), scale);
   });
   const covered = withMarks.reduce((sum, { radius }) => sum + Math.PI * radius * radius, 0);
-  const isCompact = covered > MOST_COVERED * width * height;
-  const rings = isCompact ? withMarks.map(({ marks }) => withoutMarks(marks, scale)) : withMarks;
+  const isCompact = covered > MOST_COVERED * width * height || header.nodes.length > MAX_MARKS;
+  const rings = isCompact ? withoutMarks(withMarks, width * height, scale) : withMarks;
   const anchors = header.clusters.map(({ region }): [number, number] => {
     const place = header.regions.find(({ path }) => path === region);
     return projection([place?.longitude ?? 0, place?.latitude ?? 0]) ?? [width / 2, height / 2];
@@ -66,7 +76,7 @@ export function layOutMap(header: FrameHeader, width: number, height: number): M
     radius,
     marks,
   }));
-  return { width, height, projection, places, scale, isCompact };
+  return { width, height, projection, places, scale, isCompact, cell: null };
 }
 
 function fitProjection(header: FrameHeader, width: number, height: number, scale: number): GeoProjection {
@@ -104,7 +114,7 @@ function widen(least: number, most: number, limit: number): [number, number] {
   return [Math.max(least - margin, -limit), Math.min(most + margin, limit)];
 }
 
-function orderByType(header: FrameHeader, nodes: readonly number[]): number[] {
+export function orderByType(header: FrameHeader, nodes: readonly number[]): number[] {
   const rank = (node: number): number => mainTypeRank(header.nodes[node].types);
   return [...nodes].sort((left, right) => rank(left) - rank(right) || left - right);
 }
@@ -132,12 +142,23 @@ function arrangeMarks(nodes: readonly number[], scale: number): { radius: number
   return { radius: ringRadius - pitch + 10 * scale, marks };
 }
 
-/** Puts all nodes at the cluster's centre, so that request routes still have end points. */
-function withoutMarks(marks: readonly Mark[], scale: number): { radius: number; marks: Mark[] } {
-  return {
-    radius: (9 + 3 * Math.log10(marks.length + 1)) * Math.max(scale, 1),
+/** Sizes each cluster by its node count, and puts all nodes at its centre so that request routes still have end points. */
+function withoutMarks(
+  clusters: readonly { marks: readonly Mark[] }[],
+  area: number,
+  scale: number,
+): { radius: number; marks: Mark[] }[] {
+  const sizes = clusters.map(({ marks }) => marks.length);
+  const total = sizes.reduce((sum, size) => sum + size, 0);
+  const [least, most] = RING_RADII.map((radius) => radius * Math.max(scale, 1));
+  const unit = Math.min(
+    most / Math.sqrt(Math.max(...sizes)),
+    Math.sqrt((RINGS_COVER * area) / (Math.PI * total)),
+  );
+  return clusters.map(({ marks }) => ({
+    radius: Math.max(least, unit * Math.sqrt(marks.length)),
     marks: marks.map(({ node }) => ({ node, dx: 0, dy: 0 })),
-  };
+  }));
 }
 
 /** Moves overlapping clusters apart with a deterministic force simulation. */

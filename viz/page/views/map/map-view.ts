@@ -8,6 +8,7 @@ import { WorldMap } from './map.ts';
 const MAP = `
   <section class="map" aria-label="Map of the federation">
     <svg role="group" aria-label="Clusters and the links between them"></svg>
+    <div class="map-tools"></div>
     <div class="legend"></div>
     <p class="spoken" aria-live="polite" data-test="map-text"></p>
   </section>`;

@@ -3,20 +3,27 @@ import { feature } from 'topojson-client';
 import type { GeometryCollection, Topology } from 'topojson-specification';
 import land from 'world-atlas/land-110m.json' with { type: 'json' };
 import type { Frame } from '../../../../sim/record/frame.ts';
-import { nodesOf, MEMBERSHIP_LABELS, membershipIn } from '../../nodes.ts';
-import type { ViewContext } from '../../page-view.ts';
-import { Links } from './links.ts';
-import { drawLegend } from './legend.ts';
-import { LINE_HEIGHT, placeLabels, type Box } from './map-labels.ts';
-import { layOutMap, type ClusterPlace, type MapLayout, type Mark } from './map-layout.ts';
-import { drawMapDownloads } from './map-downloads.ts';
-import { drawMarks, updateMarks } from './node-marks.ts';
-import { drawRoute } from './route.ts';
-import { rovingFocus } from '../../roving-focus.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
-import { drawShares, updateShares } from './shares.ts';
+import { drawDropdown } from '../../choice.ts';
+import { NodeConditions } from '../../node-conditions.ts';
+import { MEMBERSHIP_LABELS, nodesOf } from '../../nodes.ts';
+import type { ViewContext } from '../../page-view.ts';
+import { rovingFocus } from '../../roving-focus.ts';
 import type { Store } from '../../store.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
+import { drawClusters, type Clusters } from './clusters.ts';
+import { drawLegend, type MapMode } from './legend.ts';
+import { Links } from './links.ts';
+import { drawMapDownloads } from './map-downloads.ts';
+import { layOutMap, type ClusterPlace, type MapLayout } from './map-layout.ts';
+import { drawMarks, updateMarks, type Marks, type NodeStates } from './node-marks.ts';
+import { layOutPanels, MAX_PANEL_NODES } from './panel-layout.ts';
+import { followReplicas } from './replicas.ts';
+import { drawRoute } from './route.ts';
+import { updateShares } from './shares.ts';
+
+/** The number of nodes with problems that a cluster's tooltip names. */
+const MAX_NAMED = 8;
 
 const topology = land as unknown as Topology<{ land: GeometryCollection }>;
 const LAND = feature(topology, topology.objects.land);
@@ -28,22 +35,34 @@ export class WorldMap {
   private readonly section: HTMLElement;
   private readonly svg: Selection<SVGSVGElement, unknown, null, undefined>;
   private readonly text: HTMLElement;
-  private layout!: MapLayout;
+  private readonly conditions: NodeConditions;
+  private readonly zoom: HTMLSelectElement;
+  /** Null until the map has been drawn, which needs it to be visible. */
+  private layout: MapLayout | null = null;
   private links!: Links;
-  private clusters!: Selection<SVGGElement, ClusterPlace, SVGGElement, unknown>;
-  private marks: Selection<SVGGElement, Mark, SVGGElement, unknown>[] = [];
+  private clusters!: Clusters;
+  /** Null if each cluster is drawn as one ring. */
+  private marks: Marks | null = null;
   private route!: Layer;
+  private replicas: NodeStates['replicas'] = new Map();
+  private shownFocus = -1;
   private readonly markStops: () => void;
 
-  constructor({ store, main, signal }: ViewContext) {
+  constructor(place: ViewContext) {
+    const { store, main, signal } = place;
+    const { header } = store;
     this.store = store;
     this.section = main.querySelector('.map')!;
     this.svg = select(this.section.querySelector('svg')!);
     this.text = this.section.querySelector('.spoken')!;
-    drawLegend(this.section.querySelector('.legend')!, store.header.peerings.length);
-    this.section.append(drawMapDownloads(store, this.section));
+    this.conditions = new NodeConditions(store);
+    const zooms = header.clusters
+      .filter(({ name }) => nodesOf(header, name).length <= MAX_PANEL_NODES)
+      .map(({ name, label }) => [`Zoom into ${label}`, name] as const);
+    this.zoom = drawDropdown(place, 'focus', 'Zoom', () => [['All clusters', ''], ...zooms]);
+    this.section.querySelector('.map-tools')!.append(this.zoom, drawMapDownloads(store, this.section));
     // Listen on the section, because a focus listener would make the SVG element itself focusable.
-    const stops = ['g.link', '.cluster'].map((items) =>
+    const stops = ['g.link', '.cluster', '.mark[role]'].map((items) =>
       rovingFocus(this.section, items, ['ArrowUp', 'ArrowDown']),
     );
     this.markStops = () => stops.forEach((mark) => mark());
@@ -52,7 +71,12 @@ export class WorldMap {
     signal.addEventListener('abort', () => resizing.disconnect());
     this.listenToPointer();
     this.draw();
+    followReplicas(place, (replicas) => {
+      this.replicas = replicas;
+      this.update();
+    });
     store.onChange((changed) => {
+      if (changed.has('options') && this.focus !== this.shownFocus) this.draw();
       if (changed.has('moment')) this.update();
       if (changed.has('story')) this.showRoute();
       if (changed.has('selection')) this.showSelection();
@@ -99,19 +123,52 @@ export class WorldMap {
     return index < 0 ? null : frames[index];
   }
 
+  /** The cluster that the user has zoomed into, or −1. */
+  private get focus(): number {
+    const { header, options } = this.store;
+    return header.clusters.findIndex(({ name }) => name === options['focus']);
+  }
+
+  /** Chooses panels if the clusters fit, and the world map otherwise. The legend's height depends on that choice. */
+  private layOut(): MapLayout | null {
+    const { store, focus } = this;
+    const { header } = store;
+    const measure = (mode: MapMode): DOMRect => {
+      drawLegend(this.section.querySelector('.legend')!, store, mode, this.conditions.occurring);
+      return this.svg.node()!.getBoundingClientRect();
+    };
+    this.svg.style('min-height', null);
+    const size = measure('panels');
+    if (size.width < 10 || size.height < 10) return null;
+    const all = layOutPanels(header, [...header.clusters.keys()], size, false);
+    const panels = focus < 0 ? all : layOutPanels(header, [focus], size, true);
+    this.zoom.hidden = this.zoom.options.length < 2 || (all !== null && focus < 0);
+    if (panels !== null) return panels;
+    const world = ({ width, height }: DOMRect): MapLayout => layOutMap(header, width, height);
+    const markers = world(measure('markers'));
+    return markers.isCompact ? world(measure('rings')) : markers;
+  }
+
   private draw(): void {
     const { header, frames } = this.store;
-    const { width, height } = this.svg.node()!.getBoundingClientRect();
-    if (width < 10 || height < 10) return;
-    this.layout = layOutMap(header, width, height);
-    this.section.toggleAttribute('data-compact', this.layout.isCompact);
+    const layout = this.layOut();
+    if (layout === null) return;
+    const { width, height, projection, isCompact } = (this.layout = layout);
+    this.shownFocus = this.focus;
+    this.section.toggleAttribute('data-compact', isCompact);
     this.svg.attr('viewBox', `0 0 ${width} ${height}`).selectAll('*').remove();
-    const path = geoPath(this.layout.projection);
-    this.svg.append('path').attr('class', 'graticule').attr('d', path(geoGraticule10()));
-    this.svg.append('path').attr('class', 'land').attr('d', path(LAND));
+    if (projection === null) this.svg.style('min-height', `${height}px`);
+    else {
+      const path = geoPath(projection);
+      this.svg.append('path').attr('class', 'graticule').attr('d', path(geoGraticule10()));
+      this.svg.append('path').attr('class', 'land').attr('d', path(LAND));
+    }
     const layer = (name: string): Layer => this.svg.append('g').attr('class', name) as unknown as Layer;
-    this.links = new Links(layer('links'), header, this.layout, frames);
-    this.drawClusters(layer('clusters'));
+    this.links = new Links(layer('links'), header, layout, frames);
+    this.clusters = drawClusters(layer('clusters'), header, layout)
+      .on('pointermove', (event: PointerEvent, place) => showTip(this.describe(place), event))
+      .on('pointerleave', hideTip);
+    this.marks = isCompact ? null : drawMarks(layer('nodes'), header, layout, () => this.states);
     this.route = layer('route');
     this.update();
     this.showRoute();
@@ -120,105 +177,32 @@ export class WorldMap {
     this.markStops();
   }
 
-  private drawClusters(parent: Layer): void {
-    const { header } = this.store;
-    const { places, scale, isCompact } = this.layout;
-    const leads = places.filter(
-      ({ x, y, anchorX, anchorY, radius }) => Math.hypot(x - anchorX, y - anchorY) > radius - 2,
-    );
-    const lead = parent.selectAll('g.lead').data(leads).join('g').attr('class', 'lead');
-    lead.append('path').attr('d', ({ x, y, anchorX, anchorY }) => `M${anchorX},${anchorY}L${x},${y}`);
-    lead
-      .append('circle')
-      .attr('cx', ({ anchorX }) => anchorX)
-      .attr('cy', ({ anchorY }) => anchorY)
-      .attr('r', 2.2 * scale);
-    this.clusters = parent
-      .selectAll<SVGGElement, ViewContext>('g.cluster')
-      .data(places)
-      .join('g')
-      .attr('class', 'cluster')
-      .attr('data-test', 'cluster')
-      .attr('data-cluster', ({ cluster }) => header.clusters[cluster].name)
-      .attr('role', 'button')
-      .attr('transform', ({ x, y }) => `translate(${x.toFixed(1)},${y.toFixed(1)})`)
-      .on('pointermove', (event: PointerEvent, { cluster }) => showTip(this.describe(cluster), event))
-      .on('pointerleave', hideTip) as unknown as typeof this.clusters;
-    this.clusters
-      .append('circle')
-      .attr('class', 'plate')
-      .attr('r', ({ radius }) => radius);
-    this.drawNames();
-    if (isCompact) {
-      drawShares(this.clusters, scale);
-      this.marks = [];
-      return;
-    }
-    this.clusters
-      .append('text')
-      .attr('class', 'jobs')
-      .attr('dy', '0.35em')
-      .style('font-size', `${Math.max(11, 11 * scale)}px`);
-    this.marks = this.clusters.nodes().map((element, i) =>
-      drawMarks(
-        select(element),
-        header,
-        places[i].marks,
-        scale,
-        () => this.frame,
-        (node) => this.store.trusts[node],
-      ),
-    ) as typeof this.marks;
-  }
-
-  /** The legend's bounding box, in map coordinates. */
-  private get legendBox(): Box {
-    const map = this.svg.node()!.getBoundingClientRect();
-    const { left, right, top, bottom } = this.section.querySelector('.legend')!.getBoundingClientRect();
-    return {
-      ...{ left: left - map.left, right: right - map.left },
-      ...{ top: top - map.top, bottom: bottom - map.top },
-    };
-  }
-
-  private drawNames(): void {
-    const { places, scale, width, height } = this.layout;
-    const { clusters } = this.store.header;
-    const size = Math.max(12, 11.5 * scale);
-    const names = places.map(({ cluster }) => clusters[cluster].label);
-    const labels = placeLabels(places, names, size, width, height, [this.legendBox]);
-    this.clusters.each(function ({ x, y }, i) {
-      select(this)
-        .append('text')
-        .attr('class', 'name')
-        .style('font-size', `${size}px`)
-        .selectAll('tspan')
-        .data(labels[i].lines)
-        .join('tspan')
-        .attr('x', labels[i].x - x)
-        .attr('y', (_, line) => labels[i].y - y + line * size * LINE_HEIGHT)
-        .attr('dy', '0.35em')
-        .text((line) => line);
-    });
+  private get states(): NodeStates {
+    const { frame, replicas } = this;
+    return { frame, replicas, trusts: this.store.trusts, conditions: this.conditions.now() };
   }
 
   private update(): void {
-    const { frames, index, trusts } = this.store;
-    const { frame } = this;
+    const { layout, frame } = this;
+    if (layout === null) return;
+    const { header, frames, index } = this.store;
     if (this.links.update(frames, index)) {
       this.markStops();
       this.showSelection();
     }
-    for (const marks of this.marks) updateMarks(marks, frame, trusts, this.layout.scale);
-    if (this.layout.isCompact) updateShares(this.clusters, frame);
+    if (this.marks === null) updateShares(this.clusters, header, frame, this.conditions.now());
+    else updateMarks(this.marks, header, layout, this.states);
+    const isBare = layout.cell === null && !layout.isCompact;
     this.clusters.select('.jobs').text(({ marks }) => {
       const jobs = marks.reduce((sum, { node }) => sum + (frame?.loads[node] ?? 0), 0);
-      return jobs === 0 ? '' : String(jobs);
+      return jobs === 0 && !layout.isCompact ? '' : isBare ? String(jobs) : countOf(jobs, 'job');
     });
-    this.clusters.attr('aria-label', ({ cluster }) => this.describe(cluster).join('; '));
+    // The visible text is the accessible name, so that voice control finds the cluster.
+    this.clusters.attr('aria-description', (place) => this.describe(place).slice(1).join('; '));
   }
 
   private showRoute(): void {
+    if (this.layout === null) return;
     this.svg.classed('has-route', this.store.story !== null);
     drawRoute(this.route, this.store.story, this.store.header, this.layout);
   }
@@ -226,7 +210,7 @@ export class WorldMap {
   /** Updates the summary for screen readers, except during playback, when it would change too often. */
   private speak(): void {
     const { clock, header } = this.store;
-    if (clock.isPlaying || clock.isFollowing) return;
+    if (clock.isPlaying || clock.isFollowing || this.layout === null) return;
     const out = this.frame?.states.filter((state) => state !== 'up').length ?? header.nodes.length;
     const up = `${header.nodes.length - out} of ${header.nodes.length} nodes up`;
     const { cutCount, silentCount } = this.links;
@@ -236,24 +220,24 @@ export class WorldMap {
     this.text.textContent = `${up}, ${cutCount} of ${header.peerings.length} links partitioned.${silent}${regarded}`;
   }
 
-  private describe(cluster: number): string[] {
+  private describe({ cluster, marks }: ClusterPlace): string[] {
     const { header } = this.store;
     const { frame } = this;
-    const { name, label, region } = header.clusters[cluster];
-    const nodes = nodesOf(header, name);
-    const lines = [label, `${region}, ${countOf(nodes.length, 'node')}`];
+    const { label, region } = header.clusters[cluster];
+    const lines = [label, `${region}, ${countOf(marks.length, 'node')}`];
     if (frame === null) return lines;
-    const jobs = nodes.reduce((sum, node) => sum + frame.loads[node], 0);
-    lines.push(`${countOf(jobs, 'job')} running or queued`);
-    for (const node of nodes) {
-      const state = frame.states[node];
-      const membership = membershipIn(frame, node);
-      const told = [
+    const jobs = marks.reduce((sum, { node }) => sum + frame.loads[node], 0);
+    const views = new Map(frame.regards);
+    const unwell = marks.filter(({ node }) => frame.states[node] !== 'up' || views.has(node));
+    const named = unwell.slice(0, MAX_NAMED).map(({ node }) => {
+      const [state, view] = [frame.states[node], views.get(node)];
+      const words = [
         ...(state === 'up' ? [] : [state]),
-        ...(membership === null ? [] : [MEMBERSHIP_LABELS[membership]]),
+        ...(view === undefined ? [] : [MEMBERSHIP_LABELS[view]]),
       ];
-      if (told.length > 0) lines.push(`${shortOf(header.nodes[node].name)}: ${told.join(', ')}`);
-    }
-    return lines;
+      return `${shortOf(header.nodes[node].name)}: ${words.join(', ')}`;
+    });
+    const rest = unwell.length > named.length ? [`and ${unwell.length - named.length} more`] : [];
+    return [...lines, `${countOf(jobs, 'job')} running or queued`, ...named, ...rest];
   }
 }

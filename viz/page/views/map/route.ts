@@ -63,7 +63,7 @@ function drawHop(
   badge
     .append('circle')
     .attr('class', 'badge')
-    .attr('r', 8 * scale);
+    .attr('r', 8 * Math.min(scale, 1.4));
   badge.append('text').attr('class', 'number').attr('dy', '0.35em').text(number);
 }
 

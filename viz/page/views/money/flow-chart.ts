@@ -2,6 +2,7 @@ import { area, curveBumpX, select } from 'd3';
 import { formatMoney } from '../../../words/money.ts';
 import type { ChartData } from '../../download/downloads.ts';
 import type { LegendEntry } from '../../download/standalone-svg.ts';
+import { widthOf } from '../../text-width.ts';
 import { amountAt, PLACES, type Flow, type Place } from './flows.ts';
 
 /** Width of a box in the diagram, in px. */
@@ -9,6 +10,7 @@ const WIDTH = 12;
 /** Height reserved above each box for its label and amount, in px. */
 const LABEL = 34;
 const LINE = 14;
+const FONT_SIZE = 12;
 const LAST = Math.max(...PLACES.map(({ column }) => column));
 
 interface Box extends Place {
@@ -46,6 +48,8 @@ export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: str
     source.right += micros * scale;
     target.left += micros * scale;
   }
+  // An outer label and half of the next, centred one share the distance between two columns.
+  const roomForLabel = ((width - WIDTH) / LAST) * 0.66;
   for (const { id, label, column, micros, x, y } of boxes.values()) {
     root
       .append('rect')
@@ -54,8 +58,11 @@ export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: str
       .attr('y', y)
       .attr('width', WIDTH)
       .attr('height', thicknessOf(micros));
+    // On a phone, a long label is set smaller, so that it does not touch the label in the next column.
+    const size = Math.min(FONT_SIZE, (FONT_SIZE * roomForLabel) / widthOf(label, FONT_SIZE));
     const text = root
       .append('text')
+      .style('font-size', `${size.toFixed(1)}px`)
       .attr('text-anchor', column === 0 ? 'start' : column === LAST ? 'end' : 'middle');
     const at = column === 0 ? x : column === LAST ? x + WIDTH : x + WIDTH / 2;
     for (const [i, line] of [label, formatMoney(micros)].entries())

@@ -10,6 +10,7 @@ import { clusterOf } from '../../nodes.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
 import { tableOf } from '../../table.ts';
 import { ServerUnreachable } from '../../source/source.ts';
+import { drawDebts } from './debts.ts';
 import { drawFlows, FLOW_LEGEND, flowData } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
 import { drawGauge, gaugeData, gaugeFigure } from './lifeline-gauge.ts';
@@ -47,6 +48,7 @@ export const moneyView: PageView = {
   isFor: ({ summary, frames }) => frames.at(-1)?.isPriced === true || (summary?.lifelines ?? []).length > 0,
   mount: (place) => {
     place.main.innerHTML = MAIN;
+    place.main.querySelector('.money')!.prepend(drawDebts(place));
     new MoneyPage(place);
   },
 };

@@ -1,0 +1,78 @@
+import type { PodStory, RequestStory } from '../../sim/record/frame.ts';
+import { OPEN } from '../words/outcomes.ts';
+import { parseLine, readLines } from './line-file.ts';
+import { pathOf } from './run-files.ts';
+import type { RunView } from './run-view.ts';
+
+/** Failed requests with the same error code and reason. */
+export interface FailureGroup {
+  readonly outcome: string;
+  /** The reason for rejecting the last candidate, or the error detail of a pod request. Empty if there is none. */
+  readonly reason: string;
+  count: number;
+  /** The id of the first request in the group. */
+  readonly example: string;
+  /** When the first and the last request ended. */
+  readonly firstUs: number;
+  lastUs: number;
+  /** The users' home clusters and the requested models. Both are empty for pod requests. */
+  readonly clusters: string[];
+  readonly models: string[];
+}
+
+/** The groups of a run, largest first. */
+export interface Failures {
+  readonly requests: readonly FailureGroup[];
+  readonly pods: readonly FailureGroup[];
+}
+
+export async function groupFailures(view: RunView): Promise<Failures> {
+  const requests = new Map<string, FailureGroup>();
+  const pods = new Map<string, FailureGroup>();
+  const path = pathOf(view.files, 'requests.jsonl');
+  for await (const line of view.files.has('requests.jsonl') ? readLines(view.files, 'requests.jsonl') : []) {
+    // Most requests succeed, and their lines need not be parsed.
+    if (line.text.includes('"outcome":"OK"')) continue;
+    const story = parseLine(path, line) as RequestStory | null;
+    if (story === null || story.outcome === OPEN) continue;
+    const { clusters, models } = count(requests, story, lastRejection(story));
+    if (!clusters.includes(story.cluster)) clusters.push(story.cluster);
+    if (!models.includes(story.model)) models.push(story.model);
+  }
+  for (const story of await view.podStories())
+    if (story.outcome !== OPEN && /^[A-Z_]+$/.test(story.outcome)) count(pods, story, story.detail);
+  const sorted = (groups: Map<string, FailureGroup>): FailureGroup[] =>
+    [...groups.values()].sort((left, right) => right.count - left.count);
+  return { requests: sorted(requests), pods: sorted(pods) };
+}
+
+/** Returns the requests that other clusters refused because of unpaid bills. */
+export function findDebtRefusals({ requests }: Failures): FailureGroup | undefined {
+  return requests.find(({ reason }) => reason.includes('unpaid bills'));
+}
+
+/** The error codes whose cause is only clear from the reasons for rejecting candidates. */
+const REFINED_CODES = ['NO_ELIGIBLE_NODE'];
+
+function lastRejection({ outcome, steps }: RequestStory): string {
+  if (!REFINED_CODES.includes(outcome)) return '';
+  const reasons = steps.flatMap(({ struck }) => struck.map(({ reason }) => reason));
+  // A node without the model was never a real candidate, so its rejection does not explain the error.
+  return reasons.findLast((reason) => !/^(does not offer|too little memory|refused$)/.test(reason)) ?? '';
+}
+
+function count(
+  groups: Map<string, FailureGroup>,
+  { id, outcome, endedUs }: RequestStory | PodStory,
+  reason: string,
+): FailureGroup {
+  const key = `${outcome} ${reason}`;
+  const group = groups.get(key) ?? {
+    ...{ outcome, reason, count: 0, example: id, firstUs: endedUs, lastUs: endedUs },
+    ...{ clusters: [], models: [] },
+  };
+  groups.set(key, group);
+  group.count++;
+  group.lastUs = endedUs;
+  return group;
+}

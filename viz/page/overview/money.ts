@@ -1,0 +1,95 @@
+import type { DebtReport } from '../../../sim/people/creditors.ts';
+import { findDebtRefusals } from '../../data/failures.ts';
+import { formatMoney } from '../../words/money.ts';
+import type { Evidence } from './evidence.ts';
+import { exampleLink } from './requests.ts';
+import { amountOf, clusterLink, listOf, say, timeLink, type Phrase, type Topic } from './sentence.ts';
+
+/** Describes requests that were refused because one cluster did not pay another. */
+export function debtTopic(evidence: Evidence): Topic | null {
+  const { header, summary } = evidence;
+  const refusals = findDebtRefusals(evidence.failures);
+  if (refusals === undefined) return null;
+  const { count, clusters, firstUs, lastUs } = refusals;
+  const debt = summary?.debts?.find(
+    ({ debtor, micros, paidUs, paidMicros }) =>
+      clusters.includes(debtor) && ((paidUs ?? Infinity) > firstUs || paidMicros < micros),
+  );
+  const debtors = listOf(clusters.map((name) => clusterLink(header, name, 'money')));
+  const creditor = debt === undefined ? 'another cluster' : clusterLink(header, debt.creditor, 'money');
+  const refused = {
+    text: amountOf(count, 'request'),
+    view: 'requests',
+    options: { outcome: refusals.outcome },
+  };
+  return {
+    weight: 70,
+    guarantees: ['debtors-warned', 'settlements-true', 'bills-true'],
+    what: say`Between ${timeLink(firstUs)} and ${timeLink(lastUs)}, ${creditor} refused ${refused} from users in ${debtors} because of unpaid bills (e.g. ${exampleLink(refusals)}).`,
+    why: debt === undefined ? [] : [explainDebt(evidence, debt)],
+    opening: {
+      view: 'money',
+      atUs: firstUs,
+      ...(debt === undefined ? {} : { options: { cluster: debt.creditor } }),
+    },
+  };
+}
+
+function explainDebt({ header, summary }: Evidence, debt: DebtReport): Phrase {
+  const { currency, micros, issuedUs, paidUs, paidMicros, levyMicros } = debt;
+  const [creditor, debtor] = [debt.creditor, debt.debtor].map((name) => clusterLink(header, name, 'money'));
+  const part =
+    paidMicros < micros ? `paid only in part (${formatMoney(paidMicros)} ${currency})` : 'not paid until';
+  const state =
+    paidUs === null ? say`never paid` : say`${part} ${paidMicros < micros ? 'at ' : ''}${timeLink(paidUs)}`;
+  const levy =
+    levyMicros === null
+      ? []
+      : say`: it was to be paid from the solidarity levy that ${creditor} collects from its own subscribers, which held only ${formatMoney(levyMicros)} ${currency}`;
+  const next = summary?.debts?.find((one) => one.debtor === debt.debtor && one.issuedUs > issuedUs);
+  const later = next?.paidUs === null ? '; the next bill was never paid' : '';
+  return say`The bill of ${formatMoney(micros)} ${currency} that ${debtor} received at ${timeLink(issuedUs)} was ${state}${levy}${later}.`;
+}
+
+/** Describes the finances of the cluster that charged the most, and what its users could afford. */
+export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
+  const all = summary?.money ?? [];
+  const sumOf = (cluster: string, of: (month: (typeof all)[number]) => number): number =>
+    all.reduce((sum, month) => sum + (month.cluster === cluster ? of(month) : 0), 0);
+  const charged = (cluster: string): number => sumOf(cluster, ({ chargedMicros }) => chargedMicros);
+  const [cluster] = [...new Set(all.map((month) => month.cluster))].sort(
+    (left, right) => charged(right) - charged(left),
+  );
+  if (cluster === undefined) return null;
+  const months = all.filter((month) => month.cluster === cluster);
+  const { currency, cashMicros } = months.at(-1)!;
+  const amount = (micros: number): string => `${formatMoney(micros)} ${currency}`;
+  const name = clusterLink(header, cluster, 'money');
+  const cash =
+    cashMicros === undefined
+      ? ''
+      : cashMicros < 0
+        ? `, and ended with a deficit of ${amount(-cashMicros)}`
+        : `, and ended with ${amount(cashMicros)} in cash`;
+  const overpaid = sumOf(cluster, ({ overpaidMicros = 0 }) => overpaidMicros);
+  const excess = overpaid === 0 ? '' : ` after paying suppliers ${amount(overpaid)} above market prices`;
+  const quintiles = (summary?.fifths ?? []).filter((one) => one.cluster === cluster && one.people > 0);
+  const isSkipping = quintiles.some(({ forgone }) => forgone > 0);
+  const [poorest, richest] = [quintiles[0], quintiles.at(-1)!].map((one) =>
+    one === undefined
+      ? []
+      : say`${(one.sharePpm / 10_000).toFixed(1)} % of their income${isSkipping ? ` and skipped ${amountOf(one.forgone, 'request')}` : ''}`,
+  );
+  return {
+    weight: 55,
+    guarantees: ['bills-true', 'books-balanced', 'lifelines-first'],
+    what: say`In ${amountOf(months.length, 'billing month')}, ${name} charged its subscribers ${amount(charged(cluster))}${cash}${excess}.`,
+    why:
+      quintiles.length < 2
+        ? []
+        : [
+            say`Its poorest fifth of subscribers paid ${poorest}${isSkipping ? ' because of the price' : ''}; the richest fifth paid ${richest}.`,
+          ],
+    opening: { view: 'money', atUs: Math.max(0, months.at(-2)?.fromUs ?? endUs), options: { cluster } },
+  };
+}

@@ -1,0 +1,91 @@
+import { isMisbehaving } from '../../words/byzantine.ts';
+import { overlaps } from '../partitions.ts';
+import type { Evidence } from './evidence.ts';
+import { describeByzantine, nameFault } from './faults.ts';
+import { listOf, nodeLink, say, timeLink, timesOf, type Link, type Phrase, type Topic } from './sentence.ts';
+
+export const VERDICT = { kind: 'verdict', name: 'all' };
+
+function invariantLink(name: string): Link {
+  return { text: name, subject: { kind: 'verdict', name } };
+}
+
+/** Explains a verdict other than `pass`. */
+export function verdictTopic(evidence: Evidence): Topic | null {
+  const { header, summary, faults } = evidence;
+  if (summary === null || summary.verdict === 'pass') return null;
+  const [first] = summary.breaches ?? [];
+  const opening = { view: 'map', ...(summary.verdict === 'violated' ? { options: { tab: 'events' } } : {}) };
+  if (first === undefined) {
+    const verdict = { text: summary.verdict, subject: VERDICT };
+    const text = summary.reasons?.[0]?.replace(/\.$/, '');
+    const reason =
+      text === undefined
+        ? []
+        : say`: ${linkNames(evidence, text, /\br\d+\b/.exec(text)?.[0], evidence.endUs)}`;
+    // An unknown verdict only means that the run was stopped early or not checked.
+    const weight = summary.verdict === 'unknown' ? 5 : 100;
+    return { weight, what: say`The verdict is ${verdict}${reason}.`, why: [], opening };
+  }
+  const { invariant, tier = 'guarantee', atUs, what } = first;
+  const times = timesOf(summary.invariants?.[invariant]?.violated ?? 1);
+  const statement = header.guarantees?.find(({ name }) => name === invariant)?.statement;
+  const kind = tier === 'guarantee' ? tier : 'internal check';
+  const active = (header.byzantine ?? []).filter((one) => isMisbehaving(one, atUs));
+  const culprit = active.find(({ node }) => wordsOf(what).includes(node));
+  const fault = faults.findLast((one) => overlaps(one, atUs));
+  const context =
+    culprit !== undefined
+      ? [describeByzantine(header, culprit, atUs)]
+      : active.length > 0
+        ? [say`At that time, ${describeByzantine(header, active[0], atUs)}`]
+        : fault === undefined
+          ? []
+          : [say`That was during ${nameFault(header, fault)}.`];
+  return {
+    weight: 100,
+    what: say`The ${kind} ${invariantLink(invariant)} was violated ${times}${statement === undefined ? '' : `; it says that ${statement}`}.`,
+    why: [
+      say`The first violation, at ${timeLink(atUs)}, was: ${linkNames(evidence, what, first.request, atUs)}.`,
+      ...context,
+    ],
+    opening,
+  };
+}
+
+function wordsOf(text: string): string[] {
+  return text.split(/([^\w/-]+)/);
+}
+
+/** Turns the node, pod and request names in a violation's text into links. */
+function linkNames({ header }: Evidence, text: string, request: string | undefined, atUs: number): Phrase {
+  return wordsOf(text).map((word) => {
+    if (word === request) return { text: word, view: 'map', atUs, subject: { kind: 'request', name: word } };
+    if (header.nodes.some(({ name }) => name === word)) return nodeLink(header, word, atUs);
+    const isPod = header.pods?.some(({ name }) => name === word) === true;
+    return isPod ? { text: word, view: 'map', atUs, subject: { kind: 'pod', name: word } } : word;
+  });
+}
+
+/** Says how many invariants the run exercised, and names the guarantees that matter most to it. */
+export function describeChecks({ header, summary }: Evidence, relevant: readonly string[]): Phrase {
+  if (summary === null) return say`The run did not finish, so it has no verdict.`;
+  const all = Object.entries(summary.invariants ?? {});
+  const tested = all.filter(([, { checked }]) => checked > 0);
+  const count = { text: `${tested.length} of ${all.length} invariants`, subject: VERDICT };
+  const failed = tested.filter(([, { violated }]) => violated > 0).map(([name]) => invariantLink(name));
+  if (tested.length === 0) return say`The run exercised ${count}.`;
+  if (failed.length > 0)
+    return say`The run exercised ${count}, and all of them held except ${listOf(failed)}.`;
+  const guarantees = tested
+    .filter(([, { tier }]) => tier === 'guarantee')
+    .sort((left, right) => right[1].checked - left[1].checked)
+    .map(([name]) => name);
+  const expected = (header.guarantees ?? []).filter(({ isExpected }) => isExpected).map(({ name }) => name);
+  const named = [expected, relevant, guarantees.slice(0, 3)]
+    .map((names) => names.filter((name) => guarantees.includes(name)))
+    .find(({ length }) => length > 0);
+  if (named === undefined) return say`The run exercised ${count}, and all of them held.`;
+  const noun = named.length === 1 ? 'guarantee' : 'guarantees';
+  return say`The run exercised ${count}, and all of them held, including the ${noun} ${listOf(named.map(invariantLink))}.`;
+}
