@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { openOf } from '../../core/governance/documents/archive.ts';
 import { EMERGENCY_TRACK } from '../../core/governance/rules/tracks.ts';
+import { findOtherSeat } from '../../core/governance/log/appointments.ts';
 import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -306,8 +307,8 @@ function appoint(node: string, where: ClusterOptions): Promise<number> {
     const card = await at.card(node);
     if (card.cluster !== log.genesis.cluster)
       throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
-    const other = operator.chain.rules.seats.find(({ teller }) => log.ids.idOf(teller) === card.id);
-    if (other !== undefined && other.operator !== operator.peer)
+    const other = findOtherSeat(operator.chain, operator.peer, log.ids.peerOf(card.id));
+    if (other !== undefined)
       throw new UsageError(
         `${card.name} is already the validator for ${log.callOperator(other.operator)}; each operator needs a separate node`,
       );

@@ -1,3 +1,4 @@
+import { findOtherSeat } from '../../core/governance/log/appointments.ts';
 import { seatOf, timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { isDeclaration } from '../../core/governance/councils/rfcs.ts';
 import { SEATS_TRACK } from '../../core/governance/rules/tracks.ts';
@@ -235,7 +236,8 @@ export class Voter {
         machine.cluster === this.cluster &&
         machine.isUp &&
         world.operators.isMember(machine) &&
-        !seats.some(({ teller }) => teller === machine.peer),
+        machine.peer !== own.teller &&
+        findOtherSeat(chain, this.operator, machine.peer) === undefined,
     );
     if (next === undefined) return;
     this.downSinceUs = nowUs;

@@ -15,6 +15,7 @@ import {
 import { rivalsOf } from '../log/decisions.ts';
 import { extensionEndWallUs, minOpenUs } from '../documents/validation.ts';
 import type { Entry, Offer, Poll, Proposal, Vote } from '../documents/documents.ts';
+import { selectAppointments } from '../log/appointments.ts';
 import { isValidEntry, makeEntry, makeRoster, type EntryEvidence } from '../log/entries.ts';
 import { findEvidence } from '../log/evidence.ts';
 import {
@@ -159,7 +160,7 @@ function makeNext(step: GovernanceStep, state: Governance): Entry | null {
     const entry = makeEntry(pure, chain, proposal, heard) ?? makeLate(step, state, proposal, heard);
     if (entry !== null) return entry;
   }
-  return makeRoster(chain, openOf(state.archive, 'appointment'));
+  return makeRoster(chain, selectAppointments(chain, openOf(state.archive, 'appointment')));
 }
 
 /** Once LOST_US has passed after the vote, builds an entry without the polls that list missing ballots. */
@@ -264,7 +265,11 @@ function checkOfferedEntry(
   if (known !== undefined) return known;
   const offer = offers.find((one) => one.entry === entry);
   if (offer === undefined || !isProven(step.state!, state.archive.chain, offer.content.proposal)) return null;
-  const verdict = isValidEntry(step.node.pure, state.archive.chain, offer.content);
+  const { chain } = state.archive;
+  const { appointments } = offer.content;
+  const verdict =
+    isValidEntry(step.node.pure, chain, offer.content) &&
+    selectAppointments(chain, appointments).length === appointments.length;
   state.verdicts = new Map(state.verdicts).set(entry, verdict);
   return verdict;
 }

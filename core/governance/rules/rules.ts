@@ -84,7 +84,10 @@ export function rulesAt(
   return rules;
 }
 
-/** Applies validator appointments. If two operators appoint the same node, the first loses its vote until it reappoints. */
+/**
+ * Applies validator appointments. If operators share a node, only the last to appoint it votes, until the others
+ * reappoint. Validators refuse appointments that cause this (log/appointments.ts), but a vote or a stored entry can.
+ */
 function withValidators(seats: readonly Seat[], appointed: Founding['appointed']): Seat[] {
   const orderOf = ({ operator }: Seat): number => appointed.get(operator)?.order ?? -1;
   const counted = seats.map((seat) => {

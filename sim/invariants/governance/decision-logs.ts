@@ -1,4 +1,5 @@
 import type { Chain } from '../../../core/governance/log/chain.ts';
+import { findOtherSeat } from '../../../core/governance/log/appointments.ts';
 import type { Appointment } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
@@ -81,15 +82,12 @@ export function exceedsFaultBound(world: World, { governance }: Scope, sinceUs: 
   return 3 * (liars + forgetful) >= tellers.length;
 }
 
-/** Returns true if the appointment is the operator's latest and the node validates for no other operator. */
-export function isAppointed(
-  { rules: { seats }, appointed }: Chain,
-  { operator, teller, version }: Appointment,
-): boolean {
+/** Returns true if the appointment is the operator's latest and no other operator has or is due to get the node. */
+export function isAppointed(chain: Chain, { operator, teller, version }: Appointment): boolean {
   return (
-    version > (appointed.get(operator)?.version ?? 0) &&
-    seats.some((seat) => seat.operator === operator) &&
-    !seats.some((seat) => seat.teller === teller && seat.operator !== operator)
+    version > (chain.appointed.get(operator)?.version ?? 0) &&
+    chain.rules.seats.some((seat) => seat.operator === operator) &&
+    findOtherSeat(chain, operator, teller) === undefined
   );
 }
 
