@@ -11,6 +11,7 @@ import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
 import { onPodOverride, QUARANTINED, reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
 import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './replication/replication.ts';
 import { onKeysDestroyed, onRepairAlarm } from './replication/repair.ts';
+import { isFullOfDeletions, TOO_MANY_DELETIONS } from './capacity.ts';
 import { diskFault, fault, refuse } from './errors.ts';
 import { onKeyed, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
 import {
@@ -251,6 +252,13 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
   }
   if (pods.works.size >= node.config.parameters.maxPodRequests) {
     refuse(node, out, envelope, fault(OVERLOADED, 'as many requests as it can take are open'));
+    return;
+  }
+  if (
+    envelope.kind === kinds.POD_DELETE &&
+    isFullOfDeletions(node, pods.works, ({ what }) => what === DELETING)
+  ) {
+    refuse(node, out, envelope, fault(OVERLOADED, TOO_MANY_DELETIONS));
     return;
   }
   if (envelope.kind === kinds.POD_WRITE) onPodWrite(node, pods, now, out, envelope);

@@ -9,4 +9,12 @@ describe('minimal scenarios that once violated an invariant', () => {
       const simulation = simulate(loadScenario(fileURLToPath(new URL(`./${name}.yaml`, import.meta.url))));
       expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     });
+
+  it('a policy takes effect while deletions wait for a host that is down', () => {
+    const simulation = simulate(
+      loadScenario(fileURLToPath(new URL('./deletions-crowd-out.yaml', import.meta.url))),
+    );
+    expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+    expect(simulation.world.podOwners.pods[9].policies[1].inForceUs).to.be.below(Infinity);
+  });
 });

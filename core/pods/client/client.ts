@@ -25,6 +25,7 @@ import {
   type PendingRequest,
   type PodClient,
 } from './state.ts';
+import { isFullOfDeletions, TOO_MANY_DELETIONS } from '../capacity.ts';
 import { fault, refuse, type Fault } from '../errors.ts';
 import { updatePeerHost, renewLeases } from '../metadata/lease.ts';
 import { forgetRemovedHosts, isUnawareOfRemoval } from '../metadata/removals.ts';
@@ -64,6 +65,10 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
     const code = draining === null ? OVERLOADED : NOT_READY;
     const detail = draining ?? 'as many requests about pods as it can take are open';
     reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
+    return;
+  }
+  if (kind === kinds.POD_DELETE && isFullOfDeletions(node, client.pending, (one) => one.kind === kind)) {
+    refuse(node, out, envelope, fault(OVERLOADED, TOO_MANY_DELETIONS));
     return;
   }
   const wrong = findFault(node, now, envelope);

@@ -1,3 +1,4 @@
+import { DELETING } from '../../../../core/pods/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../../core/schema/pod-records.ts';
@@ -70,7 +71,9 @@ export class DeletionProtocolCheck extends InternalCheck {
     const { works, entries } = host.node.pods!;
     const id = world.podOwners.findPod(deletion)?.id ?? '';
     const isHeld = entries.get(id)?.law.policy?.terms.policy.retention.legalHold === true;
-    const isFull = works.size >= host.node.config.parameters.maxPodRequests;
+    const { maxPodRequests } = host.node.config.parameters;
+    const deletions = works.entries().filter(({ what }) => what === DELETING).length;
+    const isFull = works.size >= maxPodRequests || 2 * deletions >= maxPodRequests;
     if (isHeld || isFull || works.holds(ownPeerOf(world, host, origin), originBoot, n)) return;
     for (const peer of circle) deletionOf(this.heardBy(host), id).named.add(peer);
   }
