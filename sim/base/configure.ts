@@ -167,7 +167,7 @@ function createAuthority(
     const own = all.filter(({ by }) => by === name);
     return own.flatMap((one) => {
       const subject = cast.nodes[nodes.findIndex((node) => node.name === one.subject)];
-      return termsOf(one, peer, subject, startWallUs).map((terms) => ({
+      return vouchTermsOf(one, peer, subject, startWallUs).map((terms) => ({
         ...terms,
         signature: sign(peer, hashVouch(pure, terms)),
       }));
@@ -182,7 +182,7 @@ export function auditorNames({ audits = NONE, clusters }: ResolvedScenario): str
 }
 
 /** Returns the terms of a vouch. A withdrawn vouch also gets a second version, with level 0 and the same expiry. */
-function termsOf(
+export function vouchTermsOf(
   { level, fromUs, untilUs, withdrawnUs }: ResolvedVouch,
   voucher: Peer,
   subject: Peer,

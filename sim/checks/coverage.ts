@@ -39,9 +39,6 @@ export const UNREACHABLE: Readonly<Record<string, string>> = {
   'refused: INTERNAL': 'it indicates a defect',
   'message: REPLICATE/model-stock': 'simulated publishers put versions on disks before the run',
   'message: DEVICE/content-false': 'simulated contents have no bytes that could be corrupted',
-  'message: REQUEST/vouch': 'scenarios configure vouches in advance, and have no order that sends one',
-  'decided: attestor': 'scenarios cannot propose an attestor',
-  'decided: publisher': 'scenarios cannot propose a publisher',
   'not taken in: unknown operation': 'all simulated nodes support the same operations',
   'not taken in: of no device': 'a Byzantine node cannot send envelopes as a device',
 };

@@ -15,6 +15,8 @@ import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 import { demote } from './demotion.ts';
 import { lacksDocuments, supplyDocuments } from './supplied-documents.ts';
+import { submitVouch } from './vouchers.ts';
+import type { ResolvedVouch } from '../scenario/trust/resolved-vouches.ts';
 
 /** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
@@ -25,7 +27,9 @@ const POLL_US = 10_000_000;
 
 /** An order, restricted to one cluster or one pod. */
 interface Task {
-  readonly order: ResolvedOrder;
+  readonly order:
+    | ResolvedOrder
+    | { readonly kind: 'vouch'; readonly atUs: number; readonly vouch: ResolvedVouch };
   readonly cluster: number;
   readonly pod: number;
 }
@@ -40,7 +44,14 @@ export class Orders implements Actor {
   constructor(world: World) {
     this.world = world;
     this.keyOwners = new KeyOwners(world);
-    this.tasks = (world.scenario.orders ?? []).flatMap((order) => this.tasksOf(order));
+    const { orders = [], vouches = [] } = world.scenario;
+    const submitted = vouches
+      .filter(({ isSubmitted }) => isSubmitted)
+      .map((vouch): Task => {
+        const { cluster } = world.machines.find(({ spec }) => spec.name === vouch.by)!;
+        return { order: { kind: 'vouch', atUs: vouch.fromUs, vouch }, cluster, pod: -1 };
+      });
+    this.tasks = [...orders.flatMap((order) => this.tasksOf(order)), ...submitted];
   }
 
   start(): void {
@@ -55,6 +66,7 @@ export class Orders implements Actor {
     const { world } = this;
     const { order, cluster, pod } = this.tasks[slot];
     const { owners, podOwners, consentFlows, operators, rollouts } = world;
+    if (order.kind === 'vouch') return this.schedule(slot, submitVouch(world, order.vouch));
     const isFirst = world.nowUs === order.atUs;
     if (isFirst) this.counts.set(order.kind, (this.counts.get(order.kind) ?? 0) + 1);
     switch (order.kind) {

@@ -195,6 +195,14 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
   peerings: switches('Resumes (true) or suspends (false) the peering with each cluster.', NAME).optional(),
   models: switches('Allows or blocks model versions, e.g. lifeos/summary-v1@2.', VERSION).optional(),
   nodes: switches('Removes nodes from the cluster (false) or allows them back (true).', REGION).optional(),
+  attestors: switches(
+    "Gives the attestor role to each node's key (true) or takes it away (false).",
+    REGION,
+  ).optional(),
+  publishers: switches(
+    "Gives the publisher role to each node's key (true) or takes it away (false).",
+    REGION,
+  ).optional(),
   follow: switches(
     'Sets whether to follow the decisions of a region, e.g. eu, or of the council.',
     NAME,

@@ -32,6 +32,8 @@ export function changesOf(written: WrittenProposal, meaning: ProposalContext): R
     values: Readonly<Record<string, number | boolean>> = {},
     nameOf = (name: string): string => name,
   ): ResolvedChange[] => Object.entries(values).map(([name, value]) => change(what, nameOf(name), value));
+  const eachNode = (what: ChangeName, values: Readonly<Record<string, boolean>> = {}): ResolvedChange[] =>
+    Object.entries(values).map(([node, value]) => change(what, '', value, { node }));
   const given = <T>(value: T | undefined, make: (value: T) => ResolvedChange): ResolvedChange[] =>
     value === undefined ? [] : [make(value)];
   return [
@@ -45,7 +47,9 @@ export function changesOf(written: WrittenProposal, meaning: ProposalContext): R
     ...each('export', written.exports),
     ...each('peering', written.peerings),
     ...each('model', written.models),
-    ...Object.entries(written.nodes ?? {}).map(([node, value]) => change('node', '', value, { node })),
+    ...eachNode('node', written.nodes),
+    ...eachNode('attestor', written.attestors),
+    ...eachNode('publisher', written.publishers),
     ...each('join', written.follow, (name) => meaning.scopes.get(name) ?? name),
     ...(['least', 'most'] as const).flatMap((end) =>
       each('limit', readParameters(limits[end] ?? {}), (name) => `${name}.${end}`),

@@ -89,6 +89,8 @@ function checkChanges(
     models = {},
     release = {},
     nodes = {},
+    attestors = {},
+    publishers = {},
     clusters = {},
     tariff,
     prices,
@@ -142,15 +144,12 @@ function checkChanges(
   if (tariff !== undefined && prices !== undefined)
     problems.addOfKey(place.at('prices'), 'this proposal has both "tariff" and "prices"', 'only one of them');
   const names = own.map(({ name }) => name);
-  for (const name of [...Object.keys(nodes), ...(admit === undefined ? [] : [admit])])
-    if (!names.includes(name))
-      problems.addUnknown(
-        name === admit ? place.at('admit') : place.at('nodes', name),
-        'cluster node',
-        name,
-        names,
-        name !== admit,
-      );
+  for (const [field, named] of Object.entries({ nodes, attestors, publishers }))
+    for (const name of Object.keys(named))
+      if (!names.includes(name))
+        problems.addUnknown(place.at(field, name), 'cluster node', name, names, true);
+  if (admit !== undefined && !names.includes(admit))
+    problems.addUnknown(place.at('admit'), 'cluster node', admit, names, false);
   if (admit !== undefined && tellers.includes(admit) && !problems.isAggregate)
     problems.add(
       place.at('admit'),

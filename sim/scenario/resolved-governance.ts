@@ -92,6 +92,6 @@ export interface ResolvedChange {
   readonly operator?: number;
   /** The name of the admitted operator's validator, or of the node that represents a cluster. */
   readonly teller?: string;
-  /** The name of the node that is removed or allowed back. */
+  /** The name of the node that is removed or allowed back, or whose key gains or loses a role. */
   readonly node?: string;
 }

@@ -33,7 +33,12 @@ export function createMachines(
   const auditors = new Map(auditorNames(scenario).map((name) => [name, addPeer(`auditor ${name}`)]));
   const hasAtomicJobs = !canStopJobs(scenario);
   const cast = { nodes, attestors, operators, publishers, auditors, hasAtomicJobs };
-  const configs = configureNodes(scenario, cast, identities, (signer, hash) => identities.mint(signer, hash));
+  // Operators submit the other vouches during the run (people/vouchers.ts).
+  const vouches = scenario.vouches?.filter(({ isSubmitted }) => !isSubmitted);
+  const configured = vouches === undefined ? scenario : { ...scenario, vouches };
+  const configs = configureNodes(configured, cast, identities, (signer, hash) =>
+    identities.mint(signer, hash),
+  );
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const regions = new Map(scenario.regions.map(({ path }, i) => [path, i]));
   // Once optimized, `map` returns a different V8 array kind, which would deoptimize all code that reads the machines.

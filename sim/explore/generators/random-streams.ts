@@ -38,6 +38,7 @@ export const STREAM_KEYS = {
   accomplices: 814,
   demotions: 851,
   maintenance: 852,
+  submittedVouches: 853,
   countings: 901,
   fullTellers: 902,
   moves: 903,
@@ -56,6 +57,7 @@ export const STREAM_KEYS = {
   sidePlots: 958,
   standIns: 959,
   podReleases: 960,
+  authority: 961,
   linkCuts: 971,
 } as const;
 

@@ -8,6 +8,7 @@ import { withCatalogue, type Catalogue } from './models/catalogues.ts';
 import { drawConsensusFaults } from './governance/consensus-faults.ts';
 import { drawAllGovernance, type GovernanceByScope } from './governance/governance.ts';
 import { drawAgendas } from './governance/agendas.ts';
+import { withAuthorityProposals } from './governance/authority.ts';
 import { drawFork } from './governance/forks.ts';
 import { drawLimits } from './limits.ts';
 import { drawLongPartition } from './membership/partitions.ts';
@@ -206,8 +207,10 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   );
   const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
   const proposed = { ...drawAllGovernance(deciders, swarmOf(begun).untilUs), ...drawAgendas(deciders) };
-  if (proposed.deciding !== undefined)
-    proposed.deciding = withHostRemovals(deciders, swarmOf(begun), proposed.deciding);
+  if (proposed.deciding !== undefined) {
+    const removing = withHostRemovals(deciders, swarmOf(begun), proposed.deciding);
+    proposed.deciding = withAuthorityProposals(deciders, swarmOf(begun), removing, releases.orders);
+  }
   const fork = drawFork(deciders, swarmOf(begun));
   const decided =
     fork === null ? proposed : { ...proposed, deciding: { ...proposed.deciding, ...fork.deciding } };

@@ -54,9 +54,9 @@ function writeCluster({ operators, ...others }: ClusterChange): Entry {
   };
 }
 
-function writeVouch({ by, subject, level, fromUs, untilUs, withdrawnUs }: ResolvedVouch): Entry {
+function writeVouch({ by, subject, level, fromUs, untilUs, withdrawnUs, isSubmitted }: ResolvedVouch): Entry {
   const times = writeTimes({ from: fromUs, until: untilUs, withdrawn: withdrawnUs });
-  return { by, for: subject, as: TRUST_LEVELS[level], ...times };
+  return { by, for: subject, as: TRUST_LEVELS[level], ...times, ...(isSubmitted ? { submitted: true } : {}) };
 }
 
 function writeAudit({ by, subject, promisedPpm, disclosure, fromUs, untilUs }: ResolvedAudit): Entry {

@@ -23,6 +23,7 @@ export function resolveVouches(items: readonly Item<Vouches>[], stage: ResolveCo
           'this ends before it begins',
           `a time after ${formatDuration(fromUs)}`,
         );
+    const how = value.submitted === true ? { isSubmitted: true as const } : {};
     const subjects = resolveNodeWords(value.for, place.at('for'), stage);
     for (const by of resolveNodeWords(value.by, place.at('by'), stage))
       for (const subject of subjects) {
@@ -38,7 +39,7 @@ export function resolveVouches(items: readonly Item<Vouches>[], stage: ResolveCo
             `${by} vouches for more than ${MAX_SUBJECTS} nodes`,
             `at most ${MAX_SUBJECTS} in total, and five at a time`,
           );
-        found.set(key, { by, subject, level: trustOf(value.as), fromUs, untilUs, withdrawnUs });
+        found.set(key, { by, subject, level: trustOf(value.as), fromUs, untilUs, withdrawnUs, ...how });
       }
   }
   return [...found.values()];

@@ -9,4 +9,6 @@ export interface ResolvedVouch {
   readonly untilUs: number | null;
   /** The time of withdrawal, or null if the vouch is never withdrawn. */
   readonly withdrawnUs: number | null;
+  /** Set if an operator sends the vouch to the running node. Otherwise it is part of the node's configuration. */
+  readonly isSubmitted?: true;
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { choiceField, durationField, mapField } from '../fields.ts';
+import { choiceField, durationField, flagField, mapField } from '../fields.ts';
 import { nodesField } from '../places/place-fields.ts';
 
 export const vouchSchema = mapField('Vouches from each node in `by` for each node in `for`.', {
@@ -9,5 +9,8 @@ export const vouchSchema = mapField('Vouches from each node in `by` for each nod
   from: durationField('Time at which the vouch is issued. Default 0s.').optional(),
   until: durationField('Expiry time. Default: never.').optional(),
   withdrawn: durationField('Time at which the vouch is withdrawn. Default: never.').optional(),
+  submitted: flagField(
+    'Whether an operator sends the vouch to the running node, which may refuse it. Default false: it is configured in advance.',
+  ).optional(),
 });
 export type Vouches = z.output<typeof vouchSchema>;

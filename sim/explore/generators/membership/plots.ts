@@ -58,13 +58,22 @@ export function drawPlots(
   const isInTime = ({ atUs }: { readonly atUs: number }): boolean => atUs < untilUs;
   const faults = (all.faults ?? []).filter(isInTime);
   return {
-    ...all,
+    ...withSubmittedVouches(all, randomStream(seed, 'submittedVouches')),
     faults: faults.map((one) =>
       'untilUs' in one ? { ...one, untilUs: Math.min(one.untilUs!, untilUs) } : one,
     ),
     // Move late orders into the window instead of dropping them, or a node could stay away permanently.
     orders: (all.orders ?? []).map((one) => ({ ...one, atUs: Math.min(one.atUs, untilUs) })),
   };
+}
+
+/** In half of the seeds, operators submit most vouches to the running nodes. */
+function withSubmittedVouches(plot: Plot, draw: Sampler['draw']): Plot {
+  if (plot.variant?.vouches === undefined || draw(1) === 0) return plot;
+  const vouches = plot.variant.vouches.map((one) =>
+    draw(3) === 0 ? one : { ...one, isSubmitted: true as const },
+  );
+  return { ...plot, variant: { ...plot.variant, vouches } };
 }
 
 const SIDE_PLOTS: readonly DrawPlot[] = [

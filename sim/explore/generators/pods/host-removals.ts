@@ -1,7 +1,6 @@
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
-import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
-import type { ResolvedProposal } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
+import { withProposals, type TimedChange } from '../governance/authority.ts';
 import type { GovernanceByScope } from '../governance/governance.ts';
 import { trackFor } from '../governance/proposals.ts';
 import { randomStream } from '../random-streams.ts';
@@ -23,18 +22,15 @@ export function withHostRemovals(
     const isUsed = hosts.length > 1 && pods.some((group) => group.cluster === cluster);
     if (swarm !== undefined || !isUsed || track === undefined || untilUs <= fromUs || draw(2) > 0) continue;
     const node = hosts[draw(hosts.length - 1)].name;
-    const proposalOf = (name: string, atUs: number, value: number): ResolvedProposal => ({
-      ...{ atUs, by: 1, name, track, appeal: DEFAULT_APPEAL, position: [0, 0], wantedBy: [], unwantedBy: [] },
-      changes: [{ what: 'node', name: '', value, node }],
+    const proposalOf = (name: string, atUs: number, value: number): TimedChange => ({
+      atUs,
+      name,
+      change: { what: 'node', name: '', value, node },
     });
     const atUs = fromUs + draw(Math.floor((untilUs - fromUs) / MS_US / 2)) * MS_US;
     const added = [proposalOf('host-removed', atUs, 0)];
     if (draw(1) === 0) added.push(proposalOf('host-readmitted', atUs + (1 + draw(LONGEST_MS)) * MS_US, 1));
-    // Proposals with equal times could be reordered when the scenario is written as YAML.
-    const isFree = ({ atUs: time }: ResolvedProposal): boolean =>
-      time < untilUs && governance.proposals.every((other) => other.atUs !== time);
-    const proposals = [...governance.proposals, ...added.filter(isFree)];
-    changed[cluster] = { ...governance, proposals: proposals.sort((left, right) => left.atUs - right.atUs) };
+    changed[cluster] = withProposals(governance, added, untilUs);
   }
   return changed;
 }
