@@ -1,9 +1,14 @@
-/** Aggregate mode: its speed and scaling, or with `--service` its difference from the message level. */
+/** Aggregate mode: its speed, its scaling and a comparison with Mesa, or with `--service` its difference from the message level. */
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { simulateAggregate } from '../sim/aggregate/simulation.ts';
 import { loadScenario } from '../sim/explore/load.ts';
+import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
+import { measuresOf, type Measures } from '../sim/study/metric.ts';
+import { compareRuns, runMesa, type TimedRun } from './aggregate-mesa.ts';
 import { compareService, type ServiceCase } from './aggregate-service.ts';
+import { wholeNumber } from './arguments.ts';
+import { cpuSecondsOf, rounded } from './cpu-time.ts';
 import type { Figures } from './main.ts';
 
 const SCENARIO = fileURLToPath(new URL('../examples/two-tariffs/blocks.yaml', import.meta.url));
@@ -18,34 +23,58 @@ const LOADS = [0.5, 0.8, 1, 1.25, 2];
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({
     args,
-    options: { service: { type: 'boolean' }, requests: { type: 'string', default: '3000' } },
+    options: {
+      service: { type: 'boolean' },
+      requests: { type: 'string', default: '3000' },
+      python: { type: 'string' },
+      seeds: { type: 'string', default: '8' },
+    },
   });
-  return values.service === true ? measureService(Number(values.requests)) : measureSpeed();
+  if (values.service === true) return measureService(Number(values.requests));
+  const seeds = wholeNumber('--seeds', values.seeds, 5, 1_000);
+  return { ...measureSpeed(), ...measureMesa(values.python, seeds) };
 }
 
-/** Returns the CPU seconds of five years with `scale` times the example's subscribers, demand and slots. */
-function cpuSeconds(scale: number): number {
+/** Returns the example with `scale` times its subscribers, demand and slots. */
+function loadExample(scale: number): ResolvedScenario {
   const settings = [
     { path: 'users.0.people', value: 4_000 * scale },
     { path: 'users.0.rate', value: `${120_000 * scale}/d` },
     { path: 'templates.gpu.slots', value: 2 * scale },
   ];
-  const scenario = loadScenario(SCENARIO, { settings });
-  const before = process.cpuUsage();
-  const { verdict } = simulateAggregate(scenario);
-  if (verdict !== 'pass') throw new Error(`the run's verdict is ${verdict}`);
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1e6;
+  return loadScenario(SCENARIO, { settings });
+}
+
+function run(scenario: ResolvedScenario): TimedRun {
+  let metrics: Measures = {};
+  const seconds = cpuSecondsOf(() => {
+    const { verdict, measurements } = simulateAggregate(scenario);
+    if (verdict !== 'pass') throw new Error(`the run's verdict is ${verdict}`);
+    metrics = measuresOf(measurements);
+  });
+  return { seconds, metrics };
 }
 
 function measureSpeed(): Figures {
-  const [first, warm, large] = [1, 1, 10].map(cpuSeconds);
+  const [first, warm, large] = [1, 1, 10].map((scale) => run(loadExample(scale)).seconds);
   return {
-    '20,000 subscribers, first run, CPU s': Number(first.toFixed(2)),
-    '20,000 subscribers, second run, CPU s': Number(warm.toFixed(2)),
-    '200,000 subscribers, CPU s': Number(large.toFixed(2)),
-    'ratio to the second run': Number((large / warm).toFixed(1)),
+    '20,000 subscribers, first run, CPU s': rounded(first),
+    '20,000 subscribers, second run, CPU s': rounded(warm),
+    '200,000 subscribers, CPU s': rounded(large),
+    'ratio to the second run': rounded(large / warm),
   };
+}
+
+/** The two simulators take turns, so that a change in the machine's load affects both. */
+function measureMesa(python: string | undefined, seeds: number): Figures {
+  if (python === undefined) return { Mesa: 'skipped; pass --python with a Python that has Mesa installed' };
+  const pairs = Array.from({ length: seeds }, (_, i) => {
+    const scenario = loadScenario(SCENARIO, { seed: i + 1 });
+    if (process.stderr.isTTY) process.stderr.write(`seed ${i + 1} of ${seeds}\r`);
+    return { mesa: runMesa(python, scenario), own: run(scenario) };
+  });
+  const [own, mesa] = [pairs.map((pair) => pair.own), pairs.map((pair) => pair.mesa)];
+  return { peer: pairs[0].mesa.version, seeds, ...compareRuns(own, mesa) };
 }
 
 function measureService(requests: number): Figures {
