@@ -12,6 +12,8 @@ export class Hook<K extends Kind> {
   private readonly run: RunPosition;
   private readonly parameters: ResolvedUse['parameters'];
   private readonly root: number;
+  /** Built-in definitions take no random samples, so all their calls share one context. */
+  private readonly builtInContext: HookContext;
 
   constructor(
     run: RunPosition,
@@ -24,6 +26,7 @@ export class Hook<K extends Kind> {
     this.run = run;
     this.parameters = Object.freeze({ ...this.found.definition.parameters, ...parameters });
     this.root = randomRoot(run.scenario.seed, kind);
+    this.builtInContext = { parameters: this.parameters, random: new KeyedRandom(this.root, 0) };
   }
 
   /** Calls the definition with the random stream of two keys, and checks the result if it comes from an extension. */
@@ -35,8 +38,18 @@ export class Hook<K extends Kind> {
     check?: ResultCheck,
   ): Result {
     const { found } = this;
-    const context = { parameters: this.parameters, random: new KeyedRandom(this.root, first, second) };
-    if (found.extension === null) return invoke(found.definition, view, context);
-    return guard(found, this.run, () => invoke(found.definition, view, context), check);
+    if (found.extension === null) return invoke(found.definition, view, this.builtInContext);
+    return this.callExtension(invoke, view, new KeyedRandom(this.root, first, second), check);
+  }
+
+  /** This is a separate method because its closure would make every call of a built-in definition allocate. */
+  private callExtension<View, Result>(
+    invoke: (definition: Definitions[K], view: View, context: HookContext) => Result,
+    view: View,
+    random: KeyedRandom,
+    check?: ResultCheck,
+  ): Result {
+    const { found, parameters } = this;
+    return guard(found, this.run, () => invoke(found.definition, view, { parameters, random }), check);
   }
 }
