@@ -113,8 +113,8 @@ const NODE_ROOMS = ['base', 'models', 'inference', 'upstream', 'devices', 'net',
 const LIVE_ROOMS = [...NODE_ROOMS, 'client', 'portability', 'ops', 'pilot'];
 const VIZ_ROOMS = ['words', 'data', 'why', 'page'];
 const SIM_ROOMS = [
-  ...['engine', 'base', 'devices', 'faults', 'people', 'scenario', 'world'],
-  ...['checks', 'record', 'explore', 'conform', 'tables', 'study', 'queue'],
+  ...['engine', 'base', 'extensions', 'devices', 'faults', 'people', 'scenario', 'world'],
+  ...['checks', 'record', 'aggregate', 'explore', 'conform', 'tables', 'study', 'queue'],
 ];
 
 function roomsOf(folder, rooms, allowTypeImports = false) {

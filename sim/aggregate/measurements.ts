@@ -1,7 +1,7 @@
 import { keyOfName } from '../engine/seeds.ts';
 import { expectMetric, metricValueOf } from '../extensions/measure.ts';
-import { fromExtension, measureVotes } from '../study/measures.ts';
-import { count, mean, proportion, type Measurement } from '../study/metric.ts';
+import { count, fromExtension, mean, proportion, type Measurement } from '../record/measurement.ts';
+import { measureVotes } from '../record/vote-measurements.ts';
 import { sumOf } from './arithmetic.ts';
 import type { RunContext } from './context.ts';
 import { Hook } from './hook.ts';

@@ -7,7 +7,7 @@ import { Digest } from '../../core/kernel/digest.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { Measurement } from '../study/metric.ts';
+import type { Measurement } from '../record/measurement.ts';
 import { Cluster } from './cluster.ts';
 import { RunContext } from './context.ts';
 import { Outages } from './fleet.ts';

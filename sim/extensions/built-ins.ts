@@ -1,3 +1,4 @@
+/* eslint-disable @typescript-eslint/no-restricted-imports -- This table lists definitions that live in later layers. */
 import type { Definitions, Kind } from './kinds.ts';
 import {
   CHURN_BEHAVIOURS,

@@ -2,10 +2,19 @@
 import { PHASES } from '../checks/phases.ts';
 import type { DecisionReport } from '../checks/decisions.ts';
 import type { QuintileReport, MoneyReport } from '../checks/money.ts';
-import { NOT_COUNTED, type ProposalFate } from '../checks/proposals.ts';
+import type { ProposalFate } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
-import { count, mean, measuresOf, proportion, scoped, type Measurement, type Measures } from './metric.ts';
-import type { MetricValue } from '../extensions/metric.ts';
+import { measureVotes } from '../record/vote-measurements.ts';
+import {
+  count,
+  fromExtension,
+  mean,
+  measuresOf,
+  proportion,
+  scoped,
+  type Measurement,
+  type Measures,
+} from './metric.ts';
 
 /** Returns the values of `measureRun` by name. */
 export function measure(summary: Summary): Measures {
@@ -29,12 +38,6 @@ export function measureRun(summary: Summary): Measurement[] {
     count('messages that did not arrive', total(dropped), { meaning: 'Messages that were dropped' }),
     ...(summary.metrics ?? []).map(fromExtension),
   ];
-}
-
-export function fromExtension({ name, value, ...details }: MetricValue): Measurement {
-  const { unit, meaning, numerator = 0, denominator = 0 } = details;
-  if (unit === '%') return proportion(`${name}, %`, numerator, denominator, { meaning });
-  return mean(unit === '' ? name : `${name}, ${unit}`, value, details);
 }
 
 function total(counts: Readonly<Record<string, number>>): number {
@@ -114,39 +117,6 @@ function measureDecisions(all: readonly DecisionReport[], fates: readonly Propos
     ...(chains.length > 1 ? chains : []).flatMap((chain) => {
       const isOwn = ({ cluster }: { readonly cluster: string }): boolean => cluster === chain;
       return measureVotes(votes.filter(isOwn), fates.filter(isOwn)).map((one) => scoped(chain, one));
-    }),
-  ];
-}
-
-type Vote = Pick<DecisionReport, 'outcome' | 'wantedBy' | 'electorate'>;
-
-/** Returns the share of votes whose result contradicted the operators' private majority, with the number of such votes. */
-export function measureVotes(
-  votes: readonly Vote[],
-  fates: readonly Pick<ProposalFate, 'fate'>[],
-): Measurement[] {
-  const ended = (some: readonly Vote[], how: string): number =>
-    some.filter(({ outcome }) => outcome === how).length;
-  const wanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy > electorate);
-  const unwanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy < electorate);
-  return [
-    proportion('captured, %', ended(unwanted, 'passed'), unwanted.length, {
-      meaning: 'Proposals that passed although a majority opposed them',
-      per: 'proposals that a majority opposed',
-    }),
-    proportion('blocked, %', wanted.length - ended(wanted, 'passed'), wanted.length, {
-      meaning: 'Proposals that failed although a majority wanted them',
-      per: 'proposals that a majority wanted',
-    }),
-    proportion('no quorum, %', ended(votes, 'no quorum'), votes.length, {
-      meaning: 'Proposals that missed the quorum',
-      per: 'proposals voted on',
-    }),
-    count('proposals that most oppose', unwanted.length, { meaning: 'Proposals that a majority opposed' }),
-    count('proposals that most want', wanted.length, { meaning: 'Proposals that a majority wanted' }),
-    count('proposals voted on', votes.length, { meaning: 'Planned proposals that were counted' }),
-    count('proposals not counted', fates.filter(({ fate }) => fate === NOT_COUNTED).length, {
-      meaning: 'Planned proposals that were never counted',
     }),
   ];
 }
