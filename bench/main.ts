@@ -12,7 +12,8 @@ interface Benchmark {
 
 const BENCHMARKS: Record<string, Benchmark> = {
   aggregate: {
-    summary: 'five years in aggregate mode, and ten times the subscribers  [--service] [--requests N]',
+    summary:
+      'five years in aggregate mode, compared with Mesa  [--python PATH] [--seeds N] [--service] [--requests N]',
     load: () => import('./aggregate.ts'),
   },
   directory: {
