@@ -18,7 +18,7 @@ const SCENARIO = fileURLToPath(new URL('../scenarios/small-world.yaml', import.m
 
 /** Executes the runs in this thread, so that starting threads does not count as part of the study. */
 const runHere: MakeParts = (scenarios, onPart) => {
-  for (let i = 0; i < scenarios.length; i++) onPart(i, runPart(scenarios.at(i)));
+  for (let i = 0; i < scenarios.length; i++) onPart(i, runPart(scenarios.at(i)!));
   return Promise.resolve();
 };
 

@@ -47,7 +47,7 @@ export async function readStudyData(
   limits: Limits,
   renames: Renames = new Map(),
 ): Promise<StudyData> {
-  const { variants: all, scenario, format: _format, notes = [], ...report } = study;
+  const { variants: all, scenario, notes = [], ...report } = study;
   const share = Math.min(1, USUAL_METRICS / study.metrics.length);
   const shown = all.slice(0, Math.max(MAX_ROWS, Math.floor(limits.variants * share)));
   const seeds = Math.min(MAX_SEEDS, Math.ceil((limits.runs * share) / shown.length));
