@@ -6,6 +6,7 @@ import {
   type ComparedEvent,
   type Pair,
 } from '../../sim/explore/divergence.ts';
+import { describeExtension, findLoaded } from '../../sim/extensions/registry.ts';
 import type { Frame } from '../../sim/record/frame.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { listDifferences } from '../../sim/scenario/differences.ts';
@@ -169,9 +170,9 @@ function findObstacle({ name, view, scenario, version }: Run, ownVersion: string
   if (scenario === null) return `the scenario.json of run ${name} is missing or was edited`;
   if (version !== ownVersion)
     return `run ${name} was recorded by Watershed ${version ?? 'of an unknown version'}, and this is ${ownVersion}`;
-  // Viewing a run never executes an extension's code.
-  if (scenario.extensions !== undefined)
-    return `run ${name} needs an extension, which the dashboard does not load`;
+  const missing = scenario.extensions?.find((id) => findLoaded(id)?.hash !== id.hash);
+  if (missing !== undefined)
+    return `run ${name} needs the extension ${describeExtension(missing)}, which was not passed with --extension`;
   return null;
 }
 
