@@ -47,6 +47,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'CPU time of twelve billing months, compared with a quarter of the subscribers  [--people N]',
     load: () => import('./subscribers.ts'),
   },
+  playground: {
+    summary: 'time to rerun the pilot scenario in the playground, compared with Node  [--rounds N]',
+    load: () => import('./playground.ts'),
+  },
   idle: {
     summary: 'memory per node before it boots  [--nodes N]',
     load: () => import('./idle.ts'),

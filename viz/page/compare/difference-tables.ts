@@ -13,7 +13,9 @@ const ABSENT = '–';
 export function drawSettings(settings: readonly SettingDifference[] | null): HTMLElement {
   if (settings === null)
     return panelOf('settings', 'Settings', [], [], 'A run has no readable scenario.json.');
-  const rows = settings.slice(0, MAX_ROWS).map(({ setting, a, b }) => [setting, a ?? ABSENT, b ?? ABSENT]);
+  const rows = settings
+    .slice(0, MAX_ROWS)
+    .map(({ setting, a, b }) => [breakablePath(setting), a ?? ABSENT, b ?? ABSENT]);
   const rest = settings.length - rows.length;
   const note =
     settings.length === 0
@@ -23,6 +25,11 @@ export function drawSettings(settings: readonly SettingDifference[] | null): HTM
         : '';
   const columns = ['Setting', 'A', 'B'].map((heading) => ({ heading }));
   return panelOf('settings', 'Settings that differ', columns, rows, note);
+}
+
+/** Allows line breaks between the parts of a path. */
+function breakablePath(path: string): HTMLElement {
+  return element('span', '', ...path.split(/(?=[.[])/).flatMap((part) => [part, element('wbr', '')]));
 }
 
 interface Result {

@@ -3,7 +3,7 @@ import type { Comparison, Divergence } from '../../pair/comparison.ts';
 import { Clock } from '../clock.ts';
 import { mountDashboard, type Dashboard } from '../dashboard.ts';
 import { element } from '../elements.ts';
-import { chooseInitialTime } from '../initial-time.ts';
+import { showOpening } from '../overview/panel.ts';
 import type { Source } from '../source/source.ts';
 import './compare.css';
 import { drawResults, drawSettings } from './difference-tables.ts';
@@ -39,8 +39,9 @@ export class SideBySide {
   async showFirst(label: string, source: Source | Promise<Source>): Promise<Dashboard> {
     this.clear();
     this.a = await this.mount('a', label, source);
+    showOpening(this.a.store);
     // At time 0 the nodes may not have started yet.
-    this.clock.moveTo(chooseInitialTime(this.a.store) || this.a.store.endUs / 4);
+    if (this.clock.positionUs === 0) this.clock.moveTo(this.a.store.endUs / 4);
     return this.a;
   }
 
