@@ -11,6 +11,9 @@ export const CONDITION_LABELS = {
 } as const;
 export type Condition = keyof typeof CONDITION_LABELS;
 
+/** The faults that a node's state already shows. */
+const SHOWN_AS_STATE = ['crash', 'pause'];
+
 /** Finds the nodes that are Byzantine, cut off from their cluster, in quarantine or the target of a fault. */
 export class NodeConditions {
   private readonly store: Store;
@@ -22,6 +25,7 @@ export class NodeConditions {
     this.store = store;
     this.numbers = new Map(header.nodes.map(({ name }, i) => [name, i]));
     this.targets = faults
+      .filter(({ kind }) => !SHOWN_AS_STATE.includes(kind))
       .map((fault) => {
         const isPartition = fault.sides !== undefined;
         const names = isPartition ? findIsolated(header, fault) : namesIn(fault);
@@ -54,9 +58,7 @@ export class NodeConditions {
     for (const node of frame?.quarantined ?? []) add(node, 'quarantined');
     for (const { fault, condition, nodes } of this.targets.filter((one) => overlaps(one.fault, atUs)))
       for (const node of nodes)
-        // The state of a crashed or paused node already shows its fault.
-        if (fault.sides !== undefined || (frame?.states[node] === 'up' && fault.kind !== 'crash'))
-          add(node, condition);
+        if (fault.sides !== undefined || frame?.states[node] === 'up') add(node, condition);
     return found;
   }
 }

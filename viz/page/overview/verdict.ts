@@ -1,4 +1,5 @@
 import { isMisbehaving } from '../../words/byzantine.ts';
+import { formatClock } from '../../words/clock.ts';
 import { overlaps } from '../partitions.ts';
 import type { Evidence } from './evidence.ts';
 import { describeByzantine, nameFault } from './faults.ts';
@@ -18,7 +19,9 @@ export function verdictTopic(evidence: Evidence): Topic | null {
   const opening = { view: 'map', ...(summary.verdict === 'violated' ? { options: { tab: 'events' } } : {}) };
   if (first === undefined) {
     const verdict = { text: summary.verdict, subject: VERDICT };
-    const text = summary.reasons?.[0]?.replace(/\.$/, '');
+    const text = summary.reasons?.[0]
+      ?.replace(/\.$/, '')
+      .replace(/\bat (\d+) µs/g, (_, us) => `at ${formatClock(Number(us))}`);
     const reason =
       text === undefined
         ? []

@@ -95,7 +95,7 @@ function ringRows(conditions: readonly Condition[]): (readonly [string, string[]
   const labels = conditions.map((one) => CONDITION_LABELS[one]).join(' or ');
   const shares = ['up', 'starting', 'paused', 'down'].map((state) => share(state));
   return [
-    ['Size', [item('', '<circle class="plate" r="7"/>', 'area and number: nodes')]],
+    ['Size', [item('', '<circle class="share up" r="7"/>', 'area and number: nodes')]],
     ['Nodes', [...shares, ...(conditions.length === 0 ? [] : [share('affected', labels)])]],
     [
       'Load',

@@ -45,6 +45,7 @@ export class Links {
   private readonly parent: Selection<SVGGElement, unknown, null, undefined>;
   private groups!: Groups;
   private readonly scale: number;
+  private readonly mostWidth: number;
   /** The lowest non-zero and highest envelope rates. Line widths span this range, so keep-alives do not hide requests. */
   private quietest = Infinity;
   private busiest = 0;
@@ -58,6 +59,8 @@ export class Links {
     this.header = header;
     this.links = linksOf(header, layout);
     this.scale = Math.min(layout.scale, MOST_SCALE);
+    // Large clusters keep all their links busy, and wide lines would merge.
+    this.mostWidth = layout.isCompact ? MOST_WIDTH / 2 : MOST_WIDTH;
     this.parent = parent;
     this.draw(this.links.slice(0, MAX_LINKS));
     for (let i = SMOOTHED_FRAMES - 1; i < frames.length; i += SMOOTHED_FRAMES) this.measure(frames, i);
@@ -124,7 +127,7 @@ export class Links {
       const range = Math.max(this.busiest - this.quietest, this.busiest / 4, 1e-9);
       const share = Math.min(Math.max((link.sentPerSecond - this.quietest) / range, 0), 1);
       if (this.links.length > MAX_LINKS) return `${scale * LEAST_WIDTH}px`;
-      return `${(scale * (LEAST_WIDTH + (MOST_WIDTH - LEAST_WIDTH) * share)).toFixed(2)}px`;
+      return `${(scale * (LEAST_WIDTH + (this.mostWidth - LEAST_WIDTH) * share)).toFixed(2)}px`;
     });
     this.groups.select<SVGGElement>('.sign').attr('transform', ({ arc, cut }) => {
       // Put the symbol at the midpoint, where the links from one cluster are furthest apart.

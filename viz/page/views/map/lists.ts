@@ -147,7 +147,7 @@ export class Lists {
           ? this.drawModels(view.models)
           : this.drawTrust(view.trust);
     if (this.store.isLive && rows.length > 0)
-      rows.push(messageOf('As reported when the dashboard’s server started.'));
+      rows.push(messageOf('This list shows the nodes as they were at the start.'));
     this.fill(rows.length === 0 ? [messageOf('Nothing to list for this run.')] : rows);
   }
 

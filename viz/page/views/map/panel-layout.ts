@@ -3,7 +3,7 @@ import { nodesOf } from '../../nodes.ts';
 import { orderByType, type ClusterPlace, type MapLayout } from './map-layout.ts';
 
 /** The space for one node with its name and status, in px at scale 1. */
-const CELL = { width: 112, height: 70 };
+const CELL = { width: 112, height: 74 };
 /** The scales to try, largest first. */
 const SCALES = [1.6, 1.4, 1.2, 1, 0.9];
 export const TITLE_HEIGHT = 30;
