@@ -51,6 +51,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'time to rerun the pilot scenario in the playground, compared with Node  [--rounds N]',
     load: () => import('./playground.ts'),
   },
+  playback: {
+    summary: 'CPU time per frame of the dashboard in Chromium, compared with 80 nodes  [--nodes N] [--frames N]',
+    load: () => import('./playback.ts'),
+  },
   idle: {
     summary: 'memory per node before it boots  [--nodes N]',
     load: () => import('./idle.ts'),
