@@ -7,6 +7,9 @@ import { groupFailures } from './data/failures.ts';
 import { readBytes } from './data/line-file.ts';
 import { LiveView } from './data/live-view.ts';
 import { RunView } from './data/run-view.ts';
+import { sequencesOf } from './data/sequence/jobs.ts';
+import { listSequenceSubjects } from './data/sequence/subjects.ts';
+import { listMetrics, readSeries } from './data/series/series.ts';
 import { viewStatus } from './data/status-view.ts';
 import { NotFound, ViewError, type View } from './data/view.ts';
 import { explainIn, SUBJECTS } from './why/explain.ts';
@@ -66,6 +69,15 @@ const QUERIES: Readonly<Record<string, Query>> = {
     if ('names' in reasons) throw new NotFound(`there is no such ${subject}`);
     return reasons;
   },
+  metrics: (view) => listMetrics(view),
+  series: (view, params) => {
+    const { fromUs, untilUs } = spanOf(params);
+    const parts = numberIn(params, 'parts', 100, 1, MAX_PARTS);
+    const range = { fromUs: Math.min(fromUs, view.endUs), untilUs: Math.min(untilUs, view.endUs), parts };
+    return readSeries(view, textIn(params, 'metric') ?? '', range);
+  },
+  sequence: (view, params) => sequencesOf(recorded(view)).poll(textIn(params, 'of') ?? ''),
+  'sequence/subjects': (view) => listSequenceSubjects(recorded(view)),
   summary: ({ summary }) => {
     if (summary === null) throw new NotFound('no summary: the run has not ended');
     return summary;

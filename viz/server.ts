@@ -13,9 +13,11 @@ import { LiveView } from './data/live-view.ts';
 import { isHostAllowed } from '../live/base/host-check.ts';
 import { openRun } from './data/run-folder.ts';
 import type { RunView } from './data/run-view.ts';
+import { sequencesOf } from './data/sequence/jobs.ts';
 import { NotFound, rowOf, ViewError, type RequestRow, type View } from './data/view.ts';
 import { answerQuery, isFrameStream } from './queries.ts';
 import { findPageFolder } from './page-folder.ts';
+import { allowReruns } from './rerun.ts';
 
 export interface ViewOptions {
   /** The path of a run folder, or a live source, to serve at the root. Omit it if `page` needs none. */
@@ -58,7 +60,7 @@ const MAX_BUNDLE = 500;
 export async function serveView(options: ViewOptions): Promise<ServedView> {
   const { source, page = 'main' } = options;
   const pageFolder = findPageFolder(page, options.pageFolder);
-  const run = typeof source === 'string' ? await openRun(source) : null;
+  const run = typeof source === 'string' ? allowReruns(await openRun(source)) : null;
   const view = typeof source === 'object' ? new LiveView(source) : run;
   const added = new Map<string, { readonly view: RunView; readonly router: RequestHandler }>();
   const host = options.host ?? '127.0.0.1';
@@ -93,7 +95,7 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
   return {
     url: `http://${host.includes(':') ? `[${host}]` : host}:${port}/`,
     addRun: async (name, folder) => {
-      const opened = await openRun(folder);
+      const opened = allowReruns(await openRun(folder));
       if (added.has(name)) await opened.close();
       else added.set(name, { view: opened, router: routerOf(opened, pageFolder, 'main') });
       return `runs/${encodeURIComponent(name)}/`;
@@ -102,8 +104,10 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
       stop();
       server.closeAllConnections();
       await sockets.close();
-      for (const one of added.values()) await one.view.close();
-      await run?.close();
+      for (const one of [...[...added.values()].map(({ view }) => view), ...(run === null ? [] : [run])]) {
+        sequencesOf(one).close();
+        await one.close();
+      }
     },
   };
 }

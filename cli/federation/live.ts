@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { relayAsks } from '../../live/pilot/ask-relay.ts';
 import { ClusterWatch } from '../../live/pilot/cluster-watch.ts';
 import { startFederation, type Federation, type FederationOptions } from '../../live/pilot/federation.ts';
 import { findOrphanedData } from '../../live/pilot/orphaned-data.ts';
@@ -112,7 +113,11 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
 /** Starts the dashboard. If that fails, prints the reason and returns null, and the nodes keep running. */
 async function openPage(federation: Federation, port?: number): Promise<ServedView | null> {
   try {
-    return await serveView({ source: federation.source, port: port ?? DEFAULT_PORT });
+    return await serveView({
+      source: federation.source,
+      port: port ?? DEFAULT_PORT,
+      routes: relayAsks(federation),
+    });
   } catch (error) {
     // Fall back to a free port, because getting a dashboard later would mean restarting all nodes.
     if (error instanceof PortTaken && port === undefined) return openPage(federation, 0);

@@ -67,6 +67,8 @@ export interface RequestOutcome extends RequestKey {
   readonly question: InferenceRequest;
   readonly askedWallUs: number;
   readonly endedWallUs: number;
+  /** The time until the first piece of a streamed answer arrived. Absent if none did. */
+  readonly firstTokenUs?: number;
   readonly code: ErrorCode;
   readonly answer: Answer | null;
   readonly refused: Refused | null;
@@ -84,6 +86,7 @@ interface PendingRequest extends RequestKey {
   readonly attempt: number;
   timer: NodeJS.Timeout;
   hasPieces: boolean;
+  firstTokenUs?: number;
   /** True if an earlier request with the same key was already counted. */
   readonly isRepeated: boolean;
   /** Null if the cluster does not bill. */
@@ -271,6 +274,7 @@ export class GatewayUser implements LocalUser {
   private relay(id: string, open: PendingRequest, piece: Piece): void {
     if (!open.hasPieces) {
       open.hasPieces = true;
+      open.firstTokenUs = Math.max(0, Date.now() * 1_000 - open.askedWallUs);
       clearTimeout(open.timer);
       open.timer = this.timeOutAfter(id, MAX_STREAM_US / 1_000);
     }
@@ -293,7 +297,12 @@ export class GatewayUser implements LocalUser {
     clearTimeout(timer);
     const receipt = ended.receipt ?? (answer === null ? null : (this.receipts.get(answer) ?? null));
     if (answer !== null && receipt !== null) this.receipts.set(answer, receipt);
-    const times = { askedWallUs, endedWallUs: Date.now() * 1_000 };
+    const { firstTokenUs } = ended;
+    const times = {
+      askedWallUs,
+      endedWallUs: Date.now() * 1_000,
+      ...(firstTokenUs !== undefined && { firstTokenUs }),
+    };
     const ending: RequestOutcome = {
       person,
       boot,

@@ -5,6 +5,7 @@ import type { Noted } from '../../core/schema/kinds.ts';
 import { INVALID_REQUEST, STAGES } from '../../core/schema/outcomes.ts';
 import { hashBytes } from '../base/identity.ts';
 import type { RequestOutcome } from '../http/gateway-user.ts';
+import { requestIdOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { decisionHeightOf } from './decision-height.ts';
 import {
@@ -27,6 +28,7 @@ const messageSchema = z.discriminatedUnion('type', [
     type: z.literal('report'),
     state: z.enum(['up', 'starting', 'down', 'paused']),
     load: amount,
+    queued: amount.exactOptional(),
     open: amount,
     isDiskFull: z.boolean(),
     view: z.object({
@@ -70,6 +72,8 @@ const messageSchema = z.discriminatedUnion('type', [
       request: text,
       askedWallUs: amount,
       endedWallUs: amount,
+      firstTokenUs: amount.exactOptional(),
+      waitedUs: amount.exactOptional(),
       model: text,
       outcome: z.string().regex(/^[A-Z_]{1,40}$/),
       servedBy: stage.nullable(),
@@ -98,6 +102,7 @@ export class ActivityFeed {
   private messages: FeedMessage[] = [];
   /** The number of messages that have been evicted from the buffer. */
   private dropped = 0;
+  private readonly hiddenIds = new Map<string, string>();
   private polledMs = 0;
   private timer: NodeJS.Timeout | null = null;
 
@@ -140,6 +145,13 @@ export class ActivityFeed {
     const detail = ending.code === INVALID_REQUEST ? '' : story.detail.slice(0, 512);
     const shown = { ...story, request: hideUser(story.request), detail };
     this.add({ type: 'ended', story: shown, priority: null, computedUs });
+    this.hiddenIds.set(requestIdOf(this.live, ending), shown.request.slice(shown.request.indexOf('/') + 1));
+    if (this.hiddenIds.size > MAX_MESSAGES) this.hiddenIds.delete(this.hiddenIds.keys().next().value!);
+  }
+
+  /** Returns the hash that stands for a recent request of this gateway, given the id that its client received. */
+  hiddenIdOf(requestId: string): string | undefined {
+    return this.hiddenIds.get(requestId);
   }
 
   close(): void {

@@ -31,6 +31,8 @@ export class AnonymousStories {
     if (outcome === 'OK') this.models.add(model);
     return {
       ...{ askedUs, endedUs, cluster, gateway, outcome, servedBy },
+      ...(story.firstTokenUs !== undefined && { firstTokenUs: story.firstTokenUs }),
+      ...(story.waitedUs !== undefined && { waitedUs: story.waitedUs }),
       id: `r${++this.count}`,
       model: this.models.has(model) ? model : 'unknown model',
       server: server === null ? null : named(server),

@@ -1,9 +1,10 @@
 /** Serves the cluster's dashboard to logged-in operators. This module is loaded at the first login. */
 import type { IncomingMessage } from 'node:http';
-import type { NextFunction, Request, Response } from 'express';
+import type { NextFunction, Request, Response, Router } from 'express';
 import { mountLiveView, type MountedView } from '../../viz/server.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { ActivityFeed } from './activity-feed.ts';
+import { routeAskTargets } from './ask-targets.ts';
 import { ClusterRecorder } from './cluster-recorder.ts';
 import type { Grant } from './grant.ts';
 import { FRAME_PERIOD_MS } from './live-recorder.ts';
@@ -27,6 +28,7 @@ export interface DashboardHost {
 export class Dashboard {
   private readonly host: DashboardHost;
   private readonly recorder: ClusterRecorder;
+  private readonly asking: Router;
   private view: MountedView | null = null;
   private writer: SessionWriter | null = null;
   private timer: NodeJS.Timeout | undefined;
@@ -46,6 +48,7 @@ export class Dashboard {
 
   private constructor(host: DashboardHost) {
     this.host = host;
+    this.asking = routeAskTargets(host.live, host.feed);
     this.recorder = new ClusterRecorder(host.live, host.feed, (source) => {
       this.writer?.close();
       this.writer = new SessionWriter(source, host.live.folder, (error) => host.onUnrecorded(error));
@@ -56,7 +59,7 @@ export class Dashboard {
 
   handle(request: Request, response: Response, next: NextFunction): void {
     this.usedMs = performance.now();
-    this.view!.app(request, response, next);
+    this.asking(request, response, () => this.view!.app(request, response, next));
   }
 
   close(error?: unknown): void {

@@ -24,6 +24,7 @@ export class LiveRecorder {
   readonly startedWallUs = Date.now() * 1_000;
   private readonly states: NodeState[];
   private readonly loads: number[];
+  private readonly queued: number[];
   private readonly opens: number[];
   private readonly clusterOfId: ReadonlyMap<string, number>;
   private readonly placeOfId: ReadonlyMap<string, number>;
@@ -49,6 +50,7 @@ export class LiveRecorder {
     this.decisions = new LiveDecisions(header);
     this.states = header.nodes.map(() => 'starting');
     this.loads = header.nodes.map(() => 0);
+    this.queued = header.nodes.map(() => 0);
     this.opens = header.nodes.map(() => 0);
     const clusters = header.clusters.map(({ name }) => name);
     this.clusterOfId = new Map(ids.map((id, i) => [id, clusters.indexOf(header.nodes[i]!.cluster)]));
@@ -84,6 +86,7 @@ export class LiveRecorder {
   onState(node: number, state: NodeState): void {
     this.takeState(node, state);
     this.loads[node] = 0;
+    this.queued[node] = 0;
     this.opens[node] = 0;
     this.views[node] = null;
   }
@@ -108,6 +111,7 @@ export class LiveRecorder {
     this.decisions.takeHeight(node, decisions);
     this.takeState(node, state);
     this.loads[node] = load;
+    this.queued[node] = report.queued ?? 0;
     this.opens[node] = open;
     const { nodes, clusters } = this.source.header;
     const from = clusters.findIndex(({ name }) => name === nodes[node]!.cluster);
@@ -172,6 +176,7 @@ export class LiveRecorder {
       isPriced: this.isPriced,
       states: [...this.states],
       loads: [...this.loads],
+      queues: this.queued.flatMap((count, node) => (count > 0 ? [[node, count] as const] : [])),
       cuts: [],
       traffic: [...this.traffic.values()],
       outcomes: this.outcomes,

@@ -16,6 +16,8 @@ export interface NodeReport {
   readonly type: 'report';
   readonly state: NodeState;
   readonly load: number;
+  /** The part of `load` that waits for a slot. Nodes of earlier releases do not report it. */
+  readonly queued?: number;
   readonly open: number;
   readonly isDiskFull: boolean;
   readonly view: NodeView;
@@ -53,6 +55,10 @@ export interface EndedTrace {
   readonly request: string;
   readonly askedWallUs: number;
   readonly endedWallUs: number;
+  /** Absent unless a piece of a streamed answer arrived. */
+  readonly firstTokenUs?: number;
+  /** The queueing time on the serving node. Absent if there was no answer. */
+  readonly waitedUs?: number;
   readonly model: string;
   readonly outcome: string;
   readonly servedBy: 'local' | 'cluster' | 'federation' | null;

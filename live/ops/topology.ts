@@ -62,7 +62,7 @@ export function commonRegion(regions: readonly string[]): string {
   return steps.join('/');
 }
 
-function nodeName(known: string | undefined, cluster: string, id: string): string {
+export function nodeName(known: string | undefined, cluster: string, id: string): string {
   return known?.startsWith(`${cluster}/`) === true ? known : `${cluster}/${known ?? id.slice(0, 8)}`;
 }
 

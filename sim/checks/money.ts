@@ -184,7 +184,7 @@ function sumOf(amounts: readonly number[]): number {
   return amounts.reduce((sum, amount) => sum + amount, 0);
 }
 
-function sumByPurpose(spent: readonly Spent[]): Record<Purpose, number> {
+export function sumByPurpose(spent: readonly Spent[]): Record<Purpose, number> {
   const sumFor = (purpose: Purpose): number =>
     sumOf(spent.filter((one) => one.purpose === purpose).map(({ micros }) => micros));
   return Object.fromEntries(PURPOSES.map((one) => [one, sumFor(one)])) as Record<Purpose, number>;

@@ -12,17 +12,14 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Envelope } from '../../core/kernel/envelope.ts';
-import { nameOfKind } from '../../core/node/protocol.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { Decisions } from './decisions.ts';
 import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from './frame.ts';
-import { nameAccount } from '../base/names.ts';
 import type { Reel } from './recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { wrapResolved } from '../scenario/resolved-file.ts';
 import type { Summary } from './summary.ts';
-import type { Fate, Watcher, World } from '../world/world.ts';
+import { Tracer, type EnvelopeLine } from './tracer.ts';
 
 const BUFFER_CHARACTERS = 1 << 16;
 
@@ -237,71 +234,21 @@ function sum(counts: readonly number[]): number {
 }
 
 /** Writes one line for each handled or dropped envelope. */
-class TraceFile implements Watcher {
+class TraceFile extends Tracer {
   private readonly lines: LineFile;
 
   constructor(path: string) {
+    super();
     this.lines = new LineFile(path);
   }
 
-  onHandled(world: World, envelope: Envelope, event: number, cause: number): void {
-    this.lines.write({ event, cause, dropped: null, ...describe(world, envelope) });
-  }
-
-  onDropped(world: World, envelope: Envelope, fate: Fate): void {
-    this.lines.write({ event: null, cause: world.events, dropped: fate, ...describe(world, envelope) });
+  protected write(line: EnvelopeLine): void {
+    this.lines.write(line);
   }
 
   close(): void {
     this.lines.close();
   }
-}
-
-const DEVICE_NAMES = ['', 'DISK', 'ACCELERATOR', 'OBSERVER', 'KEYS', 'NETWORK'];
-
-/** One line of trace.jsonl. */
-interface EnvelopeLine {
-  /** The event that handled the envelope. Null if it was dropped. */
-  readonly event: number | null;
-  /** The event that sent the envelope or, if it was dropped, the event that dropped it. */
-  readonly cause: number;
-  /** Why the envelope was dropped. Null if it was handled. */
-  readonly dropped: Fate | null;
-  /** When the envelope was handled or dropped. */
-  readonly timeUs: number;
-  /** Message type and operation. */
-  readonly kind: string;
-  /** The sender: a node, a user or a device. */
-  readonly from: string;
-  /** The receiver: a node, a user or a device. */
-  readonly to: string;
-  /** The request id: its origin, the origin's boot number and a sequence number. */
-  readonly request: readonly [origin: string, boot: number, n: number];
-  /** The request, agent or pod that the envelope belongs to, e.g. `request r108`. Otherwise null. */
-  readonly account: string | null;
-  /** The request's attempt number. */
-  readonly attempt: number;
-  /** Encoded size. */
-  readonly sizeBytes: number;
-  /** The message body. Nodes appear as numbers, which match `peer` in `nodes.csv`. */
-  readonly body: unknown;
-}
-
-function describe(world: World, envelope: Envelope): Omit<EnvelopeLine, 'event' | 'dropped' | 'cause'> {
-  const nameOf = (peer: number): string =>
-    peer < 0 ? DEVICE_NAMES[-peer] : (world.identities.names[peer] ?? `peer ${peer}`);
-  const { kind, from, to, origin, originBoot, n, attempt, sizeBytes, body } = envelope;
-  return {
-    timeUs: world.nowUs,
-    kind: nameOfKind(kind),
-    from: nameOf(from),
-    to: nameOf(to),
-    request: [nameOf(origin), originBoot, n],
-    account: nameAccount(world, envelope),
-    attempt,
-    sizeBytes,
-    body,
-  };
 }
 
 /** Creates a folder and its parents. Node's `recursive` option is avoided, because it loops forever under /proc. */

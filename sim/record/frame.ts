@@ -127,6 +127,10 @@ export interface Frame {
   readonly states: readonly NodeState[];
   /** Running and queued requests on each node. */
   readonly loads: readonly number[];
+  /** The nodes on which requests wait for a slot, with their number. Absent in older runs. */
+  readonly queues?: readonly (readonly [node: number, requests: number])[];
+  /** The cash of each cluster that has billing, in millionths of its currency. Absent in live mode and in older runs. */
+  readonly cash?: readonly (readonly [cluster: number, micros: number])[];
   /** Fully partitioned directions, as pairs of cluster indexes (from, to). */
   readonly cuts: readonly (readonly [number, number])[];
   /** The nodes that their cluster does not consider alive, with its majority view. Absent if not recorded. */
@@ -177,11 +181,11 @@ export interface RequestStory {
   readonly contextTokens?: number;
   /** Answer length in tokens, or null if there was no answer. Absent in live mode. */
   readonly generatedTokens?: number | null;
-  /** Queueing time on the serving node, or null if there was no answer. Absent in live mode. */
+  /** Queueing time on the serving node. If there was no answer, it is null, or absent in live mode. */
   readonly waitedUs?: number | null;
   /** Compute time on the serving node, or null if there was no answer. Absent in live mode. */
   readonly computedUs?: number | null;
-  /** Time to first token, or null if none arrived. Absent in live mode and for requests that are not streamed. */
+  /** Time to first token, or null if none arrived. Absent if the request is not streamed, and in live mode if none arrived. */
   readonly firstTokenUs?: number | null;
   /** True if the user cancelled the request. Otherwise absent. */
   readonly isCancelled?: boolean;

@@ -15,6 +15,7 @@ import { labelOfFault } from '../faults/faults.ts';
 import { Facts } from './facts.ts';
 import type { Fact, Frame, FrameHeader, NodeState, PodStory, RequestStory, StoryStep } from './frame.ts';
 import { describeByzantine, describeGuarantees, describeSides } from './causes.ts';
+import { readGauges } from './gauges.ts';
 import type { Machine } from '../world/machine.ts';
 import { nameRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/owned-pod.ts';
@@ -164,6 +165,7 @@ export class Recorder implements Watcher {
       timeUs: world.nowUs,
       states: world.machines.map(stateOf),
       loads: world.machines.map(({ isUp, node }) => (isUp ? (node.compute?.jobs.length ?? 0) : 0)),
+      ...readGauges(world),
       cuts: world.network.links.flatMap((link, i): [number, number][] =>
         link?.harms.some(({ isFullCut }) => isFullCut) === true ? [[Math.floor(i / count), i % count]] : [],
       ),

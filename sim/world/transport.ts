@@ -130,7 +130,11 @@ export class Transport {
     }
     if (delayUs < 0) {
       countTraffic(tally.untransmitted, tally, from.cluster, to.cluster);
-      this.world.countDrop(envelope, delayUs === CUT ? 'cut' : delayUs === LOST ? 'lost' : 'queue full');
+      this.world.countDrop(
+        envelope,
+        delayUs === CUT ? 'cut' : delayUs === LOST ? 'lost' : 'queue full',
+        cause,
+      );
       return;
     }
     if (network.secondUs >= 0) {

@@ -28,7 +28,8 @@ export interface Watcher {
   onSent?(world: World, envelope: Envelope): void;
   /** Called after each node step. `monoUs` is the node's monotonic clock during the step. */
   onStep?(world: World, machine: Machine, monoUs: number): void;
-  onDropped?(world: World, envelope: Envelope, fate: Fate): void;
+  /** Called when an envelope is dropped. `sentEvent` is the number of the event that sent it. */
+  onDropped?(world: World, envelope: Envelope, fate: Fate, sentEvent: number): void;
   onNoted?(world: World, envelope: Envelope): void;
   onAnnounced?(world: World, event: WorldEvent, subject: string): void;
 }
@@ -58,9 +59,9 @@ export class BothWatchers implements Required<Watcher> {
     this.second.onStep?.(world, machine, monoUs);
   }
 
-  onDropped(world: World, envelope: Envelope, fate: Fate): void {
-    this.first.onDropped?.(world, envelope, fate);
-    this.second.onDropped?.(world, envelope, fate);
+  onDropped(world: World, envelope: Envelope, fate: Fate, sentEvent: number): void {
+    this.first.onDropped?.(world, envelope, fate, sentEvent);
+    this.second.onDropped?.(world, envelope, fate, sentEvent);
   }
 
   onNoted(world: World, envelope: Envelope): void {

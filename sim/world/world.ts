@@ -431,14 +431,14 @@ export class World extends DeprecatedWorldMembers {
 
   /** Drops a pooled envelope and frees its slot. */
   drop(slot: number, fate: Fate): void {
-    this.countDrop(this.transport.pool.at(slot), fate);
+    this.countDrop(this.transport.pool.at(slot), fate, this.transport.pool.causeOf(slot));
     this.transport.pool.release(slot);
   }
 
   /** Counts a dropped envelope and notifies the watcher. */
-  countDrop(envelope: Envelope, fate: Fate): void {
+  countDrop(envelope: Envelope, fate: Fate, sentEvent = this.events): void {
     if (envelope.from >= 0) this.tally.dropped[fate]++;
-    this.watcher?.onDropped?.(this, envelope, fate);
+    this.watcher?.onDropped?.(this, envelope, fate, sentEvent);
   }
 
   private closeWindow(): void {

@@ -14,6 +14,7 @@ const SOURCES = [
   'sim/checks/checker.ts',
   'sim/invariants/invariant.ts',
   'sim/record/files.ts',
+  'sim/record/tracer.ts',
   'sim/world/watcher.ts',
   'sim/scenario/resolved.ts',
   'cli/simulation/report.ts',

@@ -149,7 +149,7 @@ describe('views of the page @browser', function () {
     const page = await openPage(`${pods.url}#view=requests`);
     expect(await page.textContent('.notice')).to.include('“requests”');
     expect(await page.locator(at('map-text')).count()).to.equal(1);
-    expect(await page.isVisible('.views')).to.equal(false);
+    expect(await page.isVisible(at('view-requests'))).to.equal(false);
     await pods.close();
   });
 
@@ -168,7 +168,7 @@ describe('views of the page @browser', function () {
     push(1, 0);
     const live = await serveView({ source, port: 0, pageFolder });
     const page = await openPage(live.url);
-    expect(await page.isVisible('.views')).to.equal(false);
+    expect(await page.isVisible(at('view-requests'))).to.equal(false);
     push(2, 1);
     await page.click(at('view-requests'));
     await page.waitForSelector(`${at('request-table')}:has-text("No matching requests in this range.")`);

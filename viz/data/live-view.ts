@@ -30,6 +30,10 @@ export class LiveView implements View {
     return this.source.frames.length;
   }
 
+  get endUs(): number {
+    return this.source.frames.at(-1)?.timeUs ?? 0;
+  }
+
   async *frames({ fromUs, untilUs, every }: FrameQuery): AsyncGenerator<Frame> {
     const frames = this.source.frames.filter(({ timeUs }) => timeUs >= fromUs && timeUs <= untilUs);
     for (let i = 0; i < frames.length; i += every) yield mergeFrames(frames.slice(i, i + every));
@@ -50,6 +54,10 @@ export class LiveView implements View {
 
   async story(id: string): Promise<RequestStory | null> {
     return this.source.stories.find((story) => story.id === id) ?? null;
+  }
+
+  async *stories(): AsyncGenerator<RequestStory> {
+    yield* this.source.stories.slice();
   }
 
   async decisions(): Promise<Decisions> {

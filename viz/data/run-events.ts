@@ -26,7 +26,7 @@ export interface RunEvent {
   readonly text: string;
   /** The subject to open in the inspector, if any. */
   readonly subject: {
-    readonly kind: Fact['sort'] | 'request' | 'proposal' | 'cluster';
+    readonly kind: Fact['sort'] | 'request' | 'proposal' | 'cluster' | 'violation';
     readonly name: string;
   } | null;
   /** For `trust` events, the new level (1 to 4). */
@@ -43,8 +43,11 @@ export function findEvents(
 ): RunEvent[] {
   const teller = new EventFinder(header);
   const told = facts.flatMap((fact) => teller.take(fact) ?? []);
-  const violations = breaches.map(({ atUs, invariant, tier, what, request }): RunEvent => {
-    const subject = request === undefined ? null : { kind: 'request' as const, name: request };
+  const violations = breaches.map(({ atUs, invariant, tier, what, request }, i): RunEvent => {
+    const subject =
+      request === undefined
+        ? { kind: 'violation' as const, name: String(i + 1) }
+        : { kind: 'request' as const, name: request };
     const label = tier === undefined ? '' : ` (${tier === 'guarantee' ? tier : 'internal check'})`;
     return { atUs, kind: 'violation', text: `${invariant}${label}: ${what}`, subject };
   });

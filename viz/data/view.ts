@@ -52,10 +52,14 @@ export interface View {
   /** Null for a live federation or an unfinished run. */
   readonly summary: unknown;
   readonly frameCount: number;
+  /** The time of the last frame, or 0 if there are no frames. */
+  readonly endUs: number;
   frames(query: FrameQuery): AsyncIterable<Frame>;
   requests(query: RequestQuery): Promise<readonly RequestRow[]>;
   latencies(query: LatencyQuery): readonly LatencyBucket[];
   story(id: string): Promise<RequestStory | null>;
+  /** Yields all request traces, sorted by end time. */
+  stories(): AsyncIterable<RequestStory>;
   decisions(): Promise<Decisions>;
 }
 

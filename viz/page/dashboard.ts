@@ -13,6 +13,8 @@ import { Store } from './store.ts';
 import { Timeline } from './timeline.ts';
 import { ViewSwitch } from './view-switch.ts';
 import { VIEWS } from './views.ts';
+import { hintAtAsking } from './views/ask/first-request.ts';
+import { linkSequences } from './views/sequence/links.ts';
 
 export interface DashboardOptions {
   /** The clock to share with other dashboards. Default: a new clock. */
@@ -90,6 +92,8 @@ async function assemble(root: HTMLElement, source: Source, options: DashboardOpt
   new TracePanel(store, root);
   new WhyPanel(store, root);
   followSelection(store, root);
+  linkSequences(store, root);
+  hintAtAsking(store, root);
   if (store.isRunning) followLive(store, root, signal);
   else source.transport.watchConnection?.((isUp) => showUnreachable(root, !isUp), signal);
   const close = (): void => {

@@ -39,6 +39,13 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
     tell: drawFault,
   },
   verdict: { titleOf: titleOfVerdict, tell: drawVerdict },
+  violation: {
+    titleOf: (_store, number) => `Violation ${number}`,
+    tell: ({ happenings }, number) => {
+      const violation = happenings.filter(({ kind }) => kind === 'violation')[Number(number) - 1];
+      return [paragraphOf(violation?.text ?? 'This run has no such violation.')];
+    },
+  },
   proposal: { titleOf: titleOfProposal, tell: drawProposal },
   pod: { tell: (store, name) => drawExplanation(store, 'pod', name) },
   model: { tell: (store, name) => drawExplanation(store, 'model', name) },

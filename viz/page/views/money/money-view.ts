@@ -11,6 +11,7 @@ import type { PageView, ViewContext } from '../../page-view.ts';
 import { tableOf } from '../../table.ts';
 import { ServerUnreachable } from '../../source/source.ts';
 import { drawDebts } from './debts.ts';
+import { MetricPanel } from '../metrics/metric-panel.ts';
 import { drawFlows, FLOW_LEGEND, flowData } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
 import { drawGauge, gaugeData, gaugeFigure } from './lifeline-gauge.ts';
@@ -50,6 +51,7 @@ export const moneyView: PageView = {
     place.main.innerHTML = MAIN;
     place.main.querySelector('.money')!.prepend(drawDebts(place));
     new MoneyPage(place);
+    new MetricPanel(place, place.main.querySelector('.money')!, { option: 'amount', group: 'Money' });
   },
 };
 

@@ -1,0 +1,197 @@
+/** The dashboard's prompt box, in a real browser against real nodes. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { Page } from 'playwright-core';
+import { readIdentity } from '../../live/base/identity.ts';
+import { relayAsks } from '../../live/pilot/ask-relay.ts';
+import { startFederation, type Federation } from '../../live/pilot/federation.ts';
+import { readUpstreamsFile } from '../../live/upstream/config.ts';
+import { serveView, type ServedView } from '../../viz/server.ts';
+import { expectAccessible } from '../viz/accessibility.ts';
+import { startBrowser, type TestBrowser } from '../viz/browser.ts';
+import { eventually, Hosts, must, type Host } from './hosts.ts';
+import { askUntil, makeFolder, pilotNode, pilotOf, removeFolder } from './pilot.ts';
+import { answer, delta, events, ScriptedServer } from './upstream/scripted-server.ts';
+
+const PROMPT = 'my <i>secret</i> diagnosis';
+const MARKUP = '<img src=x onerror="document.title=1"><b>bold</b>';
+const field = (name: string) => `[data-test="ask-${name}"]`;
+
+/** Sends the prompt with these field values, and returns the final status line. */
+async function send(page: Page, values: Record<string, string> = {}): Promise<string> {
+  for (const [name, value] of Object.entries({ prompt: PROMPT, ...values }))
+    await page.fill(field(name), value);
+  await page.click(field('send'));
+  return (await page.textContent('.ask-status:is(.answered, .failed)'))!;
+}
+
+async function expectNotStored(page: Page, folder: string, secrets: string[]): Promise<void> {
+  const list = () =>
+    readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((one) =>
+      one.isFile() ? [join(one.parentPath, one.name)] : [],
+    );
+  // Wait until the dashboard's recording has the request. Only the box streams, so only it has this field.
+  const isRecorded = (path: string) => path.endsWith('requests.jsonl') && readFileSync(path).includes('firstTokenUs');
+  await eventually('the recording', async () => list().some(isRecorded));
+  const inBrowser = JSON.stringify([page.url(), await page.context().storageState()]);
+  for (const secret of secrets) {
+    expect(inBrowser).not.to.contain(secret);
+    for (const path of list()) expect(readFileSync(path).includes(secret), path).to.equal(false);
+  }
+}
+
+describe('the prompt box @browser', function () {
+  this.timeout(180_000);
+  let chromium: TestBrowser | undefined;
+  let page: Page;
+
+  before(async function () {
+    chromium = await startBrowser(this);
+    page = await chromium.browser.newPage({
+      ignoreHTTPSErrors: true,
+      viewport: { width: 1440, height: 900 },
+    });
+    page.setDefaultTimeout(60_000);
+  });
+  after(() => chromium?.close());
+
+  describe('of watershed live', () => {
+    const folder = makeFolder();
+    let federation: Federation, served: ServedView, model: ScriptedServer;
+
+    before(async () => {
+      model = await ScriptedServer.start();
+      writeFileSync(join(folder, 'upstreams.json'), JSON.stringify([{ model: 'far', url: model.url }]));
+      const nodes = [
+        pilotNode('france/front', 'eu/fr', ['gateway', 'index', 'bridge']),
+        pilotNode('germany/all', 'eu/de', ['index', 'bridge', 'compute'], ['far']),
+      ];
+      const upstreams = readUpstreamsFile(join(folder, 'upstreams.json'));
+      federation = await startFederation(pilotOf(nodes, [['france', 'germany']]), { folder, upstreams });
+      served = await serveView({ source: federation.source, port: 0, routes: relayAsks(federation) });
+    });
+    after(async () => {
+      await Promise.all([served?.close(), federation?.stop(), model?.stop()]);
+      removeFolder(folder);
+    });
+
+    it('says how to ask while there is no traffic', async () => {
+      await page.goto(served.url);
+      await page.click('[data-test="first-request"] button');
+      await page.waitForSelector(field('prompt'));
+      const question = { model: 'far', text: 'ready?', regions: ['eu'] };
+      await askUntil(federation.gatewayUrls[0], question, ({ status }) => status === 200, 40_000);
+    });
+
+    it('streams an answer with markup as text, and shows its route', async () => {
+      let finish = (): void => undefined;
+      model.script = (response, received) => {
+        response.write(events(delta({ content: MARKUP })));
+        finish = () => void answer(' and the rest')(response, received);
+      };
+      const status = send(page);
+      await page.getByText(MARKUP).waitFor();
+      finish();
+      expect(await status).to.contain('germany/all in eu/de generated');
+      expect(await page.textContent(field('answer'))).to.equal(`${MARKUP} and the rest`);
+      expect(await page.locator(`img, ${field('answer')} *`).count()).to.equal(0);
+      await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
+      expect(await page.textContent('[data-test="story"]')).to.contain('germany');
+      await expectAccessible(page);
+      await expectNotStored(page, folder, ['diagnosis', 'onerror']);
+    });
+
+    it('cancels the request when the user stops it', async () => {
+      model.script = (response) => response.write(events(delta({ content: 'endless' })));
+      const status = send(page);
+      await page.getByText('endless').waitFor();
+      await page.click(field('stop'));
+      expect(await status).to.equal('You stopped the request.');
+      await model.requests.at(-1)!.closed;
+    });
+
+    it('shows the gateway’s refusals', async () => {
+      const before = model.requests.length;
+      expect(await send(page, { regions: 'asia' })).to.contain('Refused with NO_ELIGIBLE_NODE');
+      await page.waitForSelector('[data-test="story-outcome"][data-outcome="NO_ELIGIBLE_NODE"]');
+      expect(await send(page, { regions: '<eu>' })).to.match(/BAD_REQUEST.*<eu>/);
+      expect(await send(page, { regions: 'eu', key: 'wsk_wrong' })).to.contain('INVALID_API_KEY');
+      expect(await send(page, { key: '', prompt: 'x'.repeat(100_001) })).to.contain('1 to 100000 characters');
+      expect(model.requests).to.have.length(before);
+    });
+
+    it('refuses other sites, other host names and proxies', async () => {
+      model.script = answer('ok');
+      const post = (headers: Record<string, string>) =>
+        new Promise((resolve) => {
+          const options = { method: 'POST', headers: { 'content-type': 'application/json', ...headers } };
+          const body = JSON.stringify({ model: 'far', text: 'hello', regions: ['eu'] });
+          request(`${served.url}ask/0`, options, (reply) => resolve(reply.resume().statusCode)).end(body);
+        });
+      expect(await post({})).to.equal(200);
+      for (const headers of [
+        { origin: 'https://other.example' },
+        { host: 'other.example' },
+        { via: 'proxy' },
+      ])
+        expect(await post(headers), JSON.stringify(headers)).to.equal(403);
+    });
+
+    it('plots the live time to first token, and reports a gateway that is down', async () => {
+      await page.click('[data-test="view-metrics"]');
+      await page.waitForSelector('[data-test="metric-chart"][aria-label^="Queue length"]');
+      await page.selectOption('[data-test="metric"]', 'first-token');
+      await page.waitForSelector('[aria-label^="Time to first token"] [data-cluster="france"] circle');
+      await federation.kill('france/front');
+      await page.click('[data-test="view-ask"]');
+      expect(await send(page)).to.contain('france/front is not responding');
+    });
+  });
+
+  describe('of a node', () => {
+    let hosts: Hosts, gate: Host, token: string;
+    const asUser = () => ['--owner', hosts.key('user'), ...gate.gateway];
+
+    before(async () => {
+      hosts = new Hosts();
+      gate = await hosts.init('gate', 'gateway,index,compute', '--model', 'pilot/near-v1=built-in');
+      const { keys } = await hosts.form('france', [gate]);
+      const asOperator = ['--key', keys[0], ...gate.gateway];
+      gate.trust();
+      await eventually('an account', () =>
+        must('ledger', 'subscribe', readIdentity(hosts.key('user')).id, ...asOperator),
+      );
+      await eventually('an answer', () => must('ask', 'ready?', '--model', 'pilot/near-v1', ...asUser()));
+      token = (
+        await eventually('a key', () => must('key', 'create', 'box', '--rate', '2', ...asUser()))
+      ).out.trim();
+      await page.goto((await must('cluster', 'dashboard', ...asOperator)).out.trim());
+      await page.click('[data-test="view-ask"]');
+    });
+    after(() => hosts?.close());
+
+    it('does not let a login stand in for an account', async () => {
+      await page.waitForSelector(`${field('key')}[required]`);
+      // Widen the cookie's path, so that the gateway's route receives it.
+      await page.context().addCookies((await page.context().cookies()).map((one) => ({ ...one, path: '/' })));
+      await page.$eval(field('key'), (input) => input.removeAttribute('required'));
+      expect(await send(page)).to.contain('Refused with NOT_SIGNED');
+    });
+
+    it('answers with an API key, and shows the route', async () => {
+      expect(await send(page, { key: token })).to.contain('generated');
+      await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
+      await expectNotStored(page, gate.folder, ['diagnosis', token]);
+    });
+
+    it('applies the key’s regions, rate limit and revocation', async () => {
+      expect(await send(page, { regions: 'asia' })).to.contain('REGION_NOT_ALLOWED');
+      await send(page, { regions: '' });
+      expect(await send(page)).to.contain('RATE_LIMIT_EXCEEDED');
+      await must('key', 'revoke', 'box', ...asUser());
+      expect(await send(page)).to.contain('revoked');
+    });
+  });
+});
