@@ -33,7 +33,8 @@ async function expectNotStored(page: Page, folder: string, secrets: string[]): P
       one.isFile() ? [join(one.parentPath, one.name)] : [],
     );
   // Wait until the dashboard's recording has the request. Only the box streams, so only it has this field.
-  const isRecorded = (path: string) => path.endsWith('requests.jsonl') && readFileSync(path).includes('firstTokenUs');
+  const isRecorded = (path: string) =>
+    path.endsWith('requests.jsonl') && readFileSync(path).includes('firstTokenUs');
   await eventually('the recording', async () => list().some(isRecorded));
   const inBrowser = JSON.stringify([page.url(), await page.context().storageState()]);
   for (const secret of secrets) {

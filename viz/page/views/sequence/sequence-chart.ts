@@ -88,8 +88,7 @@ function resize(svg: SVGSVGElement, width: number, height: number): Group {
 
 function drawHead(top: Group, { header }: Store, lane: string, x: number, width: number): void {
   const node = header.nodes.find(({ name }) => name === lane);
-  const [name, home = ''] =
-    node === undefined ? lane.split(/ of ([^,]*)/) : [shortOf(lane), node.cluster];
+  const [name, home = ''] = node === undefined ? lane.split(/ of ([^,]*)/) : [shortOf(lane), node.cluster];
   const head = top.append('g').attr('class', 'head').attr('data-test', 'lane').attr('data-lane', lane);
   head.append('title').text(node === undefined ? lane : `${lane} (${node.types.join(', ')})`);
   head
