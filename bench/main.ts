@@ -52,7 +52,8 @@ const BENCHMARKS: Record<string, Benchmark> = {
     load: () => import('./playground.ts'),
   },
   playback: {
-    summary: 'CPU time per frame of the dashboard in Chromium, compared with 80 nodes  [--nodes N] [--frames N]',
+    summary:
+      'CPU time per frame of the dashboard in Chromium, compared with 80 nodes  [--nodes N] [--frames N]',
     load: () => import('./playback.ts'),
   },
   idle: {
