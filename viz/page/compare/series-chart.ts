@@ -64,7 +64,7 @@ const MAX_POINTS = 60;
 const [HEIGHT, TOP, BOTTOM, LEFT, RIGHT] = [190, 8, 154, 46, 18];
 
 export class SeriesChart {
-  readonly root = element('div', 'panel series');
+  readonly root = element('div', 'panel over-time');
   private readonly svg = create('svg').attr('role', 'img').attr('height', HEIGHT);
   private readonly choice = element('select', '');
   private readonly key = element('ul', 'key');
