@@ -168,14 +168,18 @@ export class Opinions {
 
   /** Returns a uniform sample in [0, 1). */
   private draw(number: number, what: number, about: number, part: number): number {
-    const key = keyOfName(this.electors.nameOf(number));
-    return drawKeyed(drawKeyed(this.root, key, what), about, part) / WORDS;
+    return drawKeyed(this.streamOf(number, what), about, part) / WORDS;
+  }
+
+  private streamOf(number: number, what: number): number {
+    return drawKeyed(this.root, keyOfName(this.electors.nameOf(number)), what);
   }
 
   /** Approximates a standard normal sample by summing twelve uniforms, because `Math.log` differs between engines. */
   private normal(number: number, what: number, about: number): number {
+    const stream = this.streamOf(number, what);
     let sum = -6;
-    for (let part = 0; part < 12; part++) sum += this.draw(number, what, about, part);
+    for (let part = 0; part < 12; part++) sum += drawKeyed(stream, about, part) / WORDS;
     return sum;
   }
 }
