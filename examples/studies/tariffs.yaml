@@ -1,0 +1,44 @@
+# The scenario of docs/studies/tariffs.md. Run it with `--extension tariff-metrics.mjs`. All values are assumptions.
+
+scenario: tariffs
+about: A city of 4,000 subscribers with unequal incomes pays for its own cluster for five years.
+fidelity: aggregate
+duration: 5y
+include: [regions.yaml, llm-demand.yaml]
+
+# The lifeline tariff. The study replaces this section with each of its four tariffs.
+economy:
+  fixed: 2EUR
+  lifeline: 5
+  blocks: [{ upTo: 250000, price: 0.00409EUR }, { price: 0.00819EUR }]
+parameters: { lifelineRequests: 0 }
+
+aggregate:
+  spread: 30%
+
+models: { city/assistant: { memory: 16GB, reads: 8000, writes: 60 } }
+templates:
+  door: { types: [gateway, index], trust: verified }
+  gpu: { types: [compute], gpuMemory: 24GB, models: [city/assistant], trust: verified, slots: 2, queue: 4 }
+
+clusters:
+  city:
+    region: eu/fr
+    nodes: { door: 2, gpu: 4 } # enough for all demand at a price of 0
+    economy:
+      prepaid: 0
+      levy: 0%
+      jobs: 0% # operating costs include staff and hardware
+      renewal: 0%
+      # Spending has no cap, so everyone pays their whole bill, and people who get too little for it leave.
+      people: { income: 2000EUR, inequality: 35%, worth: 0.03EUR, spends: 100% }
+      spending:
+        - { at: 0s, every: 1mo, for: operations, amount: 24000EUR }
+        - { at: 0s, every: 1mo, for: operations, price: 0.0005EUR, to: energy }
+
+users:
+  - in: city
+    people: 4000
+    rate: 120000/d # 30 requests per person, if all were free
+    demand: azure-conversation-2023
+    asks: [{ model: city/assistant }]
