@@ -5,7 +5,7 @@ import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { formatProblems, ScenarioError } from '../../sim/scenario/scenario-error.ts';
-import { printError } from './lines.ts';
+import { COLUMNS, fit, printError } from './lines.ts';
 import { findMemoryShortage } from './memory-check.ts';
 import { cliExtensions } from './extensions.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
@@ -57,7 +57,9 @@ export function reportProblems<T>(file: string, load: () => T): T | undefined {
     if (!(error instanceof ScenarioError)) throw error;
     const { problems } = error;
     const count = problems.length === 1 ? 'one problem' : `${problems.length} problems`;
-    console.error(`${formatProblems(problems)}\n\n${count} in ${file}`);
+    // Programs that read the errors from a pipe expect one line for each message.
+    const layout = process.stderr.isTTY ? { columns: COLUMNS, fit } : undefined;
+    console.error(`${formatProblems(problems, layout)}\n\n${count} in ${file}`);
     return undefined;
   }
 }

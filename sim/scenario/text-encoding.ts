@@ -44,6 +44,22 @@ function isTwoByteText(bytes: Uint8Array): boolean {
 /** Windows-1252 characters from 0x80 to 0x9F. Higher bytes equal their Unicode code points. */
 const ANSI = '€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ';
 
+/**
+ * Decodes text that is not UTF-8 as Windows-1252. Returns null for binary data, for bytes that Windows-1252 leaves
+ * undefined, and for text that is partly UTF-8. Other single-byte encodings pass too, so callers must tell the user.
+ */
+export function decodeWindows1252(bytes: Uint8Array): string | null {
+  if (encodingByMark(bytes) !== 'utf-8' || bytes.includes(0)) return null;
+  const lenient = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
+  if (!lenient.includes('\uFFFD') || /[\u0080-\uFFFC]/.test(lenient) || 'text' in decodeText(bytes))
+    return null;
+  // Some releases of Node decode this encoding as Latin-1, which has control characters from 0x80 to 0x9F.
+  const text = new TextDecoder('windows-1252')
+    .decode(bytes)
+    .replace(/[\u0080-\u009f]/g, (control) => ANSI[control.charCodeAt(0) - 0x80]);
+  return /[\u0080-\u009f]/.test(text) ? null : text;
+}
+
 /** Reports the first invalid UTF-8 byte, and the character that it represents in Windows-1252. */
 function faultOfBytes(bytes: Uint8Array): EncodingFault {
   let [whole, broken] = [0, bytes.length];

@@ -1,6 +1,7 @@
 import type { Problems } from '../problems.ts';
 import type { SourcePath } from '../source.ts';
-import { DataError } from './data-error.ts';
+import { decodeWindows1252, SAVE_AS_UTF8 } from '../text-encoding.ts';
+import { DataError, quoted } from './data-error.ts';
 
 /** Returns the content of a data file, given its name in the scenario. */
 export type ReadData = (name: string) => Uint8Array | string;
@@ -21,7 +22,7 @@ export class DataFiles {
     return this.report(place, name, () => parse(this.source(name)));
   }
 
-  /** Like `read`, for a section that has either `file` or `text`. `parse` also gets a name to use in notes. */
+  /** Like `read`, for a CSV section that has either `file` or `text`. `parse` also gets a name to use in notes. */
   readEither<T>(
     place: SourcePath,
     { file, text }: { readonly file?: string | undefined; readonly text?: string | undefined },
@@ -35,9 +36,27 @@ export class DataFiles {
       );
       return null;
     }
-    if (file !== undefined) return this.read(place.at('file'), file, (content) => parse(content, file));
+    if (file !== undefined)
+      return this.read(place.at('file'), file, (content) => parse(this.decodeLegacy(content, file), file));
     const name = [...place.path, 'text'].join('.');
     return this.report(place.at('text'), name, () => parse(text!, name));
+  }
+
+  /** Decodes a file that Excel has saved in Windows-1252, and notes the guess. Other content is returned unchanged. */
+  private decodeLegacy(content: Uint8Array | string, name: string): Uint8Array | string {
+    const text = typeof content === 'string' ? null : decodeWindows1252(content);
+    if (text === null) return content;
+    const at = text.search(/\P{ASCII}/u);
+    const from = Math.max(0, at - 20);
+    const sample =
+      text
+        .slice(from, at)
+        .split(/[\s,;|"]/)
+        .at(-1)! + text.slice(at, at + 20).split(/[\t\r\n ,;|"]/)[0];
+    this.problems.notes.push(
+      `${name}: this file is not UTF-8, so it is read as Windows-1252; if ${quoted(sample)} looks wrong, ${SAVE_AS_UTF8}`,
+    );
+    return text;
   }
 
   private report<T>(place: SourcePath, name: string, read: () => T): T | null {

@@ -1,15 +1,23 @@
 /** Matches the names in a data file with the names in a scenario. */
 import { didYouMean, nearestSpelling } from '../../../core/kernel/did-you-mean.ts';
 import type { ResolvedRegion } from '../resolved.ts';
-import { findColumn, nameKey, requireColumn, type CsvTable } from './csv.ts';
-import { listed, quoted } from './data-error.ts';
+import { findColumn, nameKey, type CsvTable } from './csv.ts';
+import { DataError, listed, quoted } from './data-error.ts';
 
 /** Finds values by name. An exact match wins. Otherwise case, accents and punctuation are ignored, if that is unique. */
 export class Names<T> {
   private readonly exact = new Map<string, T>();
   private readonly loose = new Map<string, T | undefined>();
 
-  constructor(entries: Iterable<readonly [string, T]>) {
+  /** A label counts only if no entry matches it and no other value has the same label. */
+  constructor(entries: Iterable<readonly [string, T]>, labels: readonly (readonly [string, T])[] = []) {
+    this.add(entries);
+    const isUnique = (label: string, value: T): boolean =>
+      labels.every(([other, its]) => other !== label || its === value);
+    this.add(labels.filter(([label, value]) => this.find(label) === undefined && isUnique(label, value)));
+  }
+
+  private add(entries: Iterable<readonly [string, T]>): void {
     for (const [name, value] of entries) {
       if (!this.exact.has(name)) this.exact.set(name, value);
       const key = looseKey(name);
@@ -56,23 +64,65 @@ export class Columns<K extends string> {
   }
 
   get headerNames(): string[] {
-    return (Object.keys(this.usual) as K[]).flatMap((key) => this.given[key] ?? this.usual[key]);
+    return this.keys.flatMap((key) => this.namesOf(key));
   }
 
   /** Returns -1 if the table has no such column, unless the scenario names one. */
   optional(table: CsvTable, key: K): number {
     const name = this.given[key];
     if (name === 'none') return -1;
-    return name === undefined ? findColumn(table, this.usual[key]) : this.required(table, key);
+    return name === undefined ? this.find(table, key) : this.required(table, key);
   }
 
   required(table: CsvTable, key: K): number {
-    const name = this.given[key];
-    return requireColumn(
-      table,
-      name === undefined ? this.usual[key] : [name],
-      `name it in the scenario with "columns: { ${key}: NAME }"`,
+    this.requireAll(table, [key]);
+    return this.find(table, key);
+  }
+
+  /** Throws one DataError for all missing columns: those of `keys`, and any others that the scenario names. */
+  requireAll(table: CsvTable, keys: readonly K[]): void {
+    const missing = this.keys.filter(
+      (key) => (keys.includes(key) || (this.given[key] ?? 'none') !== 'none') && this.find(table, key) < 0,
     );
+    if (missing.length === 0) return;
+    const [cause, them] = missing.length === 1 ? ['is no column', 'it'] : ['are no columns', 'them'];
+    const names = listed(missing.map((key) => this.namesOf(key)[0]));
+    const mapping = missing.map((key) => `${key}: NAME`).join(', ');
+    throw new DataError(
+      table.headerLine,
+      `there ${cause} ${names} among ${listed(table.columns)}; name ${them} in the scenario with "columns: { ${mapping} }"`,
+    );
+  }
+
+  /** Lists the columns that no key reads, except those that the scenario has turned off with `none`. */
+  unusedNotes(table: CsvTable, name: string): string[] {
+    const isOff = (column: string): boolean =>
+      this.keys.some(
+        (key) =>
+          this.given[key] === 'none' && findColumn({ ...table, columns: [column] }, this.usual[key]) === 0,
+      );
+    const reading = this.keys.filter((key) => this.given[key] !== 'none');
+    const used = reading.map((key) => this.find(table, key));
+    const unused = table.columns.filter((column, i) => column !== '' && !used.includes(i) && !isOff(column));
+    if (unused.length === 0) return [];
+    const free = reading.filter((_, i) => used[i] < 0);
+    const cause =
+      unused.length === 1 ? `the column ${listed(unused)} is` : `the columns ${listed(unused)} are`;
+    const remedy = `; to use one, add "columns: { KEY: NAME }" to the scenario, where KEY is ${free.join(' or ')}`;
+    return [`${name}: ${cause} not used${free.length === 0 ? '' : remedy}`];
+  }
+
+  private get keys(): K[] {
+    return Object.keys(this.usual) as K[];
+  }
+
+  private namesOf(key: K): readonly string[] {
+    const name = this.given[key];
+    return name === undefined ? this.usual[key] : [name];
+  }
+
+  private find(table: CsvTable, key: K): number {
+    return findColumn(table, this.namesOf(key));
   }
 }
 

@@ -121,6 +121,7 @@ function roundTripColumn(table: CsvTable, column: number, title: string, latenci
 }
 
 function readPairs(table: CsvTable, columns: Columns<keyof typeof COLUMNS>, latencies: Latencies): Cell[] {
+  columns.requireAll(table, ['from', 'to', 'latency']);
   const [from, to, latency] = (['from', 'to', 'latency'] as const).map((key) => columns.required(table, key));
   const us = roundTripColumn(table, latency, table.columns[latency], latencies);
   return table.rows.map(({ line, cells }, i) => ({

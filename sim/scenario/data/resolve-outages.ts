@@ -3,6 +3,7 @@ import { coversRegion } from '../../../core/schema/regions.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
 import { prefixesOf } from '../places/resolve-network.ts';
+import type { WorkloadContext } from '../resolve-users.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import { isMissing, isNumber } from './csv-numbers.ts';
@@ -58,6 +59,7 @@ const COLUMNS = {
 const MAX_ROWS = 10_000;
 
 type Kind = (typeof OUTAGE_KINDS)[number];
+type OutageContext = ResolveContext & Pick<WorkloadContext, 'regions'>;
 type OutageColumns = Columns<keyof typeof COLUMNS>;
 
 const KIND_ALIASES = {
@@ -72,7 +74,7 @@ const KIND_ALIASES = {
 export function resolveOutages(
   { place, value }: Item<Outages>,
   traced: Timeline | undefined,
-  context: ResolveContext,
+  context: OutageContext,
 ): ResolvedFault[] {
   const { problems, durationUs } = context;
   // Other errors would cause misleading ones here.
@@ -80,6 +82,8 @@ export function resolveOutages(
   const read = problems.data.readEither(place, value, (content, name) => {
     const columns = new Columns(COLUMNS, value.columns);
     const table = readCsv(content, { headerNames: columns.headerNames, maxRows: MAX_ROWS });
+    const needsEnd = columns.optional(table, 'duration') < 0;
+    columns.requireAll(table, needsEnd ? ['start', 'end', 'target'] : ['start', 'target']);
     const { starts, endsUs } = readSpans(table, columns, value);
     const timeline = timelineOf(starts, value, traced);
     const targets = new Targets(value, context);
@@ -102,7 +106,7 @@ export function resolveOutages(
     });
     const some = `${outside.length} of ${table.rows.length} outages ${outside.length === 1 ? 'is' : 'are'} outside the run`;
     if (outside.length > 0) problems.notes.push(`${name}: ${some} (the first on line ${outside[0]})`);
-    problems.notes.push(...footerNotes(table, name));
+    problems.notes.push(...footerNotes(table, name), ...columns.unusedNotes(table, name));
     return faults;
   });
   return read ?? [];
@@ -182,7 +186,7 @@ class Targets {
   private readonly nodes: readonly ResolvedNode[];
   private readonly context: ResolveContext;
 
-  constructor(log: Outages, context: ResolveContext) {
+  constructor(log: Outages, context: OutageContext) {
     this.context = context;
     this.nodes = [...context.nodes.values()].flatMap((own) => own ?? []);
     this.own = new Names(Object.entries(log.targets ?? {}));
@@ -197,7 +201,20 @@ class Targets {
       groupOf(name),
       ...prefixesOf(region),
     ]);
-    this.places = new Names(words.map((word) => [word, word]));
+    const [ofClusters, ofRegions] = [context.clusters, context.regions].map((items) =>
+      [...items.values()].flatMap(({ name, value }) =>
+        value?.label !== undefined && words.includes(name) ? [[value.label, name] as const] : [],
+      ),
+    );
+    // As in traces, a cluster's label wins over the same label of a region.
+    const labels = [
+      ...ofClusters,
+      ...ofRegions.filter(([label]) => !ofClusters.some(([own]) => own === label)),
+    ];
+    this.places = new Names(
+      words.map((word) => [word, word]),
+      labels,
+    );
     this.sites = siteNames(context.topology?.sites ?? []);
   }
 

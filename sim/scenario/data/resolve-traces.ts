@@ -121,6 +121,7 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
   return problems.data.readEither(place, value, (content, name) => {
     const columns = new Columns(COLUMNS, value.columns);
     const table = readCsv(content, { headerNames: columns.headerNames, maxRows: MAX_ROWS });
+    columns.requireAll(table, ['time', 'contextTokens', 'generatedTokens']);
     const times = readTimes(table, columns, value);
     const timeline = {
       kind: times.kind,
@@ -143,6 +144,7 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
     problems.notes.push(
       ...[...outside, ...describeRounding(times)].map((note) => `${name}: ${note}`),
       ...footerNotes(table, name),
+      ...columns.unusedNotes(table, name),
     );
     if (problems.isAggregate)
       problems.notes.push(`${name}: aggregate mode uses only the mean rate and sizes of a trace`);
@@ -276,19 +278,26 @@ function readRows(
     });
 }
 
-/** A cluster is known by its name, its label, its region if it is the only cluster there, and the trace's own mapping. */
-function clusterNames(trace: Trace, { clusters }: WorkloadContext): Names<string> {
+/**
+ * A cluster is known by its name, its label and the trace's own mapping. The only cluster of a region is also known by
+ * that region's path and label.
+ */
+function clusterNames(trace: Trace, { clusters, regions }: WorkloadContext): Names<string> {
   const all = [...clusters.values()];
   const isAlone = (region: string): boolean =>
     all.filter(({ value }) => value?.region === region).length === 1;
-  return new Names([
-    ...Object.entries(trace.clusters ?? {}),
-    ...all.map(({ name }) => [name, name] as const),
-    ...all.flatMap(({ name, value }) => (value?.label === undefined ? [] : [[value.label, name] as const])),
-    ...all.flatMap(({ name, value }) =>
-      value !== null && isAlone(value.region) ? [[value.region, name] as const] : [],
-    ),
-  ]);
+  const alone = all.flatMap(({ name, value }) =>
+    value !== null && isAlone(value.region) ? [[value.region, name] as const] : [],
+  );
+  return new Names(
+    [
+      ...Object.entries(trace.clusters ?? {}),
+      ...all.map(({ name }) => [name, name] as const),
+      ...all.flatMap(({ name, value }) => (value?.label === undefined ? [] : [[value.label, name] as const])),
+      ...alone,
+    ],
+    alone.map(([region, name]) => [regions.get(region)?.value?.label ?? region, name]),
+  );
 }
 
 function describeOutside(
