@@ -54,6 +54,7 @@ export function addTestingCommands(program: CliCommand): void {
       '--no-storm',
       new Option('--no-random-faults', "with --seed: use the scenario's own faults, as `run` does"),
     )
+    .option('--keep-federation', 'keep all clusters, nodes and links; shrink the faults, load and duration')
     .option('--out <file>', 'output file (default: runs/found-<scenario>-<seed>.yaml and .json)')
     .examples('shrink scenarios/small-world.yaml --seed 17')
     .action(async (file: string, options: object) => {

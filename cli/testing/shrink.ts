@@ -1,17 +1,13 @@
 import { inlineData } from '../../sim/scenario/data/inline-data.ts';
-import { MAX_FILE_BYTES } from '../../sim/scenario/read-text.ts';
 import { outsideDataFlag } from '../terminal/outside-data.ts';
-import { writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { findFailure } from '../../sim/explore/first-failure.ts';
 import { shrinkScenario, type SmallestScenario } from '../../sim/explore/shrinking/shrink-scenario.ts';
 import { writeFaultSections, writeUnderStorm } from '../../sim/explore/shrinking/write-storm.ts';
-import { makeFolder } from '../../sim/record/files.ts';
+import { extensionInvariantOf, writeFound, writeResolved } from '../../sim/explore/shrinking/write-found.ts';
 import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { runSeeds } from '../../sim/explore/pool.ts';
-import { formatScenarioYaml, rebaseIncludes } from '../../sim/scenario/format-yaml.ts';
-import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../sim/scenario/raw-scenario.ts';
 import { shrinkStorm, shrinkWhile } from '../../sim/explore/shrinking/shrink-storm.ts';
@@ -27,11 +23,12 @@ export interface ShrinkFindingOptions {
   readonly out?: string;
   /** If false, use the scenario's own faults even with a seed. */
   readonly storm?: boolean;
+  readonly keepFederation?: boolean;
 }
 
 /** `watershed shrink`: finds the smallest scenario with the same failure, and writes it to a file for `run`. */
 export async function shrinkFinding(file: string, options: ShrinkFindingOptions): Promise<number> {
-  const { seed, storm = true } = options;
+  const { seed, storm = true, keepFederation = false } = options;
   const isStormy = seed !== undefined && storm;
   const scenario = loadToRun(file, isStormy ? undefined : seed);
   if (scenario === null || refusesAggregate('shrink', scenario)) return USAGE;
@@ -52,13 +49,16 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
       : withOwnFaults(inlineData(written, seeded), seeded);
     const smallest = shrinkScenario(story, file, {
       onRun: showProgress,
+      keepFederation,
       load: { extensions: cliExtensions() },
     });
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
     if (smallest !== null) {
       // Scripts written for the first release read the resolved JSON at the default path.
       if (options.out === undefined) writeResolved(smallest.scenario, `${usual}.json`);
-      return reportYaml(smallest, file, options.out ?? `${usual}.yaml`);
+      reportYaml(smallest, file, options.out ?? `${usual}.yaml`);
+      if (!keepFederation) hintAtFederation(story, smallest);
+      return EXIT_CODES.violated;
     }
   }
   // If the failure cannot be expressed in YAML, shrink the resolved scenario instead.
@@ -118,29 +118,13 @@ function shrinkOwnFaults(scenario: ResolvedScenario): Found | null {
   return smallest;
 }
 
-function reportYaml(
-  { written, scenario, failure, runs }: SmallestScenario,
-  file: string,
-  path: string,
-): number {
+function reportYaml({ written, scenario, failure, runs }: SmallestScenario, file: string, out: string): void {
   const { nodes, clusters, faults, malice = [], orders = [] } = scenario;
   const { reasons } = failure;
   const people = [...scenario.workloads.map(({ users }) => users)]
     .concat([...(scenario.agents ?? []), ...(scenario.pods ?? [])].map(({ people }) => people))
     .reduce((sum, count) => sum + count, 0);
-  const story = {
-    ...rebaseIncludes(written, file, path),
-    ...requireViolated(written, scenario, reasons[0]),
-    scenario: `found-${scenario.name}`.slice(0, 64),
-    about: `${reasons[0]}. Found in ${basename(file)}.`,
-  };
-  const text = formatScenarioYaml(story, `npx watershed run ${path} --trace${extensionFlags()}`);
-  // The remaining rows of a trace can exceed the size limit of a YAML scenario.
-  if (Buffer.byteLength(text) > MAX_FILE_BYTES && !path.endsWith('.json'))
-    path = `${path.replace(/\.ya?ml$/, '')}.json`;
-  makeFolder(dirname(path));
-  if (path.endsWith('.json')) writeResolved(scenario, path);
-  else writeFileSync(path, text);
+  const path = writeFound({ written, scenario, reason: reasons[0], file }, out, extensionFlags());
   printLine(failure.failure);
   printLine(
     `smallest scenario after ${counted(runs, 'run')}: ${counted(clusters.length, 'cluster')}, ${counted(nodes.length, 'node')}, ` +
@@ -148,19 +132,19 @@ function reportYaml(
       `${counted(faults.length, 'fault')}, ${counted(malice.length, 'adversary', 'adversaries')}, ${counted(orders.length, 'order')}`,
   );
   printNextSteps(reasons, path);
-  return EXIT_CODES.violated;
 }
 
-/** Names the violated invariant if an extension defines it. Without --extension, the file then fails to load instead of passing. */
-function requireViolated(
-  written: RawScenario,
-  { invariants }: ResolvedScenario,
-  reason: string,
-): RawScenario {
-  const violated = invariants?.find(({ name }) => reason.startsWith(`${name}: `))?.name;
-  const listed = (written['invariants'] ?? []) as (string | { readonly name: string })[];
-  const isListed = listed.some((use) => (typeof use === 'string' ? use : use.name) === violated);
-  return violated === undefined || isListed ? {} : { invariants: [...listed, violated] };
+/** Warns if an extension's invariant is now violated without faults, which a federation that lacks nodes does trivially. */
+function hintAtFederation(original: RawScenario, { scenario, failure }: SmallestScenario): void {
+  const hadFaults = ['faults', 'malice'].some(
+    (section) => (original[section] as unknown[] | undefined)?.length,
+  );
+  const hasFaults = scenario.faults.length + (scenario.malice?.length ?? 0) > 0;
+  if (!hadFaults || hasFaults || extensionInvariantOf(scenario, failure.reasons[0]) === undefined) return;
+  printLine(
+    'hint: none of the original faults is left, so the removal of nodes may be what violates your invariant. ' +
+      'To shrink only faults, load and duration, add --keep-federation.',
+  );
 }
 
 function reportResolved({ scenario, failure, reasons }: Found, path: string): number {
@@ -176,11 +160,6 @@ function reportResolved({ scenario, failure, reasons }: Found, path: string): nu
   for (const harm of [...faults, ...malice, ...orders]) printLine(`  ${JSON.stringify(harm)}`);
   printNextSteps(reasons, path);
   return EXIT_CODES.violated;
-}
-
-function writeResolved(scenario: ResolvedScenario, path: string): void {
-  makeFolder(dirname(path));
-  writeFileSync(path, `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
 }
 
 function printNextSteps(reasons: readonly string[], path: string): void {

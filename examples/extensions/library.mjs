@@ -5,4 +5,4 @@ const scenario = loadScenario('town.yaml', { extensions });
 console.log(simulate(scenario).verdict().verdict); // pass
 
 // This throws, because crashes violate the invariant.
-checkProperty(scenario, () => true, { runs: 20, kinds: ['crash'], out: 'smallest.json' });
+checkProperty(scenario, () => true, { runs: 20, kinds: ['crash'], out: 'failing.yaml' });

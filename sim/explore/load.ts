@@ -8,6 +8,20 @@ import type { RawScenario } from '../scenario/raw-scenario.ts';
 
 export type { LoadOptions };
 
+/** The arguments with which a scenario was loaded. */
+export interface Origin {
+  readonly text: string;
+  readonly path: string;
+  readonly options: LoadOptions;
+}
+
+const origins = new WeakMap<ResolvedScenario, Origin>();
+
+/** Returns undefined for a scenario that a program has built or copied. */
+export function originOf(scenario: ResolvedScenario): Origin | undefined {
+  return origins.get(scenario);
+}
+
 /**
  * Reads and resolves a scenario file and the files that it includes. The seed decides which faults a `swarm` section
  * adds. Throws ScenarioError with every problem, sorted by file and line.
@@ -18,7 +32,9 @@ export function loadScenario(path: string, options: LoadOptions = {}): ResolvedS
 
 /** Like `loadScenario`, for text. Errors call the text `path`, and included files are relative to it. */
 export function loadScenarioText(text: string, path: string, options: LoadOptions = {}): ResolvedScenario {
-  return resolveScenarioText(text, path, options, withSwarm, FILES_ON_DISK);
+  const scenario = resolveScenarioText(text, path, options, withSwarm, FILES_ON_DISK);
+  origins.set(scenario, { text, path, options });
+  return scenario;
 }
 
 /** Like `loadScenario`, but returns null for a valid library, which is a file for scenarios to include. */

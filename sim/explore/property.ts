@@ -3,10 +3,7 @@ import { DRAWN_KINDS, stormsOver, underStorm, type FaultKind, type Storm } from 
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { shrinkWhile } from './shrinking/shrink-storm.ts';
 import { simulate, type Simulation } from './simulate.ts';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { extensionsOf } from '../extensions/registry.ts';
-import { wrapResolved } from '../scenario/resolved-file.ts';
+import { saveCounterexample } from './shrinking/save-counterexample.ts';
 
 const MOST_SHRINKING_RUNS = 400;
 
@@ -25,7 +22,7 @@ export interface CheckOptions {
   readonly seed?: number;
   /** Kinds of fault to inject. Default: all. */
   readonly kinds?: readonly FaultKind[];
-  /** A JSON file to which the smallest failing scenario is written, for `watershed run`. Default: none. */
+  /** A .yaml or .json file to which the smallest failing scenario is written, for `watershed run`. Default: none. */
   readonly out?: string;
 }
 
@@ -47,16 +44,17 @@ export function checkProperty(
   );
   if (unknown !== undefined)
     throw new RangeError(`unknown fault kind ${unknown}; use one of ${DRAWN_KINDS.join(', ')}`);
-  const flags = extensionsOf(scenario).map(({ name }) => ` --extension ${name}`);
   const storms = arbitraries.storms(scenario, kinds);
   let isAsync = false;
-  const check = (runSeed: number, storm: Storm): void => {
-    const simulation = simulate(underStorm({ ...scenario, seed: runSeed }, storm));
+  const checkRun = (faulty: ResolvedScenario): void => {
+    const simulation = simulate(faulty);
     checkExtensionInvariants(simulation);
     const holds: unknown = property(simulation);
     isAsync = holds instanceof Promise;
     if (holds === false || isAsync) throw new Error('the property is false');
   };
+  const check = (runSeed: number, storm: Storm): void =>
+    checkRun(underStorm({ ...scenario, seed: runSeed }, storm));
   const details = fc.check(fc.property(arbitraries.seeds(), storms, check), {
     numRuns: runs,
     seed,
@@ -78,12 +76,21 @@ export function checkProperty(
     }
   });
   const why = cause instanceof Error ? cause.message : String(cause);
-  if (out !== undefined) writeScenario(underStorm({ ...scenario, seed: runSeed }, storm), out);
+  const fails = (faulty: ResolvedScenario): boolean => {
+    try {
+      checkRun(faulty);
+      return false;
+    } catch {
+      return true;
+    }
+  };
+  const saved =
+    out === undefined ? [] : saveCounterexample({ scenario, seed: runSeed, storm, reason: why, fails }, out);
   throw new Error(
     `${scenario.name} fails under seed ${runSeed}: ${why}\n` +
       `smallest storm (fault schedule) after ${steps} shrinking steps, as resolved faults and adversaries:\n` +
       [...storm.faults, ...storm.malice].map((harm) => `  ${JSON.stringify(harm)}`).join('\n') +
-      (out === undefined ? '' : `\nrun it: npx watershed run ${out}${flags.join('')}`),
+      saved.map((line) => `\n${line}`).join(''),
     { cause },
   );
 }
@@ -92,9 +99,4 @@ function checkExtensionInvariants({ checker, world }: Simulation): void {
   for (const { name, breaches } of checker.invariants)
     if (breaches.length > 0 && world.scenario.invariants?.some((use) => use.name === name) === true)
       throw new Error(`${name}: ${breaches[0].what}`);
-}
-
-function writeScenario(scenario: ResolvedScenario, path: string): void {
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
 }

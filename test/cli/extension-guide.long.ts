@@ -57,7 +57,7 @@ describe('the guide to extensions', function () {
     expect(seed, found.text).to.not.equal(undefined);
     const shrunk = watershed(shrink.replace('SEED', seed));
     expect(shrunk.text)
-      .to.match(/1 cluster, [12] nodes?, 1 user/)
+      .to.match(/1 cluster, 4 nodes, /)
       .and.to.contain('--trace --extension second-chance.ts');
     const { status, text } = watershed(rerun);
     expect(text).to.contain('guarantees violated: second-chance');
@@ -79,7 +79,7 @@ describe('the guide to extensions', function () {
     symlinkSync(join(root, 'global/lib/node_modules/watershed'), join(folder, 'node_modules/watershed'));
     expect(node('calculations.mjs').text).to.equal('passed\nann,bo\n750000\n');
     expect(node('library.mjs').text).to.match(/^pass\n[^]*town fails under seed \d+: second-chance/);
-    const { text } = watershed('npx watershed run smallest.json --extension second-chance.ts');
+    const { text } = watershed('npx watershed run failing.yaml --extension second-chance.ts');
     expect(text).to.contain('guarantees violated: second-chance');
   });
 });

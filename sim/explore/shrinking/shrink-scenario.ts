@@ -19,6 +19,8 @@ export interface ShrinkOptions {
   readonly mostRuns?: number;
   /** The options with which each candidate is loaded, such as its extensions. */
   readonly load?: LoadOptions;
+  /** Keeps the clusters, nodes, peerings and topology, and shrinks only the rest. */
+  readonly keepFederation?: boolean;
   readonly onRun?: (smallest: SmallestScenario) => void;
 }
 
@@ -48,9 +50,16 @@ class Search {
   private readonly onRun: (smallest: SmallestScenario) => void;
   private readonly triedTexts = new Set<string>();
   private readonly triedRuns = new Set<string>();
+  /** The federation that every candidate must have, or null if it may shrink. */
+  private readonly federation: string | null;
   private runs = 1;
 
-  constructor(first: SmallestScenario, path: string, { mostRuns = 600, load = {}, onRun }: ShrinkOptions) {
+  constructor(
+    first: SmallestScenario,
+    path: string,
+    { mostRuns = 600, load = {}, keepFederation = false, onRun }: ShrinkOptions,
+  ) {
+    this.federation = keepFederation ? federationOf(first.scenario) : null;
     this.smallest = first;
     this.path = path;
     this.load = load;
@@ -91,6 +100,7 @@ class Search {
     this.triedTexts.add(text);
     const scenario = resolveWritten(written, this.path, this.load);
     if (scenario === null) return false;
+    if (this.federation !== null && federationOf(scenario) !== this.federation) return false;
     const run = runOf(scenario);
     // The candidate resolves to the same scenario, so it needs no run.
     if (run === runOf(this.smallest.scenario)) {
@@ -106,6 +116,10 @@ class Search {
     this.onRun({ ...this.smallest, runs: this.runs });
     return isAlike;
   }
+}
+
+function federationOf({ clusters, nodes, peerings, topology }: ResolvedScenario): string {
+  return JSON.stringify([clusters, nodes, peerings, topology]);
 }
 
 /** Returns a hash that identifies the run. The scenario's name and description do not affect it. */
