@@ -4,6 +4,7 @@ import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { labelOf } from '../../sim/study/metric.ts';
 import { alignColumns, clip, COLUMNS, counted, formatNumber, printLine, wrap } from '../terminal/lines.ts';
+import { isSurplus, SURPLUS_BASIS } from './surplus.ts';
 
 /** The most rows of a table, and the most warnings, that the report prints. The run folder has all of them. */
 const MOST_ROWS = 12;
@@ -38,7 +39,10 @@ export function printAggregate(
   printVotes(result.votes);
   printTable(
     'Metrics',
-    result.measurements.map(({ metric, value }) => [labelOf(metric), value === null ? '-' : figure(value)]),
+    result.measurements.map(({ metric, value }) => [
+      isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric),
+      value === null ? '-' : figure(value),
+    ]),
   );
   const { warnings, reasons } = result;
   for (const warning of warnings.slice(0, MOST_ROWS)) printLine(`warning  ${warning}`);
@@ -78,18 +82,26 @@ function printPeriods({ months, currency }: AggregateResult): void {
     const closing = own.filter(({ month }) => month === to);
     const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>, rows = own): number =>
       sumOf(rows, (one) => one[field]);
-    return [
-      from === to ? String(from) : `${from}-${to}`,
-      formatNumber(sum('subscribers', closing)),
-      formatNumber(sum('nodes', closing)),
-      percent(sum('answered'), sum('sent')),
-      ...[sum('revenue'), sum('spent'), sum('cash', closing)].map((amount) =>
-        formatNumber(Math.round(amount)),
-      ),
-    ];
+    const period = from === to ? String(from) : `${from}-${to}`;
+    const amounts = [sum('revenue'), sum('fromOthers'), sum('spent'), sum('cash', closing)];
+    return {
+      service: [
+        period,
+        formatNumber(sum('subscribers', closing)),
+        formatNumber(sum('nodes', closing)),
+        percent(sum('answered'), sum('sent')),
+      ],
+      money: [period, ...amounts.map((amount) => formatNumber(Math.round(amount)))],
+    };
   });
-  const header = ['months', 'subscribers', 'nodes', 'answered', 'revenue', 'spent', 'cash'];
-  printTable(`All clusters (${currency}; subscribers, nodes and cash in the last month)`, [header, ...rows]);
+  printTable('All clusters (subscribers and nodes in the last month)', [
+    ['months', 'subscribers', 'nodes', 'answered'],
+    ...rows.map(({ service }) => service),
+  ]);
+  printTable(`Money of all clusters (${currency}; spending includes payments to other clusters)`, [
+    ['months', 'revenue', 'from other clusters', 'spent', 'closing cash'],
+    ...rows.map(({ money }) => money),
+  ]);
 }
 
 function printQuintiles({ quintiles }: AggregateResult): void {

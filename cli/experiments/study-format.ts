@@ -7,7 +7,8 @@ export const ALIKE = 'alike';
 
 /** Returns two cells: the mean and its interval. */
 export function formatEstimate(estimate: Estimate | null): [string, string] {
-  return estimate === null ? ['–', ''] : [formatValue(estimate.mean), formatInterval(estimate)];
+  if (estimate === null) return ['–', ''];
+  return formatSmall(estimate) ?? [formatValue(estimate.mean), formatInterval(estimate)];
 }
 
 /** Like `formatEstimate`, with a sign, and a star if the difference is significant. */
@@ -16,20 +17,44 @@ export function formatDifference(difference: Difference | null): [string, string
   const { mean, margin, isSignificant } = difference;
   // A difference that exceeds its margin must not be rounded to 0.
   const isHidden = margin !== null && Math.abs(mean) > margin && formatValue(mean) === '0';
-  const size = isHidden ? mean.toPrecision(1).replace('-', '−') : formatValue(mean);
-  const interval = formatInterval(difference);
+  const [size, interval] = formatSmall(difference) ?? [
+    isHidden ? mean.toPrecision(1).replace('-', '−') : formatValue(mean),
+    formatInterval(difference),
+  ];
   return [
     `${mean > 0 ? '+' : ''}${size}`,
     interval === '' ? '' : `${interval}${isSignificant ? ' *' : '  '}`,
   ];
 }
 
-function formatInterval({ mean, margin, interval, method }: Estimate): string {
+/** A smaller margin is usually a rounding error. */
+const LEAST_MARGIN = 1e-6;
+
+/** Formats a mean and a margin that are both below 1, to two significant digits of the margin. Otherwise returns null. */
+function formatSmall(estimate: Estimate): [string, string] | null {
+  const { mean, margin } = estimate;
+  if (margin === null || !isSymmetric(estimate)) return null;
+  if (Math.abs(mean) >= 1 || margin >= 1 || margin < LEAST_MARGIN) return null;
+  const decimals = 1 - Math.floor(Math.log10(Number(margin.toPrecision(2))));
+  return [
+    Number(mean.toFixed(decimals)).toFixed(decimals).replace('-', '−'),
+    `± ${margin.toFixed(decimals)}`,
+  ];
+}
+
+/** True for a t interval that was not clipped. */
+function isSymmetric({ mean, margin, interval, method }: Estimate): boolean {
+  return (
+    method === 't' && margin !== null && interval?.[0] === mean - margin && interval[1] === mean + margin
+  );
+}
+
+function formatInterval(estimate: Estimate): string {
+  const { margin, interval } = estimate;
   if (margin === null) return '';
   if (interval === null) return ALIKE;
   const [low, high] = interval;
-  if (method === 't' && low === mean - margin && high === mean + margin)
-    return formatValue(margin) === '0' ? '± <0.01' : `± ${formatValue(margin)}`;
+  if (isSymmetric(estimate)) return formatValue(margin) === '0' ? '± <0.01' : `± ${formatValue(margin)}`;
   // The limits of a wide interval need only one decimal.
   const format = (limit: number): string => formatValue(high - low >= 5 ? Number(limit.toFixed(1)) : limit);
   return `[${format(low)}, ${format(high)}]`;

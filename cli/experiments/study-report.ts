@@ -4,6 +4,7 @@ import { labelOf, type Metric } from '../../sim/study/metric.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';
 import { isLargeDesign, type Variant } from '../../sim/study/variant.ts';
 import { alignColumns, COLUMNS, counted, printLine } from '../terminal/lines.ts';
+import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
 import { ALIKE, formatDifference, formatEstimate, formatValue } from './study-format.ts';
 import { listWarnings } from './study-warnings.ts';
 
@@ -32,6 +33,7 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
     printLine();
   }
   const notes = isSummary ? [] : explainNotation(tables.flat(2), analysis, shown);
+  if (shown.some(isSurplus)) notes.unshift(`consumer surplus is ${SURPLUS_BASIS}`);
   for (const line of [...legend, ...notes, ...listWarnings(study, analysis)]) printLine(line);
 }
 
@@ -52,7 +54,7 @@ function explainNotation(cells: readonly string[], analysis: Analysis, shown: re
   if (cells.some((cell) => cell.startsWith('[')))
     notes.push(
       isBounded
-        ? '[low, high]: near 0 or 100 %, an interval allows for rare extreme runs that these seeds missed; narrow it with more seeds or --until-width'
+        ? '[low, high]: near 0 or 100 %, an interval allows for rare extreme runs that these seeds missed; narrow it with more seeds or --until-width. If no run can be all-or-nothing, as with shares of thousands of people without random faults, use --intervals t'
         : '[low, high]: an interval clipped to the possible values; use more seeds',
     );
   return notes;

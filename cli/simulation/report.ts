@@ -212,6 +212,10 @@ function printFaults({ faults }: Summary, say: Say): void {
     const became = fired === 0 ? 'never fired' : `affected ${formatNumber(affected)}`;
     say(`  ${clip(label, 56).padEnd(57)}${became}`);
   }
+  if (faults.some(({ label }) => label.includes('cutLink '))) {
+    say('  For cutLink, "affected" counts the pairs of regions whose latency changed,');
+    say('  plus the messages dropped for lack of a path. It does not count requests.');
+  }
   say();
 }
 

@@ -38,7 +38,9 @@ describe('your own data on the command line', function () {
       'replay.yaml': block('yaml'),
     };
     for (const [name, text] of Object.entries(files)) write(name, text);
-    expect(watershed('run', 'replay.yaml').status).to.equal(0);
+    const { status, stdout } = watershed('run', 'replay.yaml');
+    expect(status).to.equal(0);
+    expect(stdout).to.match(/affected 1\n.*counts the pairs of regions whose latency changed/);
     for (const name of Object.keys(files)) rmSync(join(folder, name));
     expect(watershed('tables', 'runs/replay-1')).to.include({ status: 0, stderr: '' });
     const { columns, rows } = readCsv(readFileSync(join(folder, 'runs/replay-1/tables/requests.csv')));

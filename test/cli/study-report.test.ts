@@ -135,6 +135,22 @@ describe('what a study must not pass off as a finding', () => {
       .and.contain('all runs agree');
   });
 
+  const acrossSeeds = (name: string, values: number[]): string =>
+    textOf(
+      [partsOf(...values.map((value) => ({ [name]: value }))).map(([first]) => first!)],
+      pair.slice(0, 1),
+    );
+
+  it('prints two significant digits of the margin, only for values below 1', () => {
+    expect(acrossSeeds('wait, s', [0.0148, 0.0165])).to.match(/0\.016 ± 0\.011 /);
+    expect(acrossSeeds('wait, s', [5.0148, 5.0165])).to.contain('5.02 ± 0.01 ');
+  });
+
+  it('says when --intervals t is justified, and what consumer surplus is divided by', () => {
+    expect(acrossSeeds('answered, %', [100, 99])).to.match(/thousands of people.*--intervals t/);
+    expect(acrossSeeds('consumer surplus, EUR', [66, 67])).to.contain('surplus is per person and month');
+  });
+
   it('keeps the interval of a share within 0 to 100, unless the share can exceed 100', () => {
     const parts = partsOf(...[100, 90].map((share) => ({ 'answered, %': share, 'costs covered, %': share })));
     const text = textOf([parts.map(([first]) => first!)], pair.slice(0, 1));
