@@ -48,6 +48,9 @@ const examples: Example[] = PAGES.filter(
 const written = (language: string): Example[] => examples.filter((one) => one.language === language);
 const isWhole = ({ text }: Example): boolean => text.startsWith('scenario: ');
 const scenarios = written('yaml').filter(isWhole);
+/** Returns the first data file in this language that the guide to your own data shows. */
+const ownData = (language: string): string =>
+  written(language).find(({ page }) => page === 'docs/guides/own-data.md')!.text;
 
 /** Substitutes the shell variables that the example's page defines, such as `FLAT='…'`. */
 function expand({ page, text }: Example): string {
@@ -103,6 +106,8 @@ describe('documentation examples', function () {
     symlinkSync(join(ROOT, 'scenarios'), join(folder, 'scenarios'));
     for (const { text } of scenarios)
       writeFileSync(join(folder, `${/^scenario: (.*)/.exec(text)![1]}.yaml`), text);
+    writeFileSync(join(folder, 'requests.csv'), ownData('csv'));
+    writeFileSync(join(folder, 'network.graphml'), ownData('xml'));
     for (const { text } of written('sh'))
       for (const [, from, to] of text.matchAll(/^cp (scenarios\/\S+\.yaml) (\S+\.yaml)$/gm))
         cpSync(join(folder, from!), join(folder, to!));
@@ -118,7 +123,8 @@ describe('documentation examples', function () {
 
   it('show fragments that are valid in the preceding scenario', () => {
     for (const [i, part] of written('yaml').entries()) {
-      if (isWhole(part)) continue;
+      // A latency table cannot be combined with the topology above it. test/sim/data/tables.test.ts covers its keys.
+      if (isWhole(part) || part.text.startsWith('latencies:')) continue;
       const above = written('yaml').slice(0, i).findLast(isWhole)!;
       expect(above.page, part.text).to.equal(part.page);
       const text = stringify({ ...parse(above.text), ...parse(part.text) });
@@ -140,6 +146,28 @@ describe('documentation examples', function () {
       expect(given.length, line).to.be.at.least(known.filter(({ required }) => required).length);
       if (!known.some(({ variadic }) => variadic)) expect(given.length, line).to.be.at.most(known.length);
     }
+  });
+
+  it('use the current names of renamed options, in commands and in the text', () => {
+    const old = PAGES.filter((page) => /^docs.*\.md$/.test(page)).flatMap((page) =>
+      [
+        ...readFileSync(join(ROOT, page), 'utf8').matchAll(
+          /(?:`|watershed )(?!npx |watershed )([a-z]+ [^`#|\n]*)/g,
+        ),
+      ].flatMap(([, line]) => {
+        const words = line!.split(' ');
+        const top = program.commands.find((one) => one.name() === words[0]);
+        const command = top?.commands.find((one) => one.name() === words[1]) ?? top;
+        const options = command?.options ?? [];
+        return options
+          .filter((one) => one.hidden && words.includes(one.long!))
+          .filter((one) =>
+            options.some((other) => !other.hidden && other.attributeName() === one.attributeName()),
+          )
+          .map(({ long }) => `${page}: ${words[0]} ${long}`);
+      }),
+    );
+    expect(old).to.deep.equal([]);
   });
 
   it('use existing scenarios and valid --set paths', () => {
