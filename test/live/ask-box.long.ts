@@ -27,14 +27,13 @@ async function send(page: Page, values: Record<string, string> = {}): Promise<st
   return (await page.textContent('.ask-status:is(.answered, .failed)'))!;
 }
 
-async function expectNotStored(page: Page, folder: string, secrets: string[]): Promise<void> {
+async function expectNotStored(page: Page, folder: string, mark: string, secrets: string[]): Promise<void> {
   const list = () =>
     readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((one) =>
       one.isFile() ? [join(one.parentPath, one.name)] : [],
     );
-  // Wait until the dashboard's recording has the request. Only the box streams, so only it has this field.
-  const isRecorded = (path: string) =>
-    path.endsWith('requests.jsonl') && readFileSync(path).includes('firstTokenUs');
+  // Wait until the dashboard's recording has the request, which `mark` identifies.
+  const isRecorded = (path: string) => path.endsWith('requests.jsonl') && readFileSync(path).includes(mark);
   await eventually('the recording', async () => list().some(isRecorded));
   const inBrowser = JSON.stringify([page.url(), await page.context().storageState()]);
   for (const secret of secrets) {
@@ -101,7 +100,7 @@ describe('the prompt box @browser', function () {
       await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
       expect(await page.textContent('[data-test="story"]')).to.contain('germany');
       await expectAccessible(page);
-      await expectNotStored(page, folder, ['diagnosis', 'onerror']);
+      await expectNotStored(page, folder, 'firstTokenUs', ['diagnosis', 'onerror']);
     });
 
     it('cancels the request when the user stops it', async () => {
@@ -184,7 +183,7 @@ describe('the prompt box @browser', function () {
     it('answers with an API key, and shows the route', async () => {
       expect(await send(page, { key: token })).to.contain('generated');
       await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
-      await expectNotStored(page, gate.folder, ['diagnosis', token]);
+      await expectNotStored(page, gate.folder, '"OK"', ['diagnosis', token]);
     });
 
     it('applies the key’s regions, rate limit and revocation', async () => {
