@@ -177,8 +177,13 @@ describe('models that move between live nodes', function () {
       const hash = hashBytes(bytes);
       const publisher = openIdentity(town.path(PUBLISHER_FOLDER));
       const put = async (by: string, body: Buffer): Promise<number> =>
-        (await fetch(`${url}/v1/contents/${hash}`, { method: 'PUT', headers: { authorization: by }, body }))
-          .status;
+        (
+          await fetch(`${url}/v1/contents/${hash}`, {
+            method: 'PUT',
+            headers: { authorization: by },
+            body: new Uint8Array(body),
+          })
+        ).status;
       const signed = signUpload(publisher, live.identity.id, hash, Date.now());
       const wrong = [
         '',
