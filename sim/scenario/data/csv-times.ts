@@ -6,7 +6,7 @@ import { DataError, quoted } from './data-error.ts';
 import { DAY_US, orderOf, parseTimestamp, TimeZone, wallUs, type DateOrder } from './timestamps.ts';
 
 export const TIME_UNITS = ['ns', 'us', 'ms', 's', 'min', 'h', 'days'] as const;
-export type TimeUnit = (typeof TIME_UNITS)[number];
+type TimeUnit = (typeof TIME_UNITS)[number];
 
 /** The scenario keys that say how a file writes its numbers and times. */
 export interface Notation {

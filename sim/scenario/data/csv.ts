@@ -6,7 +6,7 @@ import Papa from 'papaparse';
 import { decodeText, SAVE_AS_UTF8 } from '../text-encoding.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 
-export interface CsvRow {
+interface CsvRow {
   /** The line on which the row begins, counted from 1. */
   readonly line: number;
   /** Trimmed text. A data row has exactly one cell per column. */

@@ -8,7 +8,7 @@ import type { Sequence, SequenceAnswer, SequencePlan } from './sequence.ts';
 import { planSequence } from './subjects.ts';
 
 /** Builds a chart. It reports the share that is done, and rejects with a message for the user. */
-export type Builder = (
+type Builder = (
   plan: SequencePlan,
   onProgress: (share: number) => void,
   signal: AbortSignal,

@@ -54,7 +54,13 @@ export function gaugeFigure(day: LifelineDay | undefined, subtitle: string): Fig
     day === undefined
       ? []
       : [
-          { what: BEGUN, count: day.begunSoon, of: day.lifelines, colour: 'var(--series-cluster)', target: TARGET },
+          {
+            what: BEGUN,
+            count: day.begunSoon,
+            of: day.lifelines,
+            colour: 'var(--series-cluster)',
+            target: TARGET,
+          },
           { what: REFUSED, count: day.othersRefused, of: day.others, colour: 'var(--series-overloaded)' },
         ].filter(({ of }) => of > 0);
   const svg = offscreenSvg(width, rowHeight * meters.length).style('fill', 'var(--ink)');

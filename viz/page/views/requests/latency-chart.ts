@@ -44,16 +44,14 @@ export class LatencyChart {
     this.store = store;
     this.refresh = throttleFetch(() => this.ask(), PAUSE_MS, signal);
     this.svg = select(main.querySelector<SVGSVGElement>('.latencies svg')!);
-    main
-      .querySelector('.latencies figcaption')!
-      .append(
-        drawDownloads({
-          name: 'latency',
-          origin: originOf(store),
-          figure: () => this.figure(),
-          data: () => dataOf(this.parts),
-        }),
-      );
+    main.querySelector('.latencies figcaption')!.append(
+      drawDownloads({
+        name: 'latency',
+        origin: originOf(store),
+        figure: () => this.figure(),
+        data: () => dataOf(this.parts),
+      }),
+    );
     const resizing = new ResizeObserver(() => this.refresh());
     resizing.observe(this.svg.node()!);
     signal.addEventListener('abort', () => resizing.disconnect());
