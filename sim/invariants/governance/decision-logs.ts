@@ -1,5 +1,4 @@
 import type { Chain } from '../../../core/governance/log/chain.ts';
-import { findOtherSeat } from '../../../core/governance/log/appointments.ts';
 import type { Appointment } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
@@ -32,6 +31,8 @@ export const ELECTED = 12;
 export const SEATED = 13;
 export const UNSEATED = 14;
 export const RELEASED = 16;
+export const NAMED_ATTESTOR = 23;
+export const NAMED_PUBLISHER = 24;
 export const CHANGED_PROTOCOL = 17;
 export const ASKED_CLUSTER = 18;
 export const IS_READY = 19;
@@ -82,12 +83,23 @@ export function exceedsFaultBound(world: World, { governance }: Scope, sinceUs: 
   return 3 * (liars + forgetful) >= tellers.length;
 }
 
-/** Returns true if the appointment is the operator's latest and no other operator has or is due to get the node. */
+/**
+ * Returns true if validators must accept the appointment: it is the operator's latest, and its node belongs to no other
+ * past, present or future operator.
+ */
 export function isAppointed(chain: Chain, { operator, teller, version }: Appointment): boolean {
+  const seated = chain.effects.flatMap(({ change }) =>
+    change.teller === null || change.subject === null
+      ? []
+      : [{ operator: change.subject, teller: change.teller }],
+  );
+  const isTaken = [...chain.charter.tellers, ...seated].some(
+    (seat) => seat.operator !== operator && (chain.appointed.get(seat.operator) ?? seat).teller === teller,
+  );
   return (
     version > (chain.appointed.get(operator)?.version ?? 0) &&
     chain.rules.seats.some((seat) => seat.operator === operator) &&
-    findOtherSeat(chain, operator, teller) === undefined
+    !isTaken
   );
 }
 

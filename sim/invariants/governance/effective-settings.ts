@@ -1,5 +1,3 @@
-import { numberOfChange } from '../../../core/governance/rules/changes.ts';
-import { isAttestor, isPublisher } from '../../../core/trust/authority.ts';
 import type { Settings } from '../../../core/settings/settings.ts';
 import type { ParameterName } from '../../../core/schema/parameters.ts';
 import type { Effect, DecidedEffects } from '../../people/expected-settings.ts';
@@ -12,6 +10,8 @@ import {
   decidingNodes,
   EXPORTED,
   LIMITED,
+  NAMED_ATTESTOR,
+  NAMED_PUBLISHER,
   PEERED,
   RELEASED,
 } from './decision-logs.ts';
@@ -23,10 +23,10 @@ const GRACE_US = 2_000_000;
 /** The kinds of change that affect a node's configuration. */
 const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED];
 
-/** The kinds of change that give a role to a key, each with the function by which a node tests for that role. */
+/** The kinds of change that give a role to a key, each with the configuration field that records it. */
 const ROLES = [
-  { role: 'attestor', what: numberOfChange('attestor'), hasRole: isAttestor },
-  { role: 'publisher', what: numberOfChange('publisher'), hasRole: isPublisher },
+  { role: 'attestor', what: NAMED_ATTESTOR, field: 'attestors' },
+  { role: 'publisher', what: NAMED_PUBLISHER, field: 'publishers' },
 ] as const;
 
 /** Checks that each node's configuration follows the decisions in force (R8.2-3, R8.2-4, R8.2-6, R8.2-7). */
@@ -82,12 +82,12 @@ export class EffectiveSettingsCheck extends Guarantee {
   /** Checks that a key has a role exactly while a decision gives it that role (R8.1-4). */
   private checkRoles(world: World, machine: Machine, own: readonly Effect[], times: readonly number[]): void {
     const { pure, config } = machine.node;
-    for (const { role, what, hasRole } of ROLES) {
+    for (const { role, what, field } of ROLES) {
       const decided = own.filter((one) => one.what === what);
       for (const key of new Set(decided.map(({ whom }) => whom))) {
         const isHeldAt = (at: number): boolean =>
           decided.findLast((one) => one.whom === key && isOn(one, at))?.value === 1;
-        const isHeld = hasRole(config, pure.peerOf(key));
+        const isHeld = config.decided?.[field].get(pure.peerOf(key)) === true;
         this.checked++;
         if (times.some((at) => isHeldAt(at) === isHeld)) continue;
         const name = world.identities.names[world.identities.peerOf(key)];

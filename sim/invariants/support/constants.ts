@@ -29,6 +29,8 @@ export const BEGUN = 0;
 export const FAILED = 5;
 /** A pod host's reply when it has stored a replica. */
 export const KEPT = 0;
+/** The kind of a pod host's operation that deletes a pod. */
+export const DELETING = 2;
 /** A cross-cluster request can be settled for this many billing periods. */
 export const PERIODS = 3;
 
