@@ -59,9 +59,17 @@ export function isLargeDesign(variants: readonly RunLabel[]): boolean {
 
 /**
  * Returns the index of each variant's baseline, or its own index if it has none. In a sweep, the baseline has the first
- * value of the first `--set`, and otherwise equal settings. In a small design, it is the first row.
+ * value of the first `--set` that varies, and otherwise equal settings. In a small design, it is the first row.
  */
 export function findBaselines(variants: readonly RunLabel[]): number[] {
   if (variants[0].designRow !== undefined) return variants.map((_, i) => (isLargeDesign(variants) ? i : 0));
-  return firstIndexes(variants.map(({ settings }) => JSON.stringify(Object.entries(settings).slice(1))));
+  const [{ settings: first }] = variants;
+  const varied = Object.keys(first).find((path) =>
+    variants.some(({ settings }) => settings[path] !== first[path]),
+  );
+  return firstIndexes(
+    variants.map(({ settings }) =>
+      JSON.stringify(Object.entries(settings).filter(([path]) => path !== varied)),
+    ),
+  );
 }
