@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { RUN_FILES } from '../sim/record/files.ts';
 import { readBytes } from './data/line-file.ts';
-import { openRun } from './data/run-folder.ts';
+import { checkFolder, openRun } from './data/run-folder.ts';
 import { ViewError } from './data/view.ts';
 import type { Comparison } from './pair/comparison.ts';
 import { standaloneHtml } from './standalone.ts';
@@ -62,6 +62,7 @@ async function readForExport(
   folder: string,
   maxBytes: number,
 ): Promise<{ name: string; files: Record<string, Uint8Array>; warnings: string[] }> {
+  checkFolder(folder);
   const sizeOf = (name: string): number => statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
   // Check the size before opening the run, because indexing a huge run is slow.
   const needed = RUN_FILES.filter((name) => name !== TRACE);

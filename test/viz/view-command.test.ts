@@ -45,6 +45,12 @@ describe('watershed view', function () {
     expect(errors()).to.equal('nowhere: no such folder\n');
   });
 
+  it('exits with 64 when it is asked to export a file', async () => {
+    const { child, errors } = view(MAIN, '--export', 'run.html');
+    expect(await exitCode(child)).to.equal(64);
+    expect(errors().replace(/\s+/g, ' ')).to.include('this is a file; name the folder that watershed run');
+  });
+
   it('shows the newest run until it is interrupted, and a second one says how to get a port', async () => {
     const scenario = tinyScenario({ durationUs: 10 * SECOND_US });
     mkdirSync(join(folder, 'runs'));

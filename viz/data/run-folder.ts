@@ -9,13 +9,19 @@ import type { RunFiles } from './run-files.ts';
 import { RunView } from './run-view.ts';
 import { ViewError } from './view.ts';
 
+/** @throws ViewError if the path is missing or is a file */
+export function checkFolder(folder: string): void {
+  if (!existsSync(folder)) throw new ViewError(`${folder}: no such folder`);
+  if (!statSync(folder).isDirectory())
+    throw new ViewError(`${folder}: this is a file; name the folder that watershed run wrote`);
+}
+
 /**
  * Opens all files of a run at once, and holds them open because rerunning the scenario replaces them.
  * @throws ViewError if the folder is missing
  */
 export async function openFolder(folder: string): Promise<RunFiles> {
-  if (!existsSync(folder) || !statSync(folder).isDirectory())
-    throw new ViewError(`${folder}: no such folder`);
+  checkFolder(folder);
   const handles = new Map<string, FileHandle>();
   for (const name of RUN_FILES)
     if (existsSync(join(folder, name))) handles.set(name, await open(join(folder, name)));
