@@ -53,7 +53,7 @@ describe('two runs side by side', function () {
       return readFileSync(pathOf(`${name}-traced/trace.jsonl`), 'utf8').split('\n');
     });
     // The start of a fault is an event too, so it shifts the numbers of all later events.
-    const unnumbered = (line: string): string => line.replace(/"(event|cause)":\w+/g, '');
+    const unnumbered = (line: string): string => line.replace(/"(event|cause|sentEvent)":\w+/g, '');
     expected = JSON.parse(early.find((line, i) => unnumbered(line) !== unnumbered(late[i]))!);
     recordRun(pathOf('short'), load(SMALL), 30_500_000);
   });
