@@ -10,7 +10,9 @@ export const TITLE_HEIGHT = 30;
 const PADDING = 8;
 /** The space around the panels, and between them for the links, in px. */
 const MARGIN = 10;
-const GAP = { x: 72, y: 40 };
+const GAP = { x: 48, y: 40 };
+/** The additional space above the panels for the zoom menu and the download buttons, in px. */
+const TOOLS_HEIGHT = 26;
 const MAX_PANELS = 4;
 /** Below this width, panels are stacked and the page scrolls. */
 const NARROW_WIDTH = 600;
@@ -40,9 +42,9 @@ export function layOutPanels(
     const cell = { width: CELL.width * scale, height: CELL.height * scale };
     const rows = Math.ceil(most / Math.max(1, Math.floor((slotWidth - 2 * PADDING) / cell.width)));
     const slotHeight = TITLE_HEIGHT + rows * cell.height + PADDING;
-    const needed = down * slotHeight + (down - 1) * GAP.y + 2 * MARGIN;
+    const needed = down * slotHeight + (down - 1) * GAP.y + 2 * MARGIN + TOOLS_HEIGHT;
     if (needed > height && !((mayGrow || isNarrow) && scale === SCALES.at(-1))) continue;
-    const top = MARGIN + Math.max(0, height - needed) / 2;
+    const top = TOOLS_HEIGHT + MARGIN + Math.max(0, height - needed) / 2;
     const places = clusters.map((cluster, i) => {
       const isAlone = i === clusters.length - 1 && i % across === 0;
       const x = isAlone ? width / 2 : MARGIN + (i % across) * (slotWidth + GAP.x) + slotWidth / 2;
