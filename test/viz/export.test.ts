@@ -77,7 +77,7 @@ describe('an exported run @browser', function () {
     ['map', 'map', 'gateway', at('cluster')],
     ['map', 'timeline', 'answered by the gateway itself', '.series'],
     ['requests', 'latency', 'p95', 'circle.slowest'],
-    ['decisions', 'ballots', 'quorum', 'path.yes'],
+    ['decisions', 'ballots', 'quorum (minimum turnout)', 'path.yes'],
     ['money', 'flows', 'rebates', 'path.flow'],
     ['money', 'lifelines', 'target: 99 %', '.meter'],
   ];

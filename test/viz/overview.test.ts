@@ -86,6 +86,11 @@ describe('the opening screen of a run @browser', function () {
       'because of a network partition (1:10 to 2:30) that cut off index-2 and helper-1',
     );
     expect(text).to.include('needs 4 of the 5 validators').and.include('at most 3');
+    expect(await page.textContent('.fault-name')).to.equal('partition cuts off index-2 and helper-1');
+    const [back, decision] = await Promise.all(
+      ['back', 'decision'].map((kind) => page.locator(`.change.${kind}`).first().boundingBox()),
+    );
+    expect(Math.abs(back!.x - decision!.x)).to.be.above(8);
     await follow('try-more-often');
     await page.waitForSelector(`${at('reasons')}:has-text("needs 4 of the 5 validators")`);
     await follow('network partition');
@@ -105,10 +110,18 @@ describe('the opening screen of a run @browser', function () {
     expect(text).to.include(
       `City refused ${refused} requests from users in ${MARKUP} because of unpaid bills`,
     );
-    expect(text).to.match(/The bill of 8\.09 EUR .* solidarity levy .* held only \d/);
+    expect(text).to.match(/City serves .* City agreed .* levy held only \d.* bill of 8\.09 EUR .* suspended/);
+    expect(text).to.include('a month lasts 100 s here');
     await expectView('money');
-    await page.waitForSelector(`${at('debts')}:has-text("the solidarity levy is too small")`);
-    expect(await page.textContent(at('timeline-legend'))).to.include('refused for debt');
+    await page.waitForSelector(`${at('debts')}:has-text("the solidarity levy of City is too small")`);
+    expect(await page.textContent(at('debts'))).to.include('Status at 3:13');
+    const [chart, timeline] = await Promise.all(
+      ['.flows svg', '.timeline'].map((one) => page.locator(one).boundingBox()),
+    );
+    expect(chart!.y + chart!.height).to.be.at.most(timeline!.y);
+    expect(await page.textContent(at('timeline-legend')))
+      .to.include('refused for debt')
+      .and.not.include('no eligible node');
     expect(await page.locator('img').count()).to.equal(0);
     await expectAccessible(page);
   });
@@ -116,6 +129,8 @@ describe('the opening screen of a run @browser', function () {
   it('traces a violation to its request and to the Byzantine node', async () => {
     const text = await open('canary');
     expect(text).to.include('regions-honoured was violated');
+    expect(text).to.include('as expected').and.include('for a user in US East');
+    expect(text).to.include('had to stay in eu').and.not.include('REQUEST/run');
     expect(text).to.include('claims to be in eu/fr but is really in americas/us-east');
     await page.waitForSelector('[data-node="us-east/compute-1"][data-condition="byzantine"]');
     await follow('r1');

@@ -92,10 +92,12 @@ describe('the page says only what is so @browser', function () {
     expect(await page.locator(`${at('event')}[data-what="violation"]`).count()).to.be.above(0);
     await page.click(at('tab-requests'));
     await page.click(`${at('verdict')} button`);
-    const rows = page.locator('[data-kind="violation"]');
+    const rows = page.locator(`${at('reasons')} [data-kind="violation"]`);
     await rows.nth(breaches.length - 1).waitFor();
     expect(await rows.count()).to.equal(breaches.length);
-    expect(await rows.first().textContent()).to.include(breaches[0].what);
+    expect(await rows.first().textContent()).to.match(
+      new RegExp(`request ${breaches[0].request} .* had to stay in eu, .* us-east/compute-1`),
+    );
     await rows.first().click();
     await page.waitForSelector(`${at('clock')}[data-us="${breaches[0].atUs}"]`);
     await page.waitForSelector(`${at('story')}:has-text("${breaches[0].request}")`);

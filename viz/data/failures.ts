@@ -48,7 +48,11 @@ export async function groupFailures(view: RunView): Promise<Failures> {
 
 /** Returns the requests that other clusters refused because of unpaid bills. */
 export function findDebtRefusals({ requests }: Failures): FailureGroup | undefined {
-  return requests.find(({ reason }) => reason.includes('unpaid bills'));
+  return requests.find(isDebtRefusal);
+}
+
+export function isDebtRefusal({ reason }: FailureGroup): boolean {
+  return reason.includes('unpaid bills');
 }
 
 /** The error codes whose cause is only clear from the reasons for rejecting candidates. */

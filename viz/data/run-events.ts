@@ -6,6 +6,7 @@ import { formatMoney } from '../words/money.ts';
 import type { FailureGroup } from './failures.ts';
 import { Histories } from './histories.ts';
 import { labelOfCluster } from '../words/sentences.ts';
+import { describeViolation } from '../words/violations.ts';
 
 export type EventKind =
   | 'violation'
@@ -49,7 +50,7 @@ export function findEvents(
         ? { kind: 'violation' as const, name: String(i + 1) }
         : { kind: 'request' as const, name: request };
     const label = tier === undefined ? '' : ` (${tier === 'guarantee' ? tier : 'internal check'})`;
-    return { atUs, kind: 'violation', text: `${invariant}${label}: ${what}`, subject };
+    return { atUs, kind: 'violation', text: `${invariant}${label}: ${describeViolation(what)}`, subject };
   });
   return [...violations, ...told].sort((left, right) => left.atUs - right.atUs);
 }

@@ -17,11 +17,11 @@ export const EVENT_LABELS: Readonly<Record<TimelineEvent['kind'], string>> = {
   deletion: 'deletion requested',
   certificate: 'deletion certified',
   trust: 'trust changed',
-  decision: 'decided',
+  decision: 'ballots counted',
   contested: 'conflicting decisions',
   bill: 'bill between clusters',
   payment: 'bill paid',
-  debt: 'refused for debt',
+  debt: 'first refusal for debt',
   joined: 'joined',
   dead: 'declared dead',
   left: 'left',
@@ -70,7 +70,19 @@ function gatherEvents(events: readonly TimelineEvent[], x: (timeUs: number) => n
   // Membership changes are drawn first and violations last, so that the rarer events appear on top.
   const layerOf = ({ kind }: EventMark): number =>
     kind === 'violation' ? 2 : MEMBERS.includes(kind) ? 0 : 1;
-  return marks.sort((left, right) => layerOf(left) - layerOf(right));
+  marks.sort((left, right) => layerOf(left) - layerOf(right));
+  // A marker that another would hide moves one place aside, if that place is free.
+  const taken: number[] = [];
+  const isFree = (at: number): boolean => taken.every((other) => Math.abs(other - at) > PITCH - 2);
+  for (const mark of marks.toReversed()) {
+    const cover = taken.find((other) => Math.abs(other - mark.x) < PITCH / 2);
+    if (cover !== undefined) {
+      const step = mark.x < cover ? -PITCH - 1 : PITCH + 1;
+      mark.x = [cover + step, cover - step].find(isFree) ?? mark.x;
+    }
+    taken.push(mark.x);
+  }
+  return marks;
 }
 
 export function drawEventMarks(

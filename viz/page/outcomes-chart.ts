@@ -1,4 +1,5 @@
 import { area, curveStepAfter, max, scaleLinear, type ScaleLinear, type Selection } from 'd3';
+import { isDebtRefusal } from '../data/failures.ts';
 import { formatClock, formatCount } from '../words/clock.ts';
 import { colourOf, endOfSeries, isOfPods, labelOf, PLACE_LABELS, type Place } from '../words/outcomes.ts';
 import type { Store } from './store.ts';
@@ -115,7 +116,14 @@ export function labelOfPodOutcome({ failures }: Store, outcome: string): string 
   return groups.length === 1 ? 'refused, pod deleted' : 'refused, deleted or by policy';
 }
 
+/** Requests that were refused for debt get the code NO_ELIGIBLE_NODE too. */
+export function labelOfOutcome({ failures }: Store, outcome: string): string {
+  const groups = failures?.requests.filter((group) => group.outcome === outcome) ?? [];
+  if (!groups.some(isDebtRefusal)) return labelOf(outcome);
+  return groups.every(isDebtRefusal) ? 'refused for debt' : 'debt or no eligible node';
+}
+
 export function labelOfSeries(name: string, store: Store): string {
   if (isOfPods(name)) return `pods: ${labelOfPodOutcome(store, endOfSeries(name))}`;
-  return name in PLACE_LABELS ? `answered ${PLACE_LABELS[name as Place]}` : labelOf(name);
+  return name in PLACE_LABELS ? `answered ${PLACE_LABELS[name as Place]}` : labelOfOutcome(store, name);
 }

@@ -1,5 +1,7 @@
 import { group } from 'd3';
 import type { FrameHeader, PlannedFault } from '../../sim/record/frame.ts';
+import { labelOfCluster, shortOf } from '../words/sentences.ts';
+import { listOf, plainText } from './overview/sentence.ts';
 
 /** Returns true if the fault is active at any time between `fromUs` and `untilUs`. */
 export function overlaps(fault: PlannedFault, fromUs: number, untilUs = fromUs): boolean {
@@ -31,6 +33,21 @@ export function findIsolated({ nodes }: FrameHeader, { sides = [] }: PlannedFaul
     }
   }
   return [...isolated];
+}
+
+/** Describes a partition with two sides in a few words. Returns undefined for any other fault. */
+export function namePartition(header: FrameHeader, fault: PlannedFault): string | undefined {
+  if (fault.sides?.length !== 1) return undefined;
+  const [{ from, to, bothWays }] = fault.sides;
+  const nameOf = (one: string): string =>
+    header.clusters.length === 1 ? shortOf(labelOfCluster(header, one)) : labelOfCluster(header, one);
+  const list = (names: readonly string[]): string => plainText(listOf(names.map(nameOf)));
+  const noun = fault.kind === 'hold' ? 'partition (messages held)' : 'partition';
+  if (!bothWays) return `one-way ${noun} from ${list(from)} to ${list(to)}`;
+  const isolated = findIsolated(header, fault);
+  return isolated.length > 0
+    ? `${noun} cuts off ${list(isolated)}`
+    : `${noun} separates ${list(from)} from ${list(to)}`;
 }
 
 /** Returns true if a fault isolates a node, or names it as its target. */

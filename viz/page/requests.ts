@@ -1,7 +1,7 @@
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import type { RequestRow } from '../data/view.ts';
 import { drawDropdown } from './choice.ts';
-import { labelOf } from '../words/outcomes.ts';
+import { labelOfOutcome } from './outcomes-chart.ts';
 import type { ViewContext } from './page-view.ts';
 import { labelOfCluster } from '../words/sentences.ts';
 import type { Store } from './store.ts';
@@ -11,7 +11,7 @@ export function drawOutcomeChoice(place: ViewContext): HTMLSelectElement {
   const { store } = place;
   return drawDropdown(place, 'outcome', 'Outcome', () => [
     ['All outcomes', ''],
-    ...['OK', ...store.errors].map((code) => [labelOf(code), code] as const),
+    ...['OK', ...store.errors].map((code) => [labelOfOutcome(store, code), code] as const),
     // A live request has no trace until it completes.
     ...(store.isLive ? [] : [['waiting', WAITING] as const]),
   ]);

@@ -9,6 +9,7 @@ import { isOfPods, PLACES, podSeriesOf } from '../words/outcomes.ts';
 import { labelOfCluster, shortOf } from '../words/sentences.ts';
 import type { Clock } from './clock.ts';
 import type { Target } from './overview/sentence.ts';
+import { namePartition } from './partitions.ts';
 import type { RunData, Source } from './source/source.ts';
 import type { TimeWindow } from './time-window.ts';
 
@@ -355,8 +356,9 @@ function isSame(one: Subject | null, other: Subject | null): boolean {
   return one?.kind === other?.kind && one?.name === other?.name;
 }
 
-function injectedFaults({ faults }: FrameHeader, summary: RunSummary | null): ShownFault[] {
-  return faults.flatMap((fault, i) => {
+function injectedFaults(header: FrameHeader, summary: RunSummary | null): ShownFault[] {
+  return header.faults.flatMap((planned, i) => {
+    const fault = { name: namePartition(header, planned) ?? planned.label, ...planned };
     const { beganUs, endedUs = null } = summary?.faults?.[i] ?? {};
     const number = i + 1;
     if (beganUs === undefined) return [{ ...fault, number }];

@@ -1,5 +1,5 @@
 import type { TariffReport } from '../../sim/checks/money.ts';
-import { formatCount } from './clock.ts';
+import { formatCount, formatSpan } from './clock.ts';
 
 /** Formats 1_234_500_000 millionths as `1,234.50`. */
 export function formatMoney(micros: number): string {
@@ -14,19 +14,32 @@ function formatPrice(micros: number): string {
   return `${formatCount(Math.floor(micros / 1_000_000))}.${parts.replace(/0{1,4}$/, '')}`;
 }
 
+const SHORTEST_MONTH_US = 28 * 86_400e6;
+
+/** Says how long one cluster's billing months last. Returns null for calendar months, or if there is only one. */
+export function describeMonthLength(months: readonly { readonly fromUs: number }[]): string | null {
+  if (months.length < 2) return null;
+  const spanUs = months.at(-1)!.fromUs - months.at(-2)!.fromUs;
+  if (spanUs >= SHORTEST_MONTH_US) return null;
+  const seconds = Math.round(spanUs / 1e6);
+  return `a month lasts ${seconds >= 60 && seconds < 600 ? `${seconds} s` : formatSpan(spanUs)} here`;
+}
+
 export function describePrices(tariff: Omit<TariffReport, 'cluster' | 'fromUs'>, currency: string): string {
   const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
   const priced = blocks.map(({ upToTokens, microsPerThousand }, i) => {
     const where =
-      i < blocks.length - 1 ? ` up to ${formatCount(upToTokens)} a month` : i > 0 ? ' after that' : '';
-    return `${formatPrice(microsPerThousand)}${where}`;
+      i < blocks.length - 1 ? ` up to ${formatCount(upToTokens)} tokens a month` : i > 0 ? ' after that' : '';
+    return `${formatPrice(microsPerThousand)} ${currency}${where}`;
   });
   const more =
     priced.length === 0
       ? 'Further use is free'
       : `Further use costs, per thousand tokens, ${priced.join(', ')}`;
   const stored =
-    storageMicros === null ? '' : `. A thousand MiB-hours of pod storage cost ${formatPrice(storageMicros)}`;
+    storageMicros === null
+      ? ''
+      : `. A thousand MiB-hours of pod storage cost ${formatPrice(storageMicros)} ${currency}`;
   const free = `${formatCount(lifelineRequests)} ${lifelineRequests === 1 ? 'answer' : 'answers'}`;
   return `An account costs ${formatPrice(fixedMicros)} ${currency} a month and includes ${free} a day. ${more}${stored}.`;
 }

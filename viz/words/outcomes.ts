@@ -4,7 +4,7 @@ export type Place = (typeof PLACES)[number];
 
 export const PLACE_LABELS: Readonly<Record<Place, string>> = {
   local: 'by the gateway itself',
-  cluster: 'in the home cluster',
+  cluster: 'in the user’s cluster',
   federation: 'by another cluster',
 };
 

@@ -2,6 +2,7 @@
 import type { Fact } from '../../../sim/record/frame.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import { labelOf } from '../../words/outcomes.ts';
+import { describeViolation } from '../../words/violations.ts';
 import { readFacts } from '../facts-file.ts';
 import type { RunView } from '../run-view.ts';
 import { NotFound, ViewError } from '../view.ts';
@@ -145,7 +146,7 @@ async function planViolation(run: RunView, number: string): Promise<Draft | null
   const story = await run.story(request ?? [...words].find((word) => /^r\d+$/.test(word)) ?? '');
   const pods = (run.header.pods ?? []).filter(({ name }) => words.has(name));
   return {
-    title: `Violation of ${invariant}: ${what}`,
+    title: `Violation of ${invariant}: ${describeViolation(what)}`,
     topics: [...(story === null ? [] : [`request:${story.id}`]), ...pods.map(({ name }) => `pod:${name}`)],
     account: story === null ? null : `request ${story.id}`,
     fromUs: story?.askedUs ?? atUs - HISTORY_US,

@@ -9,6 +9,7 @@ import {
   type Naming,
   type Sentence,
 } from '../../words/sentences.ts';
+import { describeViolation } from '../../words/violations.ts';
 import { isMisbehaving } from '../../words/byzantine.ts';
 import { describeByzantine } from '../overview/faults.ts';
 import { drawPhrase } from '../overview/panel.ts';
@@ -93,7 +94,9 @@ export class TracePanel {
       'header',
       '',
       title,
-      ...violations.map(({ invariant, what }) => element('p', 'violation', `${invariant}: ${what}.`)),
+      ...violations.map(({ invariant, what }) =>
+        element('p', 'violation', `${invariant}: ${describeViolation(what)}.`),
+      ),
       ...byzantine.map((one) =>
         element('p', 'violation', ...drawPhrase(this.store, describeByzantine(header, one, story.endedUs))),
       ),

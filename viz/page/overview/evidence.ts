@@ -1,4 +1,5 @@
 import type { Decisions } from '../../../sim/record/decisions.ts';
+import type { RequestStory } from '../../../sim/record/frame.ts';
 import type { Failures } from '../../data/failures.ts';
 import type { PodRow, StatusView } from '../../data/status-view.ts';
 import type { Store, TimelineEvent } from '../store.ts';
@@ -13,6 +14,8 @@ export interface Evidence extends Pick<
   /** The pods at the end of the run. */
   readonly pods: readonly PodRow[];
   readonly slowestDeletion: Deletion | null;
+  /** The request of the first violation, if it concerns one. */
+  readonly violatedRequest: RequestStory | null;
 }
 
 export interface Deletion {
@@ -35,13 +38,16 @@ export async function gatherEvidence(
   // Older runs have no facts, and open with a shorter overview.
   const podsAt = async (atUs: number): Promise<StatusView['pods']> =>
     header.pods === undefined ? [] : ((await source.status(atUs).catch(() => null))?.pods ?? []);
-  const [decisions, failures, pods, slowestDeletion] = await Promise.all([
+  const request = summary?.breaches?.[0]?.request;
+  const [decisions, failures, pods, slowestDeletion, violatedRequest] = await Promise.all([
     source.decisions(),
     source.get<Failures>('failures'),
     podsAt(endUs),
     findSlowestDeletion(happenings, endUs, podsAt),
+    request === undefined ? null : source.trace(request).catch(() => null),
   ]);
-  return { header, summary, frames, faults, happenings, endUs, decisions, failures, pods, slowestDeletion };
+  const found = { decisions, failures, pods, slowestDeletion, violatedRequest };
+  return { header, summary, frames, faults, happenings, endUs, ...found };
 }
 
 async function findSlowestDeletion(

@@ -1,6 +1,7 @@
 import type { DebtReport } from '../../../sim/people/creditors.ts';
 import { findDebtRefusals } from '../../data/failures.ts';
-import { formatMoney } from '../../words/money.ts';
+import { describeMonthLength, formatMoney } from '../../words/money.ts';
+import { labelOfCluster } from '../../words/sentences.ts';
 import type { Evidence } from './evidence.ts';
 import { exampleLink } from './requests.ts';
 import { amountOf, clusterLink, listOf, say, timeLink, type Phrase, type Topic } from './sentence.ts';
@@ -35,20 +36,23 @@ export function debtTopic(evidence: Evidence): Topic | null {
   };
 }
 
+/** Explains, in the order of events, how a bill arose and why it stopped the service. */
 function explainDebt({ header, summary }: Evidence, debt: DebtReport): Phrase {
   const { currency, micros, issuedUs, paidUs, paidMicros, levyMicros } = debt;
-  const [creditor, debtor] = [debt.creditor, debt.debtor].map((name) => clusterLink(header, name, 'money'));
-  const part =
-    paidMicros < micros ? `paid only in part (${formatMoney(paidMicros)} ${currency})` : 'not paid until';
-  const state =
-    paidUs === null ? say`never paid` : say`${part} ${paidMicros < micros ? 'at ' : ''}${timeLink(paidUs)}`;
-  const levy =
+  const [creditor, debtor] = [debt.creditor, debt.debtor].map((name) => labelOfCluster(header, name));
+  const amount = (some: number): string => `${formatMoney(some)} ${currency}`;
+  const bill = say`the bill of ${amount(micros)} issued at ${timeLink(issuedUs)}`;
+  const cause =
     levyMicros === null
-      ? []
-      : say`: it was to be paid from the solidarity levy that ${creditor} collects from its own subscribers, which held only ${formatMoney(levyMicros)} ${currency}`;
-  const next = summary?.debts?.find((one) => one.debtor === debt.debtor && one.issuedUs > issuedUs);
-  const later = next?.paidUs === null ? '; the next bill was never paid' : '';
-  return say`The bill of ${formatMoney(micros)} ${currency} that ${debtor} received at ${timeLink(issuedUs)} was ${state}${levy}${later}.`;
+      ? say`${debtor} did not settle ${bill} in time, so ${creditor} suspended service.`
+      : say`${creditor} agreed to cover these bills from a solidarity levy on its own subscribers. The levy held only ${amount(levyMicros)}, too little for ${bill}. The bill stayed open, so ${creditor} suspended service.`;
+  const part = paidMicros < micros ? ` only in part (${amount(paidMicros)})` : '';
+  const state = paidUs === null ? say`never paid` : say`paid${part} at ${timeLink(paidUs)}`;
+  const next = summary?.debts?.find(
+    (one) => one.debtor === debt.debtor && one.creditor === debt.creditor && one.issuedUs > issuedUs,
+  );
+  const later = next?.paidUs === null ? '; the next one was never paid' : '';
+  return say`${creditor} serves the users of ${debtor} and bills ${debtor} for it. ${cause} That bill was ${state}${later}.`;
 }
 
 /** Describes the finances of the cluster that charged the most, and what its users could afford. */
@@ -74,6 +78,7 @@ export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
   const overpaid = sumOf(cluster, ({ overpaidMicros = 0 }) => overpaidMicros);
   const excess = overpaid === 0 ? '' : ` after paying suppliers ${amount(overpaid)} above market prices`;
   const quintiles = (summary?.fifths ?? []).filter((one) => one.cluster === cluster && one.people > 0);
+  const length = describeMonthLength(months);
   const isSkipping = quintiles.some(({ forgone }) => forgone > 0);
   const [poorest, richest] = [quintiles[0], quintiles.at(-1)!].map((one) =>
     one === undefined
@@ -83,7 +88,7 @@ export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
   return {
     weight: 55,
     guarantees: ['bills-true', 'books-balanced', 'lifelines-first'],
-    what: say`In ${amountOf(months.length, 'billing month')}, ${name} charged its subscribers ${amount(charged(cluster))}${cash}${excess}.`,
+    what: say`In ${amountOf(months.length, 'billing month')}${length === null ? '' : ` (${length})`}, ${name} charged its subscribers ${amount(charged(cluster))}${cash}${excess}.`,
     why:
       quintiles.length < 2
         ? []

@@ -1,4 +1,4 @@
-/** Derives the three to five sentences with which a run opens: what happened, why, and which guarantees were tested. */
+/** Derives the overview with which a run opens: what happened, why, and which guarantees were tested. */
 import { findDebtRefusals } from '../../data/failures.ts';
 import { agentsTopic, membershipTopic, modelsTopic, trustTopic } from './changes.ts';
 import { decisionsTopic } from './decisions.ts';

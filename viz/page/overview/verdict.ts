@@ -1,5 +1,7 @@
 import { isMisbehaving } from '../../words/byzantine.ts';
 import { formatClock } from '../../words/clock.ts';
+import { labelOfCluster } from '../../words/sentences.ts';
+import { describeViolation } from '../../words/violations.ts';
 import { overlaps } from '../partitions.ts';
 import type { Evidence } from './evidence.ts';
 import { describeByzantine, nameFault } from './faults.ts';
@@ -45,11 +47,15 @@ export function verdictTopic(evidence: Evidence): Topic | null {
         : fault === undefined
           ? []
           : [say`That was during ${nameFault(header, fault)}.`];
+  // The protocol cannot verify a location, so this role is meant to cause this violation.
+  const isExpected = culprit?.role === 'region-liar' && invariant === 'regions-honoured';
+  const home = evidence.violatedRequest?.cluster;
+  const user = home === undefined ? '' : `, for a user in ${labelOfCluster(header, home)}`;
   return {
     weight: 100,
-    what: say`The ${kind} ${invariantLink(invariant)} was violated ${times}${statement === undefined ? '' : `; it says that ${statement}`}.`,
+    what: say`The ${kind} ${invariantLink(invariant)} was violated ${times}${isExpected ? ', as expected in a scenario that makes a node lie about its region' : ''}.${statement === undefined ? '' : ` The ${kind} says that ${statement}.`}`,
     why: [
-      say`The first violation, at ${timeLink(atUs)}, was: ${linkNames(evidence, what, first.request, atUs)}.`,
+      say`The first violation was at ${timeLink(atUs)}${user}. ${linkNames(evidence, describeViolation(what).replace(/^request /, 'Request '), first.request, atUs)}.`,
       ...context,
     ],
     opening,

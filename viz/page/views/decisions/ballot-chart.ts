@@ -131,8 +131,12 @@ function milestonesOf({ closesUs, extendedUs, entries }: ProposalHistory): Miles
   return [
     { atUs: closesUs, text: 'voting closes' },
     ...(extendedUs === null ? [] : [{ atUs: extendedUs, text: 'extended voting closes' }]),
-    ...entries.map(({ atUs, outcome, height }) => ({ atUs, text: `decision ${height}: ${outcome}` })),
+    ...entries.map((entry) => ({ atUs: entry.atUs, text: describeEntry(entry) })),
   ].sort((left, right) => left.atUs - right.atUs);
+}
+
+function describeEntry({ outcome }: EntryRecord): string {
+  return outcome === 'extended' ? 'vote extended' : `result: ${outcome}`;
 }
 
 /** Labels are to the left of their markers, with the latest on top, so that no marker crosses a label. */
@@ -178,7 +182,7 @@ export function listBallots(proposal: ProposalHistory): HTMLTableElement {
 }
 
 function describeStep({ said }: ProposalHistory, step: TallyRecord | EntryRecord): string {
-  if ('outcome' in step) return `decision ${step.height}: ${step.outcome}`;
+  if ('outcome' in step) return describeEntry(step);
   return said
     .filter(({ atUs }) => atUs === step.atUs)
     .map(({ operator, choice, to }) => `${operator} ${choice}${to === null ? '' : ` to ${to}`}`)
@@ -194,7 +198,7 @@ export function ballotFigure(svg: SVGSVGElement, { title }: ProposalHistory): Fi
       { label: 'yes', colour: 'var(--series-cluster)' },
       { label: 'no', colour: 'var(--series-cluster-unreachable)' },
       { label: 'abstained', colour: 'var(--link)' },
-      { label: 'quorum', colour: 'var(--ink)', shape: 'dashed' },
+      { label: 'quorum (minimum turnout)', colour: 'var(--ink)', shape: 'dashed' },
       { label: 'yes votes needed', colour: 'var(--ink)', shape: 'line' },
     ],
   };

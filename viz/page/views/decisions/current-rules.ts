@@ -41,7 +41,13 @@ export function drawCurrentRules(
       ? element('p', 'message', 'No decisions are in force. Nodes use their configured settings.')
       : drawSettings(rules.settings, held, decisions.proposals),
     drawOperators(rules, store.positionUs, selected, shown !== undefined && isVotedOn(shown) ? shown : null),
+    element('p', 'message', describeValidators(rules)),
     drawTracks(rules.tracks),
+    element(
+      'p',
+      'message',
+      `A new node joins the cluster with the signature of ${countOf(rules.threshold, 'operator')}.`,
+    ),
   ];
 }
 
@@ -129,13 +135,13 @@ function drawSettings(
 }
 
 function drawOperators(
-  { operators, threshold, quorum }: RulesSnapshot,
+  { operators }: RulesSnapshot,
   atUs: number,
   selected: string | null,
   proposal: ProposalHistory | null,
 ): HTMLElement {
   const table = tableOf(
-    `Operators (${threshold} needed to admit a node, ${quorum} validators to count ballots)`,
+    'Operators',
     [
       { heading: 'Operator' },
       { heading: 'Validator' },
@@ -158,6 +164,11 @@ function drawOperators(
   );
   table.dataset['test'] = 'operators';
   return table;
+}
+
+function describeValidators({ operators, quorum }: RulesSnapshot): string {
+  const validators = new Set(operators.map(({ node }) => node)).size;
+  return `Operators vote, and their validator nodes count the ballots. Whatever the turnout, ${quorum} of ${countOf(validators, 'validator')} must sign the count.`;
 }
 
 function describeVote({ said }: ProposalHistory, operator: string, atUs: number): string {

@@ -27,7 +27,7 @@ const MAIN = `
         <strong></strong>
         Number of votes:
         <span class="yes">yes</span><span class="no">no</span><span class="abstained">abstained</span>
-        <span class="votes-needed">quorum</span><span class="yes-needed">yes votes needed</span>
+        <span class="votes-needed">quorum (minimum turnout)</span><span class="yes-needed">yes votes needed</span>
       </figcaption>
       <svg role="img"></svg>
       <details><summary>Show as table</summary></details>

@@ -1,7 +1,7 @@
 import { formatCount } from '../../../words/clock.ts';
-import { colourOf, endOfSeries, labelOf, PLACE_LABELS, PLACES, reasonOf } from '../../../words/outcomes.ts';
+import { colourOf, endOfSeries, PLACE_LABELS, PLACES, reasonOf } from '../../../words/outcomes.ts';
 import { drawLatencies } from './latency-table.ts';
-import { labelOfPodOutcome } from '../../outcomes-chart.ts';
+import { labelOfOutcome, labelOfPodOutcome } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { element, swatchOf } from '../../elements.ts';
@@ -110,7 +110,7 @@ function rowsOf(store: Store): Row[] {
     ...errors.map((code) =>
       row(
         `error-${code}`,
-        labelOf(code),
+        labelOfOutcome(store, code),
         'part',
         store.sumAt(code, index),
         requests?.errors[code] ?? store.sumAt(code, newest),

@@ -147,7 +147,7 @@ export class Lists {
           ? this.drawModels(view.models)
           : this.drawTrust(view.trust);
     if (this.store.isLive && rows.length > 0)
-      rows.push(messageOf('This list shows the nodes as they were at the start.'));
+      rows.unshift(messageOf('This list shows the state at the start. It does not follow later changes.'));
     this.fill(rows.length === 0 ? [messageOf('Nothing to list for this run.')] : rows);
   }
 

@@ -2,11 +2,12 @@ import type { RequestRow } from '../../../data/view.ts';
 import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatSpan } from '../../../words/clock.ts';
 import { buttonOf, element, messageOf, redraw, swatchOf, textOf } from '../../elements.ts';
-import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
+import { colourOf, seriesOf } from '../../../words/outcomes.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { drawHomeChoice, drawOutcomeChoice, openRequest, describeRoute } from '../../requests.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
+import { labelOfOutcome } from '../../outcomes-chart.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
 
@@ -74,7 +75,7 @@ export class RequestList {
       outcome: row.outcome,
     });
     const swatch = swatchOf(isWaiting ? '' : colourOf(seriesOf(row.outcome, row.servedBy)));
-    const shown = isWaiting ? 'waiting' : labelOf(row.outcome);
+    const shown = isWaiting ? 'waiting' : labelOfOutcome(this.store, row.outcome);
     const spanUs = (isWaiting ? positionUs : row.endedUs) - row.askedUs;
     // Do not reveal the serving cluster while the request is still waiting.
     const way = describeRoute(this.store.header, isWaiting ? { ...row, server: null } : row);

@@ -24,7 +24,7 @@ const PANEL = `
     <select aria-label="Clusters in the chart" data-test="metric-cluster"></select>
   </div>
   <p class="about-metric" data-test="metric-about"></p>
-  <svg role="img" tabindex="0" data-test="metric-chart"></svg>
+  <svg role="img" aria-label="Metric over time" tabindex="0" data-test="metric-chart"></svg>
   <div class="metric-key" data-test="metric-legend"></div>`;
 
 const PAUSE_MS = 200;

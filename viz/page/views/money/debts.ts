@@ -4,7 +4,6 @@ import { formatMoney } from '../../../words/money.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
 import { findDebtRefusals } from '../../../data/failures.ts';
 import { element, textOf } from '../../elements.ts';
-import { amountOf } from '../../overview/sentence.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
 import { tableOf } from '../../table.ts';
@@ -14,10 +13,9 @@ const COLUMNS = [
   { heading: 'Issued', isNumber: true },
   { heading: 'Debtor → creditor' },
   { heading: 'Amount', isNumber: true },
-  { heading: 'Status' },
 ] as const;
 
-/** Lists the bills between clusters as of the playback position, with unpaid bills first. */
+/** Lists the bills between clusters as of the playback position, with the oldest unpaid bill first. */
 export function drawDebts({ store, signal }: ViewContext): HTMLElement {
   const section = element('div', 'debts');
   section.dataset['test'] = 'debts';
@@ -26,7 +24,10 @@ export function drawDebts({ store, signal }: ViewContext): HTMLElement {
     const isPaid = ({ paidUs }: DebtReport): number => Number((paidUs ?? Infinity) <= positionUs);
     const rows = (summary?.debts ?? [])
       .filter(({ issuedUs }) => issuedUs <= positionUs)
-      .sort((left, right) => isPaid(left) - isPaid(right) || right.issuedUs - left.issuedUs)
+      .sort(
+        (left, right) =>
+          isPaid(left) - isPaid(right) || (isPaid(left) ? -1 : 1) * (left.issuedUs - right.issuedUs),
+      )
       .slice(0, MAX_ROWS)
       .map((debt) => [
         formatClock(debt.issuedUs),
@@ -34,10 +35,11 @@ export function drawDebts({ store, signal }: ViewContext): HTMLElement {
         `${formatMoney(debt.micros)} ${debt.currency}`,
         isPaid(debt) ? describePayment(debt) : textOf('unpaid', describeArrears(store, debt)),
       ]);
-    section.replaceChildren(...(rows.length === 0 ? [] : [tableOf('Bills between clusters', COLUMNS, rows)]));
+    const columns = [...COLUMNS, { heading: `Status at ${formatClock(positionUs)}` }];
+    section.replaceChildren(...(rows.length === 0 ? [] : [tableOf('Bills between clusters', columns, rows)]));
   };
   store.onChange((changed) => {
-    if (changed.has('moment')) draw();
+    if (changed.has('position')) draw();
   }, signal);
   draw();
   return section;
@@ -48,17 +50,19 @@ function describePayment({ micros, paidUs, paidMicros, currency }: DebtReport): 
   return `${part}paid at ${formatClock(paidUs!)}`;
 }
 
-function describeArrears({ failures, summary, positionUs }: Store, debt: DebtReport): string {
+function describeArrears({ header, failures, summary, positionUs }: Store, debt: DebtReport): string {
   const { creditor, debtor, levyMicros } = debt;
   const oldest = summary?.debts?.find(
     (one) => one.creditor === creditor && one.debtor === debtor && (one.paidUs ?? Infinity) > positionUs,
   );
   // Bills are collected in order, so only the oldest one holds up the others.
-  if (debt !== oldest) return 'unpaid';
-  const status = levyMicros === null ? 'unpaid' : 'unpaid: the solidarity levy is too small';
+  if (debt !== oldest) return 'unpaid, waiting for the earlier bill';
+  const name = labelOfCluster(header, creditor);
+  const status =
+    levyMicros === null ? 'unpaid' : `unpaid, because the solidarity levy of ${name} is too small`;
   const refusals = failures === null ? undefined : findDebtRefusals(failures);
   if (refusals?.clusters.includes(debtor) !== true) return status;
-  const { firstUs, lastUs, count } = refusals;
+  const { firstUs, lastUs } = refusals;
   if (positionUs < firstUs || positionUs > lastUs) return status;
-  return `${status}; ${amountOf(count, 'request')} refused from ${formatClock(firstUs)} to ${formatClock(lastUs)}`;
+  return `${status}; service suspended since ${formatClock(firstUs)}`;
 }

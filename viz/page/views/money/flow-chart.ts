@@ -9,6 +9,8 @@ import { amountAt, PLACES, type Flow, type Place } from './flows.ts';
 const WIDTH = 12;
 /** Height reserved above each box for its label and amount, in px. */
 const LABEL = 34;
+/** The least height that the labels of a column leave for its boxes, in px. */
+const MIN_FLOW_HEIGHT = 60;
 const LINE = 14;
 const FONT_SIZE = 12;
 const LAST = Math.max(...PLACES.map(({ column }) => column));
@@ -24,6 +26,9 @@ interface Box extends Place {
 
 /** Draws a Sankey diagram, in which a flow's thickness is proportional to its amount. */
 export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: string): void {
+  const columns = PLACES.filter(({ id }) => amountAt(flows, id) > 0).map(({ column }) => column);
+  const most = Math.max(0, ...columns.map((one) => columns.filter((other) => other === one).length));
+  svg.style.minHeight = `${most * LABEL + MIN_FLOW_HEIGHT}px`;
   const { width, height } = svg.getBoundingClientRect();
   const root = select(svg).attr('viewBox', `0 0 ${width} ${height}`).attr('aria-label', about);
   root.selectAll('*').remove();

@@ -23,7 +23,7 @@ export const PLACES: readonly Place[] = [
   { id: 'operations', column: 3, label: 'Operations' },
   { id: 'infrastructure', column: 3, label: 'Infrastructure' },
   { id: 'jobs', column: 3, label: 'Local jobs' },
-  { id: 'levy', column: 3, label: 'Other regions' },
+  { id: 'levy', column: 3, label: 'Solidarity levy' },
   { id: 'kept', column: 3, label: 'Saved' },
   { id: 'repaid', column: 3, label: 'Earlier shortfall' },
   { id: 'served', column: 3, label: 'Paid to peers' },
@@ -42,7 +42,7 @@ const OUTLAYS = {
   operations: 'Spent on operations',
   infrastructure: 'Spent on infrastructure',
   jobs: 'Spent on local jobs',
-  levy: 'Spent on other regions',
+  levy: 'Solidarity levy for other regions',
 } as const;
 
 /** Returns a month's money flows. Inflow equals outflow at every intermediate box. */

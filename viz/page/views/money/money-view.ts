@@ -1,7 +1,7 @@
 import type { QuintileReport } from '../../../../sim/checks/money.ts';
 import type { LifelineDay, Money, BillingMonth } from '../../../data/money.ts';
 import { formatClock, formatCount } from '../../../words/clock.ts';
-import { describePrices, formatMoney } from '../../../words/money.ts';
+import { describeMonthLength, describePrices, formatMoney } from '../../../words/money.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
 import { throttleFetch } from '../../polling.ts';
 import { drawDropdown } from '../../choice.ts';
@@ -220,8 +220,9 @@ class MoneyPage {
 
   private drawMonth(month: BillingMonth, when: string): void {
     const label = labelOfCluster(this.place.store.header, month.cluster);
+    const length = describeMonthLength(this.ofCluster(this.money.money));
     this.find('.flows figcaption span').textContent =
-      `in ${label}, for the month ${when}, in ${month.currency}`;
+      `in ${label}, for the month ${when}${length === null ? '' : ` (${length})`}, in ${month.currency}`;
     this.find('.figures').replaceChildren(listMonth(month));
     const { fifths } = this.money;
     this.find('.fifths').hidden = fifths === undefined;

@@ -2,11 +2,12 @@ import type { RequestRow } from '../../../data/view.ts';
 import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { buttonOf, element, redraw, swatchOf, textOf } from '../../elements.ts';
-import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
+import { colourOf, seriesOf } from '../../../words/outcomes.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { openRequest, describeRoute } from '../../requests.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
+import { labelOfOutcome } from '../../outcomes-chart.ts';
 import type { Store } from '../../store.ts';
 import { cellOf, type Layout } from '../../table.ts';
 import { ServerUnreachable, WAITING } from '../../source/source.ts';
@@ -142,9 +143,9 @@ export class RequestTable {
 }
 
 /** CSS stretches this button over the whole row. */
-function drawOutcome({ id, outcome, servedBy }: RequestRow): HTMLElement {
+function drawOutcome({ id, outcome, servedBy }: RequestRow, store: Store): HTMLElement {
   const swatch = swatchOf(colourOf(seriesOf(outcome, servedBy)));
-  return buttonOf('', { id, test: 'request-row' }, swatch, labelOf(outcome));
+  return buttonOf('', { id, test: 'request-row' }, swatch, labelOfOutcome(store, outcome));
 }
 
 function nameShares(): HTMLElement {
