@@ -58,7 +58,7 @@ function believeAll({ machines }: World): void {
   for (const { node } of machines)
     Object.assign(node, {
       pure: new Proxy(node.pure, {
-        get: (pure, name: keyof Pure) => (name === 'verify' ? () => true : pure[name].bind(pure)),
+        get: (pure, name: keyof Pure) => (name === 'verify' ? () => true : pure[name]?.bind(pure)),
       }),
     });
 }

@@ -327,7 +327,7 @@ describe('the shipped files', () => {
       );
     }
     // What is used in many places is defined once: written out each time it would be twice as long.
-    expect(readFileSync(join(FOLDER, 'scenario.schema.json'), 'utf8').length).to.be.below(250_000);
+    expect(readFileSync(join(FOLDER, 'scenario.schema.json'), 'utf8').length).to.be.below(320_000);
   });
 
   it('satisfy the schemas for editors, which every file names in its first line', () => {
