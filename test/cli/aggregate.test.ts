@@ -8,6 +8,7 @@ import { simulateAggregate } from '../../sim/aggregate/simulation.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { readCsv } from '../../sim/scenario/data/csv.ts';
 import { TOWN } from '../sim/aggregate/support.ts';
+import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 
@@ -38,7 +39,7 @@ describe('aggregate mode on the command line', function () {
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('loses the requests of a logged outage, and reruns the resolved scenario without the log', () => {
+  itLong('loses the requests of a logged outage, and reruns the resolved scenario without the log', () => {
     const { months, digest } = simulate(1);
     // The outage lasts 73 of the third month's 730 hours.
     expect(months[2].answered / months[2].sent).to.be.closeTo(0.9, 0.001);
@@ -47,14 +48,14 @@ describe('aggregate mode on the command line', function () {
     expect(watershed('run town.json --quiet')).to.equal(`pass ${digest}\n`);
   });
 
-  it('gives the same results with --seeds as in single runs', () => {
+  itLong('gives the same results with --seeds as in single runs', () => {
     watershed('run town.yaml --seeds 1..2 --jobs 1 --out study');
     expect(column('study/runs.csv', 'digest')).to.deep.equal(
       [1, 2].map((seed) => `x${simulate(seed).digest}`),
     );
   });
 
-  it("varies a behaviour's parameter in a design", () => {
+  itLong("varies a behaviour's parameter in a design", () => {
     write('rows.csv', 'aggregate.churn.base,duration (y)\n0.01,1\n0.05,1.5\n');
     watershed('sweep town.yaml --design rows.csv --seeds 1..2 --jobs 1 --out study');
     const churn = column('study/measures.csv', 'monthly_churn_pct').map(Number);

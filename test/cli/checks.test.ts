@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const SCENARIO = `scenario: idle
@@ -35,7 +36,7 @@ describe('--checks', function () {
     expect(again.digest).to.equal(first.digest);
   });
 
-  it('keeps a study from reusing runs that checked only guarantees', () => {
+  itLong('keeps a study from reusing runs that checked only guarantees', () => {
     const sweep = 'sweep a.yaml --set duration=1s,2s --seeds 1 --jobs 1 --out study';
     const column = (name: string) => {
       const [header, ...rows] = read('study/runs.csv').trim().split('\n');

@@ -16,6 +16,7 @@ import { expect } from 'chai';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { readCsv } from '../../sim/scenario/data/csv.ts';
 import { EXAMPLE, exampleFile } from '../sim/data/fixture.ts';
+import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const GUIDE = readFileSync(new URL('../../docs/guides/own-data.md', import.meta.url), 'utf8');
@@ -55,7 +56,7 @@ describe('your own data on the command line', function () {
     expect(block('text')).to.contain(stdout);
   });
 
-  it('shrinks a failure to one request and one cut, in a file that needs no data files', () => {
+  itLong('shrinks a failure to one request and one cut, in a file that needs no data files', () => {
     cpSync(EXAMPLE, folder, { recursive: true });
     write('replay.yaml', `${exampleFile('replay.yaml')}expect: { never: [CLUSTER_UNREACHABLE] }\n`);
     expect(watershed('shrink', 'replay.yaml', '--out', 'found/small.yaml').status).to.equal(1);

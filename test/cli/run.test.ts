@@ -98,7 +98,7 @@ describe('the command line', function () {
     expect(summary.latencyMs).to.include.all.keys('p50', 'p95', 'p99');
   });
 
-  it('`shrink` writes the smallest scenario as YAML and as resolved JSON, and both fail', () => {
+  itLong('`shrink` writes the smallest scenario as YAML and as resolved JSON, and both fail', () => {
     expect(watershed('shrink', 'stories/canary.yaml').status).to.equal(1);
     for (const ending of ['yaml', 'json']) {
       const { stdout } = watershed(

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { checkProperty, loadExtensions, loadScenario, simulate } from '../../sim/index.ts';
 import { TOWN, useFolders } from '../sim/extensions/support.ts';
+import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const FILES = {
@@ -27,14 +28,14 @@ describe('shrinking for your own invariant', function () {
       encoding: 'utf8',
     }).stdout.replace(/\s+/g, ' ');
 
-  it('suggests --keep-federation if no fault is left, and then keeps the nodes and the fault', () => {
+  itLong('suggests --keep-federation if no fault is left, and then keeps the nodes and the fault', () => {
     expect(shrink()).to.match(/ 0 faults.*hint: .*--keep-federation/);
     expect(shrink('--keep-federation'))
       .to.match(/ 4 nodes, .* 1 fault,/)
       .and.not.contain('hint');
   });
 
-  it('writes short YAML from checkProperty', async () => {
+  itLong('writes short YAML from checkProperty', async () => {
     const extensions = await loadExtensions([at('up.ts')]);
     const scenario = loadScenario(at('calm.yaml'), { extensions });
     expect(() => checkProperty(scenario, () => true, options())).to.throw(/x\.yaml --extension up\.ts$/);

@@ -8,6 +8,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { runPart } from '../../sim/study/part.ts';
 import { readStudy, scenarioOfRun } from '../../sim/study/study-folder.ts';
+import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const SCENARIO = `scenario: idle
@@ -90,7 +91,7 @@ describe('studies on the command line', function () {
     );
   });
 
-  it('add seeds until the intervals are narrow enough, and say so if the cap comes first', () => {
+  itLong('add seeds until the intervals are narrow enough, and say so if the cap comes first', () => {
     const line = 'run a.yaml --seeds 1..2 --jobs 1 --out w --until-width messages=0.001';
     const capped = watershed(`${line} --max-seeds 22`);
     expect(capped.stderr).to.contain('Target width not reached at the cap of 22 seeds');
@@ -100,7 +101,7 @@ describe('studies on the command line', function () {
     expect(reached.status).to.equal(0);
   });
 
-  it('write a study.json from which any run can be repeated, also with random faults', () => {
+  itLong('write a study.json from which any run can be repeated, also with random faults', () => {
     writeFileSync(join(folder, 'swarm.yaml'), `${SCENARIO.replace('1s', '90s')}swarm: {}\n`);
     const { stderr } = watershed(
       'sweep swarm.yaml --set parameters.retries=1,2 --seeds 1..2 --jobs 1 --out=s',
@@ -112,7 +113,7 @@ describe('studies on the command line', function () {
       expect(runPart(scenarioOfRun(study, run))).to.include({ run, digest });
   });
 
-  it('give the same report as the library', async () => {
+  itLong('give the same report as the library', async () => {
     const { runStudy } = await import(new URL('../../dist/sim/index.js', import.meta.url).href);
     const variants = ['1s', '2s'].map((duration) => ({ file: join(folder, 'a.yaml'), set: { duration } }));
     const { stdout } = watershed('sweep a.yaml --set duration=1s,2s --seeds 1..3 --jobs 1 --out l --json');
@@ -121,7 +122,7 @@ describe('studies on the command line', function () {
     expect(report).to.deep.equal(JSON.parse(stdout));
   });
 
-  it('print the means if the tables cannot be written', () => {
+  itLong('print the means if the tables cannot be written', () => {
     mkdirSync(join(folder, 'blocked/runs.csv'), { recursive: true });
     writeFileSync(join(folder, 'blocked/columns.csv'), 'table,column,type,unit,meaning');
     const { status, stdout, stderr } = watershed('run a.yaml --seeds 1..2 --jobs 1 --out blocked');
@@ -133,7 +134,7 @@ describe('studies on the command line', function () {
     expect(read('blocked/columns.csv')).to.equal('table,column,type,unit,meaning');
   });
 
-  it('export a run once if it is named twice, and for Excel on request', () => {
+  itLong('export a run once if it is named twice, and for Excel on request', () => {
     expect(watershed('tables a.yaml ./a.yaml --excel --out t').stderr).to.contain('same run as a.yaml');
     expect(read('t/runs.csv')).to.match(/^\uFEFFrun;scenario;.*\nidle-1-x.*;a\.yaml\n$/);
     expect(read('t/measures.csv')).to.match(/^\uFEFFrun;seed;.*;answered_pct_denominator;.*\nidle-1-x.*\n$/);
