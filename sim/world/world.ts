@@ -4,10 +4,8 @@
  */
 import { assert } from '../../core/kernel/assert.ts';
 import { PIECE } from '../../core/schema/kinds.ts';
-import { Digest } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { foldNode } from '../../core/node/node-state.ts';
 import { createMachines } from './create-machines.ts';
 import { Checkpoint } from './checkpoint.ts';
 import { placeOnComputers } from './computer.ts';
@@ -42,7 +40,7 @@ import { DecidedSettings } from '../people/expected-settings.ts';
 import { Rollouts } from '../people/rollouts.ts';
 import { Treasurers } from '../people/treasurers.ts';
 import { Users } from '../people/users.ts';
-import { reverseMaps } from '../base/wire.ts';
+import { hashStates } from './hash-states.ts';
 import { createEnvelopeCounts, type PendingCounts, type EnvelopeCounts } from '../base/tally.ts';
 import { ARRIVE, ENTER, Transport } from './transport.ts';
 import { SealedContents } from '../base/sealed-contents.ts';
@@ -442,13 +440,7 @@ export class World extends DeprecatedWorldMembers {
   }
 
   private closeWindow(): void {
-    const chain = new Digest();
-    for (const machine of this.own) {
-      const ranking = machine.wire === null ? this.identities.ranking : undefined;
-      const state = foldNode(machine.node, ranking);
-      machine.keepChain(machine.copyChain(chain).word(state.high).word(state.low));
-      if (machine.wire !== null) reverseMaps(machine.node);
-    }
+    hashStates(this.own, this.identities);
     this.windows.push(this.digest());
     this.push(this.nowUs + WINDOW_US, TICK_SOURCE, 0, TICK, 0);
   }
