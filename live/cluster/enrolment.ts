@@ -48,6 +48,7 @@ export function foundCluster(folder: string, founding: Founding, sign: (board: B
   const none = {
     certificate: null,
     attestations: [],
+    vouches: [],
     seeds: [],
     record: null,
     peerings: [],

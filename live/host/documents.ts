@@ -17,6 +17,7 @@ import {
 import { clusterRecordShape, peeringShape, revocationShape } from '../../core/schema/border-documents.ts';
 import { attestationShape, MAX_ATTESTATIONS, name } from '../../core/schema/manifest.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
+import { MAX_SUBJECTS, vouchShape } from '../../core/schema/standing-documents.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../base/json-shape.ts';
 import { withReserve } from '../devices/reserve.ts';
@@ -30,6 +31,8 @@ const documentsShape = record({
   /** Null until enough operators have signed the node's admission. */
   certificate: optional(certificateShape),
   attestations: list(attestationShape, MAX_ATTESTATIONS),
+  /** The vouches of a `watershed live` scenario. Those made with `trust vouch` are in the node's records. */
+  vouches: list(vouchShape, 2 * MAX_SUBJECTS),
   seeds: list(seedShape, MAX_SEEDS),
   /** The attestors and publishers at founding. */
   attestors: list(peer, 256),
@@ -68,5 +71,5 @@ export function documentsFromJson(json: unknown, ids: Ids, place: string): Docum
     throw new JsonError(`${place}: this release reads format ${FORMAT} only; upgrade Watershed`);
   // A cluster founded with an earlier release lacks the newer parameters.
   const parameters = { ...DEFAULT_PARAMETERS, ...fieldsOf(fields['parameters'], `${place}.parameters`) };
-  return fromJson(documentsShape, { ...fields, parameters }, ids, place);
+  return fromJson(documentsShape, { vouches: [], ...fields, parameters }, ids, place);
 }

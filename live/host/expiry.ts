@@ -1,4 +1,5 @@
 /** Lists the dates at which a node's signed documents expire. */
+import type { Ids } from '../../core/kernel/peers.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
@@ -21,9 +22,12 @@ export interface Expiry {
 }
 
 type Validity = Pick<Certificate, 'fromWallUs' | 'untilWallUs'>;
-type Signed = Pick<NodeConfig, 'genesis' | 'certificate' | 'attestations' | 'peerings'>;
+type Signed = Pick<NodeConfig, 'genesis' | 'certificate' | 'attestations' | 'peerings' | 'vouches'>;
 
-export function expiriesOf({ genesis, certificate, attestations, peerings }: Signed): Expiry[] {
+export function expiriesOf(
+  { genesis, certificate, attestations, peerings, vouches }: Signed,
+  ids: Pick<Ids, 'idOf'>,
+): Expiry[] {
   const latest = new Map<string, Expiry>();
   const add = (what: string, { fromWallUs, untilWallUs }: Validity, remedy = RENEW): void => {
     const untilMs = Math.floor(untilWallUs / 1_000);
@@ -41,16 +45,26 @@ export function expiriesOf({ genesis, certificate, attestations, peerings }: Sig
     const partner = left.cluster === genesis.cluster ? right : left;
     add(`the peering with ${partner.cluster}`, peering, `${RENEW} in both clusters`);
   }
+  for (const vouch of vouches) {
+    // A vouch that was withdrawn or left to expire needs no remedy.
+    const isWithdrawn = vouches.some(({ subject, level }) => subject === vouch.subject && level === 0);
+    if (isWithdrawn || vouch.untilWallUs / 1_000 < Date.now()) continue;
+    const what = `the vouch for node ${ids.idOf(vouch.subject).slice(0, 12)}`;
+    add(what, vouch, 'renew it with `watershed trust vouch`');
+  }
   return [...latest.values()];
 }
 
 export function expiriesOfNode(node: Node): Expiry[] {
-  const { genesis, peerings } = node.config;
+  const { genesis, peerings, vouches } = node.config;
   // Only the attestations and rulings that determine the node's trust level matter.
   const inForce = attestationsInForce(node.config, node.self, node.config.attestations);
   const { level } = attestedLevelOf(inForce, Date.now() * 1_000);
   const attestations = inForce.filter((one) => one.level >= Math.max(level, PEER));
-  return expiriesOf({ genesis, attestations, peerings, certificate: certificateOf(node) });
+  return expiriesOf(
+    { genesis, attestations, peerings, vouches, certificate: certificateOf(node) },
+    node.pure,
+  );
 }
 
 export function daysLeft({ untilMs }: Expiry): number {

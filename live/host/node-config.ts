@@ -41,7 +41,6 @@ export function liveConfigOf({ folder, identity, settings, documents, ids, model
     manifest: manifestOf(settings, cluster, ids.peerOf(identity.id)),
     address: addressOf(settings),
     orderedBy: [idOfConsole(identity.id), ...settings.admins].map((id) => ids.peerOf(id)),
-    vouches: [],
     audits: [],
     auditors: [],
     detector: 'swim',

@@ -119,7 +119,7 @@ export function reportStored(folder: string, identity: Identity): NodeReport {
     admittedMs: startOf(certificate),
     standing: affiliation?.hasLeft === true ? 'left' : null,
     members: [...addresses].map(([id, address]) => ({ id, address, ...unknown })),
-    expiries: expiriesOf({ ...documents, certificate }),
+    expiries: expiriesOf({ ...documents, certificate }, ids),
   };
 }
 

@@ -20,6 +20,11 @@ export const DAY_MS = 24 * 3_600_000;
 /** Lifetime of an admission certificate. It is renewed when half of it has passed. */
 export const ADMISSION_MS = 365 * DAY_MS;
 
+/** Returns true if a document has less than half an admission's lifetime left. */
+export function expiresSoon({ untilWallUs }: Pick<Certificate, 'untilWallUs'>): boolean {
+  return untilWallUs / 1_000 - Date.now() < ADMISSION_MS / 2;
+}
+
 /** Too few operators have their key in the federation's folder. */
 export class MissingOperators extends Error {
   override readonly name = 'MissingOperators';

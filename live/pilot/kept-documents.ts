@@ -9,9 +9,11 @@ import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { ClusterRecord, Peering, PeeringSide } from '../../core/schema/border-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import type { Attestation } from '../../core/schema/manifest.ts';
+import type { Vouch } from '../../core/schema/standing-documents.ts';
 import { isAdmitted } from '../../core/trust/admission.ts';
 import { hashAttestation } from '../../core/trust/attestation.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readIdentity, signHash, type LiveIds, type RosterEntry } from '../base/identity.ts';
 import { offersOf, recordOf } from '../cluster/batches.ts';
 import { readDocuments, writeDocuments, type Documents } from '../host/documents.ts';
@@ -19,37 +21,40 @@ import { CONFIG_FILE, readNodeConfig, readRoster, type LiveConfig } from '../nod
 import {
   ADMISSION_MS,
   DAY_MS,
+  expiresSoon,
   MissingOperators,
   readAuthority,
   signAdmission,
   signAsFounders,
 } from './admissions.ts';
+import { keepPeering, keepVouch } from './scheduled-documents.ts';
 
-type Signed = Pick<NodeConfig, 'certificate' | 'attestations' | 'record' | 'peerings'>;
+type Signed = Pick<NodeConfig, 'certificate' | 'attestations' | 'vouches' | 'record' | 'peerings'>;
 type Dated = Pick<Certificate, 'fromWallUs' | 'untilWallUs'>;
 
 export interface FederationFolders {
   readonly federation: string;
-  /** In the order of the configurations. */
+  /** In the order of the scenario's nodes. */
   readonly nodes: readonly string[];
 }
 
 /**
  * Replaces the unsigned drafts in `configs` with the equivalent stored documents, signs the drafts that have none, and
- * stores the result. `warn` gets the nodes whose admission cannot be renewed. Throws MissingOperators if a cluster
- * record or a peering cannot be signed.
+ * stores the result. `warn` gets the admissions that cannot be renewed, and the peerings and vouches that have ended.
+ * Throws MissingOperators if a cluster record or a peering cannot be signed.
  */
 export function keepDocuments(
+  scenario: ResolvedScenario,
   configs: readonly NodeConfig[],
   { federation, nodes }: FederationFolders,
   ids: LiveIds,
-  warn: (node: number, problem: string) => void,
+  warn: (problem: string) => void,
 ): NodeConfig[] {
   const stored = nodes.map((folder) => readSigned(folder, ids));
   // All nodes choose shared documents from one list, so that they agree even after an interrupted start.
   const records = stored.flatMap((one) => one?.record ?? []);
   records.sort((left, right) => right.version.epoch - left.version.epoch);
-  const peerings = stored.flatMap((one) => one?.peerings ?? []).map(({ peering }) => peering);
+  const storedPeerings = stored.flatMap((one) => one?.peerings ?? []).map(({ peering }) => peering);
   const foundings = new Map(configs.map(({ genesis }) => [genesis.cluster, genesis]));
   const clusters = new Map(
     [...foundings].map(([name, founding]) => {
@@ -57,6 +62,13 @@ export function keepDocuments(
       return [name, { founding, authority: readAuthority(members, founding, ids) }];
     }),
   );
+  const warnIfEnded = (what: string, wallUs: number): void => {
+    if (wallUs > Date.now() * 1_000) return;
+    const time = new Date(wallUs / 1_000).toISOString().slice(0, 16).replace('T', ' ');
+    warn(
+      `${what} ended at ${time} UTC, because its times count from the start that signed it; change them in the scenario, or use a new folder`,
+    );
+  };
   const admissionOf = ({ genesis, manifest: { id } }: NodeConfig, i: number): Certificate | null => {
     const { authority } = clusters.get(genesis.cluster)!;
     const old = stored[i]?.certificate ?? null;
@@ -66,7 +78,7 @@ export function keepDocuments(
       return signAdmission(federation, authority, id, ids);
     } catch (error) {
       if (!(error instanceof MissingOperators)) throw error;
-      warn(i, error.message);
+      warn(`the admission of ${scenario.nodes[i]!.name} needs renewal: ${error.message}`);
       return old;
     }
   };
@@ -89,25 +101,34 @@ export function keepDocuments(
     records.unshift(recordOf(batch)!);
     return records[0]!;
   };
-  const signed = new Map<Peering, Peering>();
-  const keptPeering = (draft: Peering): Peering => {
+  const signPeering = (draft: Peering): Peering => {
     const sign = (side: PeeringSide): PeeringSide => {
       const batch = signAsFounders(federation, clusters.get(side.cluster)!, { peerings: [draft] }, ids);
       return { ...side, signatures: offersOf(batch)[0]!.signatures };
     };
-    const old = signed.get(draft) ?? peerings.find((one) => isSamePeering(one, draft));
-    signed.set(draft, old ?? { ...draft, left: sign(draft.left), right: sign(draft.right) });
-    return signed.get(draft)!;
+    return { ...draft, left: sign(draft.left), right: sign(draft.right) };
   };
+  const peerings = scenario.peerings.map((wanted) => {
+    const peering = keepPeering(wanted, storedPeerings, foundings, ids, signPeering);
+    warnIfEnded(`the peering of ${wanted.between.join(' and ')}`, peering.untilWallUs);
+    return { peering, revocation: null };
+  });
+  const vouchesOf = (i: number): Vouch[] =>
+    (scenario.vouches ?? []).flatMap((wanted) => {
+      if (wanted.by !== scenario.nodes[i]!.name) return [];
+      const subject = configs[scenario.nodes.findIndex(({ name }) => name === wanted.subject)]!.manifest.id;
+      const vouches = keepVouch(wanted, stored[i]?.vouches ?? [], readIdentity(nodes[i]!), subject, ids);
+      const endUs = Math.min(vouches[0]!.untilWallUs, vouches[1]?.fromWallUs ?? Infinity);
+      warnIfEnded(`the vouch of ${wanted.by} for ${wanted.subject}`, endUs);
+      return vouches;
+    });
   const kept = configs.map((config, i): NodeConfig => ({
     ...config,
     certificate: config.certificate === null ? null : admissionOf(config, i),
     attestations: config.attestations.map((draft) => attestationOf(draft, i)),
+    vouches: vouchesOf(i),
     record: config.record === null ? null : keptRecord(config.record),
-    peerings: config.peerings.map(({ peering, revocation }) => ({
-      peering: keptPeering(peering),
-      revocation,
-    })),
+    peerings: peerings.filter((_, k) => scenario.peerings[k]!.between.includes(config.genesis.cluster)),
   }));
   for (const [i, config] of kept.entries()) writeDocuments(nodes[i]!, config as unknown as Documents, ids);
   return kept;
@@ -143,9 +164,8 @@ function readSigned(folder: string, ids: LiveIds): Signed | null {
   }
 }
 
-function isDue({ fromWallUs, untilWallUs }: Dated): boolean {
-  const nowUs = Date.now() * 1_000;
-  return nowUs < fromWallUs || untilWallUs - nowUs < (ADMISSION_MS / 2) * 1_000;
+function isDue(document: Dated): boolean {
+  return Date.now() * 1_000 < document.fromWallUs || expiresSoon(document);
 }
 
 function isSameAttestation(old: Attestation, fresh: Attestation): boolean {
@@ -161,13 +181,4 @@ function isSameAttestation(old: Attestation, fresh: Attestation): boolean {
 function isSameRecord(old: ClusterRecord, fresh: ClusterRecord): boolean {
   const termsOf = ({ region, bridges, exports }: ClusterRecord): unknown => [region, bridges, exports];
   return isDeepStrictEqual(termsOf(old), termsOf(fresh));
-}
-
-/** A scenario's peering dates are relative to each start, so only a peering without dates can be reused. */
-function isSamePeering(old: Peering, fresh: Peering): boolean {
-  const termsOf = ({ left, right, fromWallUs, maxInFlight, price }: Peering): unknown => [
-    [left, right].map(({ genesis, exports }) => [genesis, exports]),
-    [fromWallUs, maxInFlight, price],
-  ];
-  return !isDue(old) && !isDue(fresh) && isDeepStrictEqual(termsOf(old), termsOf(fresh));
 }

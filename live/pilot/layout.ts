@@ -1,6 +1,5 @@
 /** Prepares the folders, keys, documents and configurations of a scenario's nodes. */
 import { join } from 'node:path';
-import type { Peer } from '../../core/kernel/peers.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import { configureNodes, operatorNames } from '../../sim/base/configure.ts';
 import { plainConfig } from '../../core/schema/config.ts';
@@ -15,7 +14,6 @@ import {
   LiveIds,
   openIdentity,
   openUser,
-  signHash,
   type Identity,
   type RosterEntry,
 } from '../base/identity.ts';
@@ -97,12 +95,15 @@ export function layOut(
     ...operators,
   ];
   const ids = new LiveIds(roster);
+  const { audits = [], ...unaudited } = scenario;
+  if (audits.length > 0)
+    options.onWarning?.("the scenario's audits are ignored; they apply only in simulations");
   const configs = keepDocuments(
-    configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort),
+    scenario,
+    configureLive(unaudited, ids, keys, attestors, operators, publisher, options.basePort),
     { federation: folder, nodes: folders },
     ids,
-    (i, problem) =>
-      options.onWarning?.(`the admission of ${scenario.nodes[i]!.name} needs renewal: ${problem}`),
+    (problem) => options.onWarning?.(problem),
   );
   const assigned = upstreamsOf(scenario, options.upstreams);
   return scenario.nodes.map((spec, i): PreparedNode => {
@@ -148,16 +149,10 @@ function configureLive(
     ),
     publishers: [ids.peerOf(publisher.id)],
   };
-  const vouchers = new Map(keys.map((identity) => [ids.peerOf(identity.id), identity]));
-  // Only the scenario's vouches are signed here, because their dates are relative to each start.
-  const sign = (signer: Peer, hash: string): string => {
-    const key = vouchers.get(signer);
-    return key === undefined ? '' : signHash(key, hash);
-  };
   // Unknown ports cannot be signed. The transport receives those addresses once all nodes listen.
   const addressOf = (node: ResolvedNode): string =>
     basePort === undefined ? '' : `http://${HOST}:${basePort + scenario.nodes.indexOf(node)}`;
-  const configs = configureNodes(scenario, cast, ids, sign, Date.now() * 1_000, addressOf);
+  const configs = configureNodes(scenario, cast, ids, () => '', Date.now() * 1_000, addressOf);
   return configs.map((config) => ({
     ...plainConfig(config),
     manifest: liveManifest(config.manifest),

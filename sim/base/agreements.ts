@@ -29,7 +29,7 @@ export interface BridgeRegistrar extends Registrar {
 }
 
 /** Ten years, which is longer than any scenario. */
-const NO_EXPIRY_US = 10 * 365 * 24 * 3_600 * 1_000_000;
+export const NO_EXPIRY_US = 10 * 365 * 24 * 3_600 * 1_000_000;
 /** Number of seed bridges per remote cluster. Two seeds keep the cluster reachable while one is down. */
 const SEEDS = 2;
 

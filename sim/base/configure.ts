@@ -188,7 +188,7 @@ export function vouchTermsOf(
   subject: Peer,
   startWallUs: number,
 ): Omit<Vouch, 'signature'>[] {
-  const untilWallUs = untilUs === null ? ATTESTED_UNTIL_US : startWallUs + untilUs;
+  const untilWallUs = startWallUs + (untilUs ?? YEAR_US);
   const terms = { voucher, subject, version: 1, level, fromWallUs: startWallUs + fromUs, untilWallUs };
   if (withdrawnUs === null) return [terms];
   return [terms, { ...terms, version: 2, level: 0, fromWallUs: startWallUs + withdrawnUs }];
@@ -256,8 +256,9 @@ export function certify(
   return Object.assign({}, terms, { signatures });
 }
 
+const YEAR_US = 365 * 24 * 3_600 * 1_000_000;
 /** Default expiry of attestations and certificates: one year after the start. */
-const ATTESTED_UNTIL_US = WALL_EPOCH_US + 365 * 24 * 3_600 * 1_000_000;
+const ATTESTED_UNTIL_US = WALL_EPOCH_US + YEAR_US;
 
 function attestationsOf(
   node: ResolvedNode,

@@ -138,3 +138,39 @@ describe('trust in a live cluster', function () {
     await expectAnswer(undefined);
   });
 });
+
+describe("a scenario's vouch in a live cluster", function () {
+  this.timeout(120_000);
+
+  it('raises the trust level, also after a restart, and `node status` shows its expiry', async () => {
+    const pilot = pilotOf([
+      pilotNode('france/door', 'eu/fr', ['gateway', 'index']),
+      { ...pilotNode('france/gpu', 'eu/fr', ['compute'], [MODEL]), attestedTrust: 1 },
+    ]);
+    const dates = { fromUs: 0, untilUs: null, withdrawnUs: null };
+    const scenario = {
+      ...pilot,
+      parameters: { ...pilot.parameters, risePeerUs: 1_000_000 },
+      vouches: [{ by: 'france/door', subject: 'france/gpu', level: 2, ...dates }],
+    };
+    const folder = makeFolder();
+    try {
+      for (let start = 0; start < 2; start++) {
+        const federation = await startFederation(scenario, { folder });
+        try {
+          const show = async () => (await runLine('trust show --dir ~', folder)).said;
+          expect(
+            await until(async () => /france\/gpu +peer/.test(await show()), 30_000),
+            await show(),
+          ).to.equal(true);
+          const { said } = await runLine(`node status ${federation.nodes[0]!.folder}`, folder);
+          expect(said).to.match(/the vouch for node \w{12} \(364 days\)/);
+        } finally {
+          await federation.stop();
+        }
+      }
+    } finally {
+      removeFolder(folder);
+    }
+  });
+});
