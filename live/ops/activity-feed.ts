@@ -16,6 +16,7 @@ import {
   textSchema as text,
 } from './neighbours.ts';
 import { NodeReports } from './node-reports.ts';
+import { standingOf, standingSchema } from './standing-report.ts';
 
 const STATUS_MS = 1_000;
 /** Recording stops this long after the last poll. */
@@ -91,6 +92,8 @@ export const pageSchema = z.object({
   next: text,
   wallUs: amount,
   description: descriptionSchema,
+  /** Absent if it is unchanged since the cursor. Nodes of earlier releases never send it. */
+  standing: standingSchema.exactOptional(),
   messages: z.array(messageSchema).max(2 * MAX_MESSAGES),
 });
 export type FeedPage = z.output<typeof pageSchema>;
@@ -123,8 +126,12 @@ export class ActivityFeed {
     const { live, messages, dropped } = this;
     const [boot, count] = cursor.split('-').map(Number);
     const from = boot === live.bootNumber && Number.isInteger(count) ? count! - dropped : messages.length;
+    // The cursor ends with a digest of the standing that the caller already has.
+    const standing = standingOf(live);
+    const digest = hashBytes(JSON.stringify(standing)).slice(0, 16);
     return {
-      next: `${live.bootNumber}-${dropped + messages.length}`,
+      next: `${live.bootNumber}-${dropped + messages.length}-${digest}`,
+      ...(standing === null || cursor.endsWith(digest) ? {} : { standing }),
       wallUs: Date.now() * 1_000,
       description: describe(live),
       messages: messages.slice(Math.max(0, from)),

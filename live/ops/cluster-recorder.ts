@@ -9,6 +9,7 @@ import { GRANT_HEADER, type Grant } from './grant.ts';
 import { FRAME_PERIOD_MS, LiveRecorder } from './live-recorder.ts';
 import { membersOf, type Description, type Neighbour } from './neighbours.ts';
 import { parseReply, PeerCalls } from './peer-calls.ts';
+import type { StandingReport } from './standing-report.ts';
 import { topologyOf, type Topology } from './topology.ts';
 
 /** The notes about a request can come one poll later than its outcome. */
@@ -40,6 +41,8 @@ export class ClusterRecorder {
   private readonly pollers = new Map<string, Poller>();
   /** The last description of each member, which is kept after the member disconnects. */
   private readonly descriptions = new Map<string, Description>();
+  /** The last standing of each member. A member sends it only when it changes, so a new recording starts with these. */
+  private readonly standings = new Map<string, StandingReport>();
   private recording: Recording | null = null;
   private cursor = '';
   private isClosed = false;
@@ -86,7 +89,8 @@ export class ClusterRecorder {
     const ids = [...topology.members, ...topology.partners.flatMap(({ bridges }) => bridges)].map(
       ({ id }) => id,
     );
-    const outlines = header.nodes.map((node) => JSON.stringify(node));
+    // Trust levels and models change within a recording.
+    const outlines = header.nodes.map(({ name, region, types }) => JSON.stringify([name, region, types]));
     const { recording } = this;
     // A new recording loses the history, so ignore changes to members that have stopped responding.
     const isSettled = (i: number): boolean =>
@@ -99,6 +103,10 @@ export class ClusterRecorder {
     const recorder = new LiveRecorder(header, ids, STORY_DELAY_MS);
     const decisions = new DecisionReports(this.live, recorder.startedWallUs);
     this.recording = { recorder, decisions, ids, outline: outlines.join('\n') };
+    ids.forEach((id, place) => {
+      const standing = this.standings.get(id);
+      if (standing !== undefined) recorder.onMessage(place, { type: 'standing', standing });
+    });
     this.onSource(recorder.source);
     return this.recording;
   }
@@ -136,12 +144,14 @@ export class ClusterRecorder {
     this.take(id, page, Math.min(Math.max(page.wallUs, sentUs), Date.now() * 1_000) - page.wallUs);
   }
 
-  private take(id: string, { description, messages }: FeedPage, shiftUs: number): void {
+  private take(id: string, { description, standing, messages }: FeedPage, shiftUs: number): void {
     this.descriptions.set(id, description);
+    if (standing !== undefined) this.standings.set(id, standing);
     const place = this.recording?.ids.indexOf(id) ?? -1;
     if (place < 0) return;
     const { recorder } = this.recording!;
     const { name } = recorder.source.header.nodes[place]!;
+    if (standing !== undefined) recorder.onMessage(place, { type: 'standing', standing });
     for (const message of messages) recorder.onMessage(place, this.localize(message, name, shiftUs));
   }
 
@@ -187,6 +197,7 @@ function headerOf({ cluster, region, members, partners, names }: Topology): Fram
         region,
         types: ['bridge'],
         trust: 1,
+        isTrustUnknown: true as const,
         models: [],
       })),
     ),

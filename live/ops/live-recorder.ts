@@ -11,6 +11,7 @@ import { MembershipChanges, membershipViewOf } from '../../sim/checks/membership
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import type { NodeView } from '../node/node-view.ts';
 import { LiveDecisions } from './live-decisions.ts';
+import { LiveStandings } from './live-standings.ts';
 import type { EndedTrace, NodeReport, ReportMessage, TraceStep } from './report-messages.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
@@ -31,6 +32,7 @@ export class LiveRecorder {
   /** Each node's latest view, or null if it is not running or has not reported. */
   private readonly views: (NodeView | null)[];
   private readonly decisions: LiveDecisions;
+  private readonly standings: LiveStandings;
   private isPriced = false;
   private readonly news = new MembershipChanges();
   /** The nodes that are down, and the up and down transitions since the last frame. */
@@ -48,6 +50,7 @@ export class LiveRecorder {
     this.storyDelayMs = storyDelayMs;
     this.source = new MemoryFrameSource(header);
     this.decisions = new LiveDecisions(header);
+    this.standings = new LiveStandings(header, ids);
     this.states = header.nodes.map(() => 'starting');
     this.loads = header.nodes.map(() => 0);
     this.queued = header.nodes.map(() => 0);
@@ -75,6 +78,9 @@ export class LiveRecorder {
       }
       case 'ended':
         this.takeEnd(node, message.story);
+        return;
+      case 'standing':
+        this.standings.take(node, message.standing);
         return;
       case 'decisions':
         this.decisions.take(node, message.decisions);
@@ -157,6 +163,7 @@ export class LiveRecorder {
     const timeUs = Math.floor((performance.now() - this.startedMs) * 1_000);
     const membership = this.findMembershipViews();
     const behind = this.decisions.findBehind(this.states);
+    const standings = this.standings.takeNews(this.views.map((view) => view !== null));
     const frame: Frame = {
       timeUs,
       regards: [...membership],
@@ -173,6 +180,7 @@ export class LiveRecorder {
         }),
       ),
       ...(behind === undefined ? {} : { behind }),
+      ...(standings === null ? {} : { standings }),
       isPriced: this.isPriced,
       states: [...this.states],
       loads: [...this.loads],

@@ -10,11 +10,13 @@ import { nameOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { viewOf } from '../node/node-view.ts';
 import type { NodeReport, RequestEnded, RequestNoted, TraceStep } from './report-messages.ts';
+import { standingOf, type StandingReport } from './standing-report.ts';
 
 export class NodeReports {
   private readonly live: LiveNode;
   /** The sent and dropped counts at the last status report, by peer id. */
   private readonly lastSent = new Map<string, [number, number]>();
+  private lastStanding = '';
 
   constructor(live: LiveNode) {
     this.live = live;
@@ -60,6 +62,15 @@ export class NodeReports {
       detail: refused?.detail ?? '',
     };
     return { type: 'ended', story, priority, computedUs: answer?.computedUs ?? null };
+  }
+
+  /** Returns the node's view of models and trust levels if it has changed since the last call, and otherwise null. */
+  takeStanding(): StandingReport | null {
+    const standing = standingOf(this.live);
+    const text = JSON.stringify(standing);
+    if (text === this.lastStanding) return null;
+    this.lastStanding = text;
+    return standing;
   }
 
   /** `open` counts this gateway's open requests. `decisions` is the decision log's height, or null without a charter. */

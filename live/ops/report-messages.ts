@@ -3,11 +3,14 @@ import type { Priority } from '../../core/schema/priority.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { NodeState, StoryStep } from '../../sim/record/frame.ts';
 import type { NodeView } from '../node/node-view.ts';
+import type { StandingReport } from './standing-report.ts';
 
 export type ReportMessage =
   | NodeReport
   /** The node's full view of its cluster's decisions, sent whenever it changes. */
   | { readonly type: 'decisions'; readonly decisions: Decisions }
+  /** The node's view of models and trust levels, sent whenever it changes. */
+  | { readonly type: 'standing'; readonly standing: StandingReport }
   | RequestNoted
   | RequestEnded;
 

@@ -104,6 +104,8 @@ function onEnded(ending: RequestOutcome): void {
 function report(): void {
   if (reports === null || isStopping) return;
   send(reports.status(runtime?.user?.openCount ?? 0, decided?.height ?? null));
+  const standing = reports.takeStanding();
+  if (standing !== null) send({ type: 'standing', standing });
   const decisions = decided?.takeNews() ?? null;
   if (decisions !== null) send({ type: 'decisions', decisions });
 }

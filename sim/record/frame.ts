@@ -102,6 +102,42 @@ export interface FrameNode {
   readonly models: readonly string[];
   /** False if the cluster has not admitted the node. Absent if it has, or if this is unknown. */
   readonly isAdmitted?: false;
+  /** True for a peered cluster's bridge in a node's dashboard, whose `trust` is a placeholder. Otherwise absent. */
+  readonly isTrustUnknown?: true;
+}
+
+/** The models and trust levels of a live federation at one time. */
+export interface Standings {
+  /** In header order. Null for a node about which nothing has been reported. */
+  readonly nodes: readonly (NodeStanding | null)[];
+  /** The newest versions in each cluster's model registry, in header order. Null until a member has reported them. */
+  readonly registries: readonly (readonly ModelRelease[] | null)[];
+}
+
+/** A live node's trust level and models. */
+export interface NodeStanding {
+  /** Effective trust level, from 1 (experimental) to 4 (verified). */
+  readonly level: number;
+  /** The trust level that the node claims. */
+  readonly claimed: number;
+  /** The rulings and vouches that apply to the node, as text. Empty if there are none. */
+  readonly why: string;
+  /** The models that it serves. The version is null for a preinstalled model. Null if the node has not reported. */
+  readonly models: readonly (readonly [model: string, version: number | null])[] | null;
+}
+
+/** A published version of a model. */
+export interface ModelRelease {
+  /** Model name. */
+  readonly model: string;
+  /** The publisher's version number. */
+  readonly version: number;
+  /** True if the model's stable channel points to this version. */
+  readonly isStable: boolean;
+  /** True if the version failed the cluster's canary trial. */
+  readonly hasFailed: boolean;
+  /** When its withdrawal takes effect, in ms since 1970. Null if it is not withdrawn. */
+  readonly withdrawnWallMs: number | null;
 }
 
 export type NodeState = 'up' | 'starting' | 'down' | 'paused';
@@ -147,6 +183,8 @@ export interface Frame {
   readonly behind?: readonly (readonly [node: number, entries: number])[];
   /** True if the federation has billing. Live mode only. */
   readonly isPriced?: boolean;
+  /** The models and trust levels, if they changed since the previous frame. Live mode only. */
+  readonly standings?: Standings;
   /** Membership changes since the previous frame. */
   readonly changes?: readonly MemberChange[];
   /** Envelopes between clusters since the previous frame, as (from, to, sent, lost). */

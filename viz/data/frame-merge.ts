@@ -25,7 +25,9 @@ export function mergeFrames(frames: readonly Frame[]): Frame {
   }
   const changes = frames.flatMap((frame) => frame.changes ?? []);
   const ofPods = last.podsEnded === undefined ? {} : { podsEnded };
-  return { ...last, changes, outcomes, servedBy, traffic: [...traffic.values()], ...ofPods };
+  const withStandings = frames.findLast(({ standings }) => standings !== undefined);
+  const ofStandings = withStandings === undefined ? {} : { standings: withStandings.standings! };
+  return { ...last, ...ofStandings, changes, outcomes, servedBy, traffic: [...traffic.values()], ...ofPods };
 }
 
 function addCounts(sums: Record<string, number>, counts: Readonly<Record<string, number>>): void {

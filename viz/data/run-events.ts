@@ -12,6 +12,7 @@ export type EventKind =
   | 'violation'
   | 'release'
   | 'rollback'
+  | 'withdrawal'
   | 'deletion'
   | 'certificate'
   | 'trust'
@@ -97,6 +98,11 @@ export function findDebts(
   return [...events, { atUs: firstUs, kind: 'debt', text, subject: { kind: 'request', name: example } }];
 }
 
+export function trustEvent(atUs: number, name: string, level: number, why: string): RunEvent {
+  const text = `${name} now has trust level ${LEVELS[level]}${why === '' ? '' : `: ${why}`}`;
+  return { atUs, kind: 'trust', text, subject: { kind: 'node', name }, level };
+}
+
 class EventFinder {
   private readonly histories = new Histories();
   private readonly levels: Map<string, number>;
@@ -134,8 +140,7 @@ class EventFinder {
   private takeLevel({ subject: name, level, timeUs: atUs, why }: Fact): RunEvent | null {
     if (this.levels.get(name) === level) return null;
     this.levels.set(name, level);
-    const text = `${name} now has trust level ${LEVELS[level]}${why === '' ? '' : `: ${why}`}`;
-    return { atUs, kind: 'trust', text, subject: { kind: 'node', name }, level };
+    return trustEvent(atUs, name, level, why);
   }
 
   /** Returns true the first time a version runs, unless it was already installed when the run started. */

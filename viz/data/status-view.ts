@@ -1,11 +1,5 @@
 import type { FrameHeader } from '../../sim/record/frame.ts';
-import {
-  placementOf,
-  replicationOf,
-  type Histories,
-  type ModelHistory,
-  type PodHistory,
-} from './histories.ts';
+import { placementOf, replicationOf, type Histories, type PodHistory } from './histories.ts';
 
 /** The status of pods, models and trust at one time, for the dashboard and run summaries. */
 export interface StatusView {
@@ -41,6 +35,12 @@ export interface ModelRow {
   /** Null for a preinstalled, unversioned model. */
   readonly version: string | null;
   readonly nodes: readonly string[];
+  /** The version's state in the cluster's registry, e.g. `stable version`. Live mode only. */
+  readonly note?: string;
+}
+
+interface RunningModel extends Pick<ModelRow, 'model' | 'version'> {
+  readonly node: string;
 }
 
 export interface TrustRow {
@@ -99,27 +99,38 @@ function stateOf({ deletedUs, deletionSinceUs, copies, gone }: PodHistory, isSho
   return isShort ? 'short' : 'kept';
 }
 
-function modelRows(histories: Histories, { clusters, nodes }: FrameHeader): ModelRow[] {
-  const rows = new Map<string, { model: string; cluster: string; version: string | null; nodes: string[] }>();
-  const add = (model: string, node: string, version: string | null): void => {
+function modelRows({ models: moving }: Histories, header: FrameHeader): ModelRow[] {
+  const running: RunningModel[] = [];
+  for (const [model, byNode] of moving)
+    for (const [node, { version }] of byNode) if (version !== null) running.push({ model, node, version });
+  for (const { name: node, models } of header.nodes)
+    for (const model of models)
+      if (moving.get(model)?.has(node) !== true) running.push({ model, node, version: null });
+  return groupModels(running, header);
+}
+
+/** Groups nodes by model, cluster and version. The `published` versions are listed even if no node runs them. */
+export function groupModels(
+  running: readonly RunningModel[],
+  { clusters, nodes }: FrameHeader,
+  published: readonly ModelRow[] = [],
+): ModelRow[] {
+  const keyOf = ({ model, cluster, version }: Omit<ModelRow, 'nodes'>): string =>
+    `${model}\n${cluster}\n${version ?? ''}`;
+  const rows = new Map(published.map((row) => [keyOf(row), { ...row, nodes: [...row.nodes] }]));
+  for (const { model, node, version } of running) {
     const cluster = nodes.find(({ name }) => name === node)?.cluster ?? '';
-    const key = `${model}\n${cluster}\n${version ?? ''}`;
+    const key = keyOf({ model, cluster, version });
     const row = rows.get(key);
     if (row === undefined) rows.set(key, { model, cluster, version, nodes: [node] });
     else row.nodes.push(node);
-  };
-  const moving = histories.models;
-  for (const [model, byNode] of moving)
-    for (const [node, { version }] of byNode as Map<string, ModelHistory>)
-      if (version !== null) add(model, node, version);
-  for (const { name, models } of nodes)
-    for (const model of models) if (moving.get(model)?.has(name) !== true) add(model, name, null);
+  }
   const place = ({ cluster }: ModelRow): number => clusters.findIndex(({ name }) => name === cluster);
   return [...rows.values()].sort(
     (left, right) =>
       compare(left.model, right.model) ||
       place(left) - place(right) ||
-      compare(left.version ?? '', right.version ?? ''),
+      (left.version ?? '').localeCompare(right.version ?? '', 'en', { numeric: true }),
   );
 }
 

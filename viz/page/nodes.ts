@@ -1,4 +1,5 @@
-import type { Frame, FrameHeader, NodeState, MembershipView } from '../../sim/record/frame.ts';
+import type { Frame, FrameHeader, NodeState, MembershipView, Standings } from '../../sim/record/frame.ts';
+import { modelsOfNode } from '../data/standings.ts';
 import { countOf, shortOf } from '../words/sentences.ts';
 import type { Subject } from './store.ts';
 
@@ -53,10 +54,15 @@ export function describeNode(
   node: number,
   trust: number,
   frame: Frame | null,
+  standings: Standings | null,
 ): string[] {
-  const { name, types, models } = header.nodes[node];
+  const { name, types, isTrustUnknown } = header.nodes[node];
   const lines = [shortOf(name), types.join(', ').replaceAll('-', ' ')];
-  lines.push(`trust ${trust}, ${TRUST_LABELS[trust] ?? 'unknown'}`);
+  const why = standings?.nodes[node]?.why ?? '';
+  lines.push(
+    isTrustUnknown === true ? 'trust unknown' : `trust ${trust}, ${TRUST_LABELS[trust] ?? 'unknown'}`,
+  );
+  if (why !== '') lines.push(why);
   if (frame !== null) {
     const load = frame.loads[node];
     const jobs = load === 0 ? '' : `, ${countOf(load, 'job')}`;
@@ -66,7 +72,8 @@ export function describeNode(
   if (membership !== null) lines.push(MEMBERSHIP_LABELS[membership]);
   const pods = podsIn(frame, node);
   if (pods !== undefined) lines.push(describePods(pods));
-  if (models.length > 0) lines.push(...models);
+  for (const [model, version] of modelsOfNode(header, standings, node))
+    lines.push(version === null ? model : `${model}, version ${version}`);
   return lines;
 }
 

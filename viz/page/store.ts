@@ -1,10 +1,18 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
-import type { Frame, FrameHeader, MemberChange, PlannedFault, RequestStory } from '../../sim/record/frame.ts';
+import type {
+  Frame,
+  FrameHeader,
+  MemberChange,
+  PlannedFault,
+  RequestStory,
+  Standings,
+} from '../../sim/record/frame.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import type { Failures } from '../data/failures.ts';
 import { thinFrames } from '../data/frame-merge.ts';
 import type { Money } from '../data/money.ts';
 import type { EventKind, RunEvent } from '../data/run-events.ts';
+import { findChanges, modelsOfNode } from '../data/standings.ts';
 import { isOfPods, PLACES, podSeriesOf } from '../words/outcomes.ts';
 import { labelOfCluster, shortOf } from '../words/sentences.ts';
 import type { Clock } from './clock.ts';
@@ -90,6 +98,9 @@ export class Store {
   /** Times are relative to the start of the run or live federation. */
   readonly startUs = 0;
   private held: Frame[] = [];
+  /** The frames in which a live federation's models or trust levels changed, and the events that they imply. */
+  private changedFrames: Frame[] = [];
+  private liveEvents: RunEvent[] = [];
   /** The number of completed requests in all frames. */
   private ended = 0;
   /** Cumulative counts per frame for each series: serving locations, error codes and pod request outcomes. */
@@ -175,7 +186,7 @@ export class Store {
         return { atUs: timeUs, kind: what, text: `${shortOf(name)} in ${label}`, subject };
       }),
     );
-    return [...this.events, ...ofMembers].sort((left, right) => left.atUs - right.atUs);
+    return [...this.events, ...this.liveEvents, ...ofMembers].sort((left, right) => left.atUs - right.atUs);
   }
 
   /** Each node's trust level (1 to 4) at the playback position, in header order. */
@@ -183,7 +194,25 @@ export class Store {
     const levels = new Map<string, number>();
     for (const { atUs, subject, level } of this.trustEvents)
       if (atUs <= this.positionUs) levels.set(subject!.name, level!);
-    return this.header.nodes.map(({ name, trust }) => levels.get(name) ?? trust);
+    const { standings } = this;
+    return this.header.nodes.map(
+      ({ name, trust }, i) => standings?.nodes[i]?.level ?? levels.get(name) ?? trust,
+    );
+  }
+
+  /** A live federation's models and trust levels at the playback position. Null in a run, and before any report. */
+  get standings(): Standings | null {
+    return this.changedFrames.findLast(({ timeUs }) => timeUs <= this.positionUs)?.standings ?? null;
+  }
+
+  /** The names of all models. Those that a live federation currently serves come first. */
+  get models(): string[] {
+    const { header } = this;
+    if (!this.isLive && header.models !== undefined) return [...header.models];
+    const standings = this.changedFrames.at(-1)?.standings ?? null;
+    const served = header.nodes.flatMap((_, i) => modelsOfNode(header, standings, i).map(([model]) => model));
+    const published = standings?.registries.flatMap((all) => all?.map(({ model }) => model) ?? []) ?? [];
+    return [...new Set([...served, ...published, ...(header.models ?? [])])];
   }
 
   frameAt(timeUs: number): Frame | null {
@@ -335,11 +364,18 @@ export class Store {
     this.sums = new Map(PLACES.map((place) => [place, []]));
     this.totals = [];
     this.ended = 0;
+    this.changedFrames = [];
+    this.liveEvents = [];
     for (const frame of frames) this.count(frame);
   }
 
   private count(frame: Frame): void {
     const i = this.held.push(frame) - 1;
+    if (frame.standings !== undefined) {
+      const before = this.changedFrames.at(-1)?.standings ?? frame.standings;
+      this.liveEvents.push(...findChanges(this.header, before, frame.standings, frame.timeUs));
+      this.changedFrames.push(frame);
+    }
     const counts = { ...frame.servedBy, ...frame.outcomes } as Record<string, number>;
     delete counts['OK'];
     this.ended += Object.values(counts).reduce((sum, count) => sum + count, 0);

@@ -1,3 +1,4 @@
+import { viewStandings } from '../../data/standings.ts';
 import { formatClock } from '../../words/clock.ts';
 import { element, headingOf, messageOf, rowOf, textOf } from '../elements.ts';
 import { EVENT_LABELS } from '../event-marks.ts';
@@ -10,8 +11,9 @@ import {
   MEMBERSHIP_LABELS,
   membershipIn,
   STATE_LABELS,
+  TRUST_LABELS,
 } from '../nodes.ts';
-import { countOf, shortOf } from '../../words/sentences.ts';
+import { countOf, labelOfCluster, shortOf } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 
 const MAX_LISTED = 30;
@@ -104,14 +106,35 @@ export function drawLiveNode(store: Store, name: string): HTMLElement[] {
   const { header, index, frames, trusts, positionUs } = store;
   const node = header.nodes.findIndex((one) => one.name === name);
   if (node < 0) return [paragraphOf(`There is no node ${name} here.`)];
-  const [, ...lines] = describeNode(header, node, trusts[node], frames[index] ?? null);
+  const [, ...lines] = describeNode(header, node, trusts[node], frames[index] ?? null, store.standings);
   const past = store.happenings.filter(({ atUs, subject }) => atUs <= positionUs && subject?.name === name);
   return [
     paragraphOf(`as of ${formatClock(positionUs, true)}`, 'as-of'),
     ...lines.map((line) => paragraphOf(line)),
     ...explainShortage(store, node).map((line) => paragraphOf(line)),
-    ...past.map(({ atUs, kind }) =>
-      paragraphOf(`${formatClock(atUs, true)}  ${EVENT_LABELS[kind]}`, 'under'),
+    ...past.map(({ atUs, kind, level }) => {
+      const text = level === undefined ? EVENT_LABELS[kind] : `trust changed to ${TRUST_LABELS[level]}`;
+      return paragraphOf(`${formatClock(atUs, true)}  ${text}`, 'under');
+    }),
+  ];
+}
+
+/** Describes where a live model runs, and its events. */
+export function drawLiveModel(store: Store, name: string): HTMLElement[] {
+  const { header, standings, positionUs } = store;
+  const rows = viewStandings(header, standings).models.filter(({ model }) => model === name);
+  const past = store.happenings.filter(({ atUs, subject }) => atUs <= positionUs && subject?.name === name);
+  const lines = rows.map(({ cluster, version, nodes, note }) => {
+    const what =
+      version === null ? 'preinstalled' : `version ${version}${note === undefined ? '' : ` (${note})`}`;
+    const where = nodes.length === 0 ? 'no node' : nodes.map(shortOf).join(', ');
+    return `${labelOfCluster(header, cluster)}: ${what}, on ${where}.`;
+  });
+  return [
+    paragraphOf(`as of ${formatClock(positionUs, true)}`, 'as-of'),
+    ...(lines.length === 0 ? ['No node runs this model.'] : lines).map((line) => paragraphOf(line)),
+    ...past.map(({ atUs, text }) =>
+      paragraphOf(`${formatClock(atUs, true)} ${text.slice(name.length)}`, 'under'),
     ),
   ];
 }

@@ -6,7 +6,7 @@ import { findLink, titleOfLink } from '../link-state.ts';
 import { drawProposal, titleOfProposal } from './proposals.ts';
 import { drawVerdict, titleOfVerdict } from './verdict.ts';
 import { drawFault } from './faults.ts';
-import { drawCluster, drawLink, drawLiveNode, paragraphOf } from './members.ts';
+import { drawCluster, drawLink, drawLiveModel, drawLiveNode, paragraphOf } from './members.ts';
 
 /** Renders one kind of subject in the inspector, as of the playback position. */
 interface SubjectKind {
@@ -48,7 +48,10 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
   },
   proposal: { titleOf: titleOfProposal, tell: drawProposal },
   pod: { tell: (store, name) => drawExplanation(store, 'pod', name) },
-  model: { tell: (store, name) => drawExplanation(store, 'model', name) },
+  model: {
+    tell: (store, name) =>
+      store.isLive ? drawLiveModel(store, name) : drawExplanation(store, 'model', name),
+  },
   agent: { tell: (store, name) => drawExplanation(store, 'agent', name) },
   'pod-request': { tell: (store, name) => drawExplanation(store, 'request', name) },
 };

@@ -67,9 +67,9 @@ class AskPage {
     if (targets === null || targets.gateways.length === 0)
       return void Object.assign(this.field('closed'), { hidden: false, textContent: NO_GATEWAY });
     const { store } = this.place;
-    const { nodes, regions } = store.header;
+    const { regions } = store.header;
     const form = this.root.querySelector('form')!;
-    const models = [...new Set(nodes.flatMap((node) => node.models))];
+    const { models } = store;
     const list = form.querySelector('datalist')!;
     list.id = `${store.idPrefix}ask-models`;
     list.append(...models.map((name) => new Option(name)));

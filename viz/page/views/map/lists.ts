@@ -1,6 +1,5 @@
-import { Histories } from '../../../data/histories.ts';
+import { viewStandings } from '../../../data/standings.ts';
 import {
-  viewStatus,
   type StatusView,
   type ModelRow,
   type PodRow,
@@ -124,8 +123,7 @@ export class Lists {
       this.fill(tab === 'events' ? drawEvents(this.store) : drawLivePods(this.store));
       return;
     }
-    // Live nodes report no history, so these lists show what the header says about each node.
-    if (this.store.isLive) return this.draw(viewStatus(new Histories(), this.store.header));
+    if (this.store.isLive) return this.draw(viewStandings(this.store.header, this.store.standings));
     try {
       const view = await this.store.source.status(this.store.positionUs);
       if (this.tab === tab) this.draw(view);
@@ -146,9 +144,8 @@ export class Lists {
         : this.tab === 'models'
           ? this.drawModels(view.models)
           : this.drawTrust(view.trust);
-    if (this.store.isLive && rows.length > 0)
-      rows.unshift(messageOf('This list shows the state at the start. It does not follow later changes.'));
-    this.fill(rows.length === 0 ? [messageOf('Nothing to list for this run.')] : rows);
+    const empty = this.store.isLive ? 'No model is installed or published.' : 'Nothing to list for this run.';
+    this.fill(rows.length === 0 ? [messageOf(empty)] : rows);
   }
 
   private drawPods(pods: readonly PodRow[]): HTMLElement[] {
@@ -199,11 +196,14 @@ export class Lists {
         items.push(headingOf(shortOf(model), nodes, 'node'));
       }
       const { button, item } = rowOf('model', row.model);
-      const count = countOf(row.nodes.length, 'node');
+      const count = row.nodes.length === 0 ? 'no node' : countOf(row.nodes.length, 'node');
       button.append(
         textOf('entry-name', labelOfCluster(this.store.header, row.cluster)),
         textOf('entry-note', row.version === null ? count : `version ${row.version} on ${count}`),
       );
+      if (row.note !== undefined) button.append(textOf('entry-detail', row.note));
+      // This tells the model's rows apart when a redraw restores the focus.
+      button.dataset['id'] = `${row.cluster} ${row.version}`;
       button.title = row.nodes.join(', ');
       items.push(item);
     }

@@ -179,7 +179,8 @@ export class WorldMap {
 
   private get states(): NodeStates {
     const { frame, replicas } = this;
-    return { frame, replicas, trusts: this.store.trusts, conditions: this.conditions.now() };
+    const { trusts, standings } = this.store;
+    return { frame, replicas, trusts, standings, conditions: this.conditions.now() };
   }
 
   private update(): void {

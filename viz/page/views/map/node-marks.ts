@@ -9,7 +9,7 @@ import {
   type Selection,
   type SymbolType,
 } from 'd3';
-import type { Frame, FrameHeader } from '../../../../sim/record/frame.ts';
+import type { Frame, FrameHeader, Standings } from '../../../../sim/record/frame.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
 import { CONDITION_LABELS, type Condition } from '../../node-conditions.ts';
 import { clipText, widthOf } from '../../text-width.ts';
@@ -44,6 +44,7 @@ export type Marks = Selection<SVGGElement, Mark, SVGGElement, unknown>;
 export interface NodeStates {
   readonly frame: Frame | null;
   readonly trusts: readonly number[];
+  readonly standings: Standings | null;
   readonly conditions: ReadonlyMap<number, readonly Condition[]>;
   /** The hosts of the selected pod, by node name. */
   readonly replicas: ReadonlyMap<string, Replica>;
@@ -72,9 +73,9 @@ export function drawMarks(
     .attr('data-node', ({ node }) => header.nodes[node].name)
     .attr('transform', ({ dx, dy }) => `translate(${dx.toFixed(1)},${dy.toFixed(1)})`)
     .on('pointermove', (event: PointerEvent, { node }) => {
-      const { frame, trusts, conditions } = statesNow();
+      const { frame, trusts, standings, conditions } = statesNow();
       const labels = (conditions.get(node) ?? []).map((one) => CONDITION_LABELS[one]);
-      showTip([...describeNode(header, node, trusts[node], frame), ...labels], event);
+      showTip([...describeNode(header, node, trusts[node], frame, standings), ...labels], event);
     })
     .on('pointerleave', hideTip);
   const [width, height] =

@@ -26,8 +26,6 @@ export const requestsView: PageView = {
   isFor: ({ totals }) => (totals.at(-1) ?? 0) > 0,
   mount: (place) => {
     place.main.innerHTML = MAIN;
-    const { header } = place.store;
-    const models = header.models ?? [...new Set(header.nodes.flatMap((node) => node.models))];
     place.main.querySelector('.filters')!.append(
       drawDropdown(place, 'order', 'Order', () => [
         ['slowest first', ''],
@@ -37,7 +35,7 @@ export const requestsView: PageView = {
       drawHomeChoice(place),
       drawDropdown(place, 'model', 'Model', () => [
         ['All models', ''],
-        ...models.map((name) => [shortOf(name), name] as const),
+        ...place.store.models.map((name) => [shortOf(name), name] as const),
       ]),
     );
     new LatencyChart(place);
