@@ -46,12 +46,15 @@ export class StoriesReport {
 
 /**
  * Runs a story under the storms of seeds 1, 2, … until so many events have been handled, and throws at the first that does
- * not end well. The first run looks through every body and state, too, which takes longer.
+ * not end well. The slower self-checks are on until `contents-declared`, which needs them, has been checked. One run may not
+ * be enough, because a run with demotions skips all internal checks.
  */
 export function stormStory(story: Story, leastEvents: number, report: StoriesReport): void {
   const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${story}.yaml`, import.meta.url)));
+  const countScans = (): number => report.checked.get('contents-declared') ?? 0;
+  const earlierScans = countScans();
   for (let seed = 1, events = 0; events < leastEvents; seed++) {
-    events += weather({ ...scenario, seed }, seed === 1, report);
+    events += weather({ ...scenario, seed }, countScans() === earlierScans, report);
     report.events.set(story, events);
   }
 }
