@@ -11,7 +11,7 @@ import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
 import { onPodOverride, QUARANTINED, reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
 import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './replication/replication.ts';
 import { onKeysDestroyed, onRepairAlarm } from './replication/repair.ts';
-import { isFullOfDeletions, TOO_MANY_DELETIONS } from './capacity.ts';
+import { classOfOperation, findSlot } from './capacity.ts';
 import { diskFault, fault, refuse } from './errors.ts';
 import { onKeyed, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
 import {
@@ -67,7 +67,7 @@ import {
   onConfirmation,
   onCertificateSigned,
 } from './metadata/confirmations.ts';
-import { refuseOperation } from './operations/operations.ts';
+import { displaceOperation, refuseOperation } from './operations/operations.ts';
 import { onReplicaAck, onOperationsAlarm, proceedOperation } from './operations/progress.ts';
 import { send } from '../base/send.ts';
 
@@ -250,22 +250,19 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
     }
     return;
   }
-  if (pods.works.size >= node.config.parameters.maxPodRequests) {
+  const slot = findSlot(node, pods.works, (one) => classOfOperation(pods, one), envelope);
+  if (slot === null) {
     refuse(node, out, envelope, fault(OVERLOADED, 'as many requests as it can take are open'));
     return;
   }
-  if (
-    envelope.kind === kinds.POD_DELETE &&
-    isFullOfDeletions(node, pods.works, ({ what }) => what === DELETING)
-  ) {
-    refuse(node, out, envelope, fault(OVERLOADED, TOO_MANY_DELETIONS));
-    return;
-  }
+  const { size } = pods.works;
   if (envelope.kind === kinds.POD_WRITE) onPodWrite(node, pods, now, out, envelope);
   else if (envelope.kind === kinds.POD_READ) onPodRead(node, pods, now, out, envelope);
   else if (envelope.kind === kinds.POD_DELETE) onPodDelete(node, pods, now, out, envelope);
   else if (envelope.kind === kinds.POD_RULE) onPodPolicy(node, pods, now, out, envelope);
   else onPodConsent(node, pods, now, out, envelope);
+  // A request that was refused or answered at once needs no slot.
+  if (slot.displaced !== null && pods.works.size > size) displaceOperation(node, pods, slot.displaced, out);
 }
 
 /** Handles metadata from another host, and confirms it only once it is on disk. */

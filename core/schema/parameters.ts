@@ -247,7 +247,7 @@ export const PARAMETERS = {
     'timeout for a pod host’s reply, after which another host is tried'),
   maxPods: count(65_536, 10_000_000, 'own',
     'maximum pods whose policies one host stores; further ones are refused'),
-  maxPodRequests: count(1_024, 100_000, 'own', 'maximum open pod requests; further ones are refused'),
+  maxPodRequests: count(1_024, 100_000, 'own', 'maximum open pod requests; owners have priority'),
   billingDayUs: {
     default: 0,
     unit: 'us',

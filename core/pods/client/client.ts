@@ -25,7 +25,7 @@ import {
   type PendingRequest,
   type PodClient,
 } from './state.ts';
-import { isFullOfDeletions, TOO_MANY_DELETIONS } from '../capacity.ts';
+import { classOfRequest, displacedFault, findSlot } from '../capacity.ts';
 import { fault, refuse, type Fault } from '../errors.ts';
 import { updatePeerHost, renewLeases } from '../metadata/lease.ts';
 import { forgetRemovedHosts, isUnawareOfRemoval } from '../metadata/removals.ts';
@@ -61,14 +61,13 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
   }
   // A departing node still reads pods for its own jobs.
   const draining = envelope.from === node.self ? null : whyDraining(node);
-  if (draining !== null || client.pending.size >= node.config.parameters.maxPodRequests) {
+  const classOf = (one: PendingRequest): number =>
+    classOfRequest({ kind: one.kind, origin: one.origin, body: client.bodies.byKey.get(one.key) });
+  const slot = findSlot(node, client.pending, classOf, envelope);
+  if (draining !== null || slot === null) {
     const code = draining === null ? OVERLOADED : NOT_READY;
     const detail = draining ?? 'as many requests about pods as it can take are open';
     reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
-    return;
-  }
-  if (kind === kinds.POD_DELETE && isFullOfDeletions(node, client.pending, (one) => one.kind === kind)) {
-    refuse(node, out, envelope, fault(OVERLOADED, TOO_MANY_DELETIONS));
     return;
   }
   const wrong = findFault(node, now, envelope);
@@ -76,6 +75,7 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
     refuse(node, out, envelope, { ...wrong, retryAfterUs: 0 });
     return;
   }
+  if (slot.displaced !== null) displace(node, client, slot.displaced, out);
   const body = bodyFor(node, client, kind, envelope.body);
   const { timeLeftUs } = body as PodWrite;
   const request: PendingRequest = {
@@ -106,6 +106,11 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
   client.pending.add(request, request.dueUs);
   if (client.nextRenewUs <= now.monoUs) renew(node, client, now, out);
   askNext(node, client, request, now, out);
+}
+
+function displace(node: Node, client: PodClient, request: PendingRequest, out: Outbox): void {
+  const error = displacedFault(request.isDoubtful || mayBeApplied(request));
+  finish(node, client, request, out, kinds.REFUSED, { ...error, retryAfterUs: ROUND_US, struck: [] });
 }
 
 /** Adds the gateway's region to a read, and its known pod hosts to a deletion. */

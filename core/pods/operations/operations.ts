@@ -3,8 +3,9 @@ import type { Envelope, Outbox } from '../../kernel/envelope.ts';
 import { REFUSED } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
+import { displacedFault } from '../capacity.ts';
 import type { Fault } from '../errors.ts';
-import { READING, WRITING, type PodHost, type Operation } from '../state.ts';
+import { noteSpread, READING, WRITING, type PodHost, type Operation } from '../state.ts';
 
 export function createOperation(
   pods: PodHost,
@@ -66,6 +67,13 @@ export function refuseOperation(
   { code, detail, retryAfterUs = 0 }: Fault,
 ): void {
   end(node, pods, operation, out, REFUSED, { code, retryAfterUs, detail, struck: [] });
+}
+
+/** Ends an operation to free its slot. Its changes are kept, and a retry resumes its wait for other hosts' leases. */
+export function displaceOperation(node: Node, pods: PodHost, operation: Operation, out: Outbox): void {
+  const entry = pods.entries.get(operation.pod);
+  if (entry !== undefined) noteSpread(entry, operation);
+  refuseOperation(node, pods, operation, out, displacedFault(operation.what !== READING));
 }
 
 /** Returns true if the operation waits for a second replica, and false if it waits for metadata confirmations. */

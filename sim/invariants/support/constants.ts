@@ -23,14 +23,15 @@ export const RETRYABLE: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 export const NOT_ACCEPTED: readonly number[] = [9, 10];
 /** Start of the error detail when the daily quota for users without an account is used up. */
 export const NO_ACCOUNT_DETAIL = 'who has no account';
+/** The error detail when a pod request is displaced from a full table. */
+export const DISPLACED_DETAIL =
+  'too many pod requests are open, and a more urgent one displaced this one; retry later';
 
 /** The states of a running and a failed agent. */
 export const BEGUN = 0;
 export const FAILED = 5;
 /** A pod host's reply when it has stored a replica. */
 export const KEPT = 0;
-/** The kind of a pod host's operation that deletes a pod. */
-export const DELETING = 2;
 /** A cross-cluster request can be settled for this many billing periods. */
 export const PERIODS = 3;
 

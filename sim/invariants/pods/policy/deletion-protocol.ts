@@ -4,7 +4,6 @@ import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../..
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
-import { DELETING } from '../../support/constants.ts';
 import { InternalCheck } from '../../invariant.ts';
 import { podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
@@ -71,10 +70,7 @@ export class DeletionProtocolCheck extends InternalCheck {
     const { works, entries } = host.node.pods!;
     const id = world.podOwners.findPod(deletion)?.id ?? '';
     const isHeld = entries.get(id)?.law.policy?.terms.policy.retention.legalHold === true;
-    const { maxPodRequests } = host.node.config.parameters;
-    const deletions = works.entries().filter(({ what }) => what === DELETING).length;
-    const isFull = works.size >= maxPodRequests || 2 * deletions >= maxPodRequests;
-    if (isHeld || isFull || works.holds(ownPeerOf(world, host, origin), originBoot, n)) return;
+    if (isHeld || works.holds(ownPeerOf(world, host, origin), originBoot, n)) return;
     for (const peer of circle) deletionOf(this.heardBy(host), id).named.add(peer);
   }
 

@@ -8,7 +8,7 @@ import { Guarantee, OK } from '../../invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { findStableHosts, type StableHosts } from './stable-hosts.ts';
-import { DEADLINE_EXCEEDED, OVERLOADED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
+import { DEADLINE_EXCEEDED, DISPLACED_DETAIL, OVERLOADED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
 /** Time for earlier messages to arrive or be lost. */
 const SETTLED_US = 3 * SECOND_US;
@@ -89,7 +89,8 @@ export class PodAvailabilityCheck extends Guarantee {
     // A later duplicate of the request is not checked.
     this.errands.set(key, null);
     const isUncertified = kind === kinds.POD_DELETED && !(body as PodDeleted).isCertified;
-    const code = kind === kinds.REFUSED ? (body as kinds.Refused).code : isUncertified ? UNKNOWN_OUTCOME : OK;
+    const code =
+      kind === kinds.REFUSED ? causeOf(body as kinds.Refused) : isUncertified ? UNKNOWN_OUTCOME : OK;
     this.check(world, errand, code);
   }
 
@@ -128,6 +129,11 @@ export class PodAvailabilityCheck extends Guarantee {
     }
     this.failed = [];
   }
+}
+
+/** Returns a refusal's error code. A displaced request failed because of overload, even if its outcome is unknown. */
+function causeOf({ code, detail }: kinds.Refused): number {
+  return detail === DISPLACED_DETAIL ? OVERLOADED : code;
 }
 
 /** Returns true if the run's parameters or network explain the failure or delay. */

@@ -32,7 +32,7 @@ import { InternalCheck } from '../../invariant.ts';
 import { isKnown, mayBePrimary } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
-import { NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
+import { DISPLACED_DETAIL, NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
 
 /** Upper bound on how much earlier a host's deadline is than its gateway's. */
 const WAY_BACK_US = SECOND_US;
@@ -170,8 +170,10 @@ export class OwnerErrorsCheck extends InternalCheck {
   private checkRefusal(
     world: World,
     { gateway, request, said, answers, left, isBlurred }: Asking,
-    { code, retryAfterUs }: Refused,
+    { code, retryAfterUs, detail }: Refused,
   ): void {
+    // A displaced request ends because the gateway is full, whatever the hosts have said.
+    if (detail === DISPLACED_DETAIL) return;
     if (code !== NO_CAPABLE_NODE && !isReason({ code })) return;
     this.checked++;
     const complain = (what: string): void =>
