@@ -11,6 +11,7 @@ import { ClusterClient, keyFolder, type ClusterOptions } from '../governance/clu
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { reword } from '../../viz/words/reword.ts';
 
 export interface ObserveOptions extends ClusterOptions {
   readonly gateway?: string;
@@ -73,7 +74,7 @@ async function asOperator(
   } catch (error) {
     if (error instanceof KeyError) throw new UsageError(error.message);
     if (!(error instanceof CallFailed)) throw error;
-    printError(error.message);
+    printError(reword(error.message));
     return 1;
   }
 }

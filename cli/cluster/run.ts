@@ -7,6 +7,7 @@ import { AdminError } from '../../live/host/admin-socket.ts';
 import { SettingsError } from '../../live/host/settings.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
+import { reword } from '../../viz/words/reword.ts';
 import { found, invite } from './found.ts';
 import { join, leave } from './membership.ts';
 import { showKey } from './operator-keys.ts';
@@ -24,7 +25,8 @@ export async function runClusterVerb(verb: ClusterVerb, words: readonly unknown[
       (one) => error instanceof one,
     );
     if (!isMisuse && ![ClusterError, CallFailed, AdminError].some((one) => error instanceof one)) throw error;
-    printError((error as Error).message);
+    const { message } = error as Error;
+    printError(isMisuse ? message : reword(message));
     return isMisuse ? USAGE : 1;
   }
 }

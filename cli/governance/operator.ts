@@ -59,6 +59,7 @@ import { showTrust, warnOfDemotions } from '../trust/show.ts';
 import { vouch } from '../trust/vouch.ts';
 import { warnOfStoppedModels } from './model-approval.ts';
 import { findNodeIds } from '../trust/session.ts';
+import { reword } from '../../viz/words/reword.ts';
 
 interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
@@ -98,7 +99,10 @@ export async function runOperatorVerb(verb: OperatorVerb, ...words: readonly unk
     const told =
       isMisuse || error instanceof CallFailed ? (error as Error).message : describeFileFault(error);
     if (told === null) throw error;
-    printError(escapeControls(told));
+    // A RangeError can quote the core's validation of a charter.
+    printError(
+      escapeControls(error instanceof CallFailed || error instanceof RangeError ? reword(told) : told),
+    );
     return error instanceof CallFailed ? REFUSED : USAGE;
   }
 }

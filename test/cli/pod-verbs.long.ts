@@ -81,7 +81,7 @@ describe('watershed pod, at the terminal', function () {
       'kept is stored only in eu/de: confirmed by every pod host\n' +
         '  encrypted on disk; legal hold: deletion is blocked; deleted 30 days after creation\n',
     );
-    expect(run(['delete', 'kept', ...at]).err).to.include('a legal hold keeps the pod');
+    expect(run(['delete', 'kept', ...at]).err).to.include('the pod is under a legal hold');
     expect(run(['list', ...at]).out).to.include('encrypted on disk; legal hold: deletion is blocked');
     const shown = run(['policy', 'kept', ...at]).out;
     for (const line of [

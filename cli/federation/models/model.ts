@@ -17,6 +17,7 @@ import { ProgressBar } from './progress.ts';
 import { publishModel, type PublishOptions } from './publish.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './wait.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
+import { reword } from '../../../viz/words/reword.ts';
 
 const REFUSED = 1;
 const MB = 1_000_000;
@@ -52,7 +53,8 @@ export async function runModelVerb(
     const isMisuse = [UsageError, KeyError, ModelFault].some((kind) => error instanceof kind);
     if (!isMisuse && ![CallFailed, AdminError, HubFault, RangeError].some((kind) => error instanceof kind))
       throw error;
-    printError((error as Error).message);
+    const { message } = error as Error;
+    printError(isMisuse ? message : reword(message));
     return isMisuse ? USAGE : error instanceof HubUnavailable ? TRY_AGAIN : REFUSED;
   }
 }
@@ -244,7 +246,7 @@ class ModelCommands {
       return describeWait(model, lists.filter((list) => list.node.url !== url && hasAll(list)).length);
     } catch (error) {
       if (!(error instanceof CallFailed)) throw error;
-      return { what: error.message, progress: '' };
+      return { what: reword(error.message), progress: '' };
     }
   }
 

@@ -6,6 +6,7 @@ import { escapeControls } from '../../terminal/lines.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { readJsonInput } from '../../terminal/files.ts';
 import { TRY_AGAIN, UsageError } from '../../terminal/usage.ts';
+import { reword } from '../../../viz/words/reword.ts';
 
 /** Starts the agent described in a file, which refers to pods by the owner's names for them. */
 export async function startAgentFromFile(
@@ -61,7 +62,7 @@ function showAgent(records: PodRecords, look: AgentDetails): void {
 }
 
 function lineOf({ agent, state, detail, step, steps, host }: AgentStatus): string {
-  const why = detail === undefined ? '' : `: ${escapeControls(detail)}`;
+  const why = detail === undefined ? '' : `: ${escapeControls(reword(detail))}`;
   return `${agent}  ${state}, ${step} of ${steps} steps, at ${host}${why}`;
 }
 

@@ -14,6 +14,7 @@ import { printError, counted, printLine } from '../../terminal/lines.ts';
 import { gatewaysAt } from '../owner.ts';
 import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../places.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
+import { reword } from '../../../viz/words/reword.ts';
 
 export interface HostOptions {
   readonly at?: string;
@@ -179,7 +180,9 @@ async function reportingErrors(run: () => Promise<number>): Promise<number> {
     return await run();
   } catch (error) {
     if (![UsageError, KeyError, CallFailed, AdminError].some((kind) => error instanceof kind)) throw error;
-    printError((error as Error).message);
-    return error instanceof CallFailed || error instanceof AdminError ? REFUSED : USAGE;
+    const { message } = error as Error;
+    const isRefusal = error instanceof CallFailed || error instanceof AdminError;
+    printError(isRefusal ? reword(message) : message);
+    return isRefusal ? REFUSED : USAGE;
   }
 }
