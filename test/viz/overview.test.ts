@@ -110,7 +110,14 @@ describe('the opening screen of a run @browser', function () {
     expect(text).to.include(
       `City refused ${refused} requests from users in ${MARKUP} because of unpaid bills`,
     );
-    expect(text).to.match(/City serves .* City agreed .* levy held only \d.* bill of 8\.09 EUR .* suspended/);
+    expect(text).to.match(/City serves .* City agreed .* levy held only \d.* bill of 8\.09 EUR .* limited/);
+    expect(text).to.match(
+      /paid at 4:40, and the refusals stopped until 4:5\d\. .* lasted until the run ended/,
+    );
+    const deficit = /cash deficit of ([\d.]+) EUR/.exec(text)![1];
+    await page.waitForSelector(
+      `${at('month')} tr:has-text("Cash at the end of the run"):has-text("-${deficit}")`,
+    );
     expect(text).to.include('a month lasts 100 s here');
     await expectView('money');
     await page.waitForSelector(`${at('debts')}:has-text("the solidarity levy of City is too small")`);

@@ -175,7 +175,7 @@ describe('the page, in a browser @browser', function () {
     await page.waitForSelector(at('story-outcome'));
     expect(await page.getAttribute(at('story-outcome'), 'data-outcome')).to.equal('CLUSTER_UNREACHABLE');
     const text = await page.textContent(at('story'));
-    expect(text).to.contain('tries the federation').and.to.contain('cluster out of reach');
+    expect(text).to.contain('tries the federation').and.to.contain('cluster unreachable');
     expect(await page.locator(at('hop')).count()).to.be.above(0);
     await page.keyboard.press('Escape');
     await settle();

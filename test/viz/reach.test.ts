@@ -136,10 +136,10 @@ describe('the page, on any screen and by keyboard @browser', function () {
       expect(await focused()).to.equal(expected);
     }
     expect(await page.locator(':focus').getAttribute('aria-label')).to.match(
-      /^Laboratoire.* – Institut.*; [\d.]+ envelopes per second/,
+      /^Laboratoire.* – Institut.*; [\d.]+ messages per second/,
     );
     await page.keyboard.press('Enter');
-    await page.waitForSelector(`${at('reasons')}:has-text("envelopes per second")`);
+    await page.waitForSelector(`${at('reasons')}:has-text("messages per second")`);
     expect(await page.textContent(`${at('reasons')} h2`)).to.match(/^Laboratoire.* – Institut/);
     await page.keyboard.press('Escape');
     await page.waitForSelector(`${at('link')}:focus`);

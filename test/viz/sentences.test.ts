@@ -71,7 +71,7 @@ describe('the story of a request', () => {
       [],
       ['compute-1 in France: queue full'],
       [],
-      ['bridge-1 in Korea: cluster out of reach'],
+      ['bridge-1 in Korea: cluster unreachable'],
       [],
       [],
       [],

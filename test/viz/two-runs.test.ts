@@ -166,7 +166,9 @@ describe('two runs side by side', function () {
         const [cutA, cutB] = ['late', 'early'].map(
           (name) => JSON.parse(readFileSync(pathOf(`${name}/summary.json`), 'utf8')).dropped.cut,
         );
-        expect(await page.textContent(at('results'))).to.contain(`Messages dropped: cut${cutA}${cutB}`);
+        expect(await page.textContent(at('results'))).to.contain(
+          `Messages lost: network partition${cutA}${cutB}`,
+        );
         await page.selectOption('.series-heading select', { label: 'Lost messages/s' });
         const rows = (await download(page, 'difference', 'csv')).text
           .trim()

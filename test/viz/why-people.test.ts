@@ -7,6 +7,7 @@ import type { Fact, PodStory, RequestStory } from '../../sim/record/frame.ts';
 import { traceBack } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, type Reasons, type Subject } from '../../viz/why/why.ts';
+import { reword } from '../../viz/words/reword.ts';
 
 describe('why people got what they got', function () {
   this.timeout(60_000);
@@ -33,7 +34,7 @@ describe('why people got what they got', function () {
     const served = stories.find(({ servedBy }) => servedBy === 'cluster')!;
     const told = await why('request', served.id);
     expect(told).to.include(`A user of ${served.cluster} asked ${served.gateway} for ${served.model}`);
-    expect(told).to.include(`by ${served.server} (cluster).`);
+    expect(told).to.include(`by ${served.server}, in the home cluster.`);
     const refused = stories.find(({ outcome, steps }) => outcome !== 'OK' && steps.length > 0)!;
     expect(await why('request', refused.id)).to.include(` s with ${refused.outcome}: `);
     expect(await explain({ run, subject: 'request', name: 'r0', atUs: null })).to.have.property('names');
@@ -44,10 +45,12 @@ describe('why people got what they got', function () {
     const written = stories.find(({ outcome, steps }) => outcome === 'written' && steps.length > 2)!;
     const host = written.steps.findLast(({ what }) => what === 'asked')!.about ?? 'itself';
     const told = await why('request', written.id);
-    expect(told).to.include(`The owner asked ${written.gateway} to write ${written.pod} at `);
-    expect(told).to.include(`${written.gateway} asks ${host}, stage `);
+    expect(told).to.include(`The owner asked ${written.gateway} to write pod ${written.pod} at `);
+    expect(told).to.include(`${written.gateway} asks ${host === 'itself' ? host : `host ${host}`} (`);
     const refused = stories.find(({ outcome, detail }) => outcome === 'NO_ELIGIBLE_NODE' && detail !== '')!;
-    expect(await why('request', refused.id)).to.include(`s with NO_ELIGIBLE_NODE: ${refused.detail}.`);
+    expect(await why('request', refused.id)).to.include(
+      `s with NO_ELIGIBLE_NODE: ${reword(refused.detail)}.`,
+    );
     const ofPod = await explain({ run, subject: 'pod', name: written.pod, atUs: written.endedUs });
     const { asked } = ofPod as Extract<Reasons, { lines: unknown }>;
     expect(asked!.at(-1)!.id).to.equal(written.id);
@@ -61,7 +64,7 @@ describe('why people got what they got', function () {
       ({ what, why }) => what === 'pod-given' && /^(agent a|request r)\d+,/.test(why),
     )!;
     expect(await why('pod', given.subject)).to.include(
-      `from ${given.node}, through ${given.about}: ${given.why}.`,
+      `from host ${given.node}, through ${given.about}: ${given.why.split(',')[0]}, with the owner’s consent.`,
     );
   });
 

@@ -50,7 +50,7 @@ describe('why things are as they are', function () {
 
   it('a pod: who has it since when and from whom, and why nobody else has it', async () => {
     const told = (await whyEachPod(29 * SECOND_US)).find((text) => text.includes('It is stored on'))!;
-    expect(told).to.match(/It is stored on france\/host-\d, france\/host-\d and france\/host-\d\./);
+    expect(told).to.match(/It is stored on hosts france\/host-\d, france\/host-\d and france\/host-\d\./);
     expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: written by its owner\./);
     expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: replicated from france\/host-\d\./);
     expect(told).to.include('version 1 of its policy: in eu/fr');
@@ -64,9 +64,7 @@ describe('why things are as they are', function () {
     for (const text of told) {
       expect(text).to.include('It is under-replicated: 2 of 3 replicas are in place.');
       expect(text).to.include('Only 2 allowed hosts are available');
-      expect(text).to.match(
-        /Not france\/host-1: is not there \(down since 0:30\.0: crash france\/host-1\)\./,
-      );
+      expect(text).to.match(/Not france\/host-1: unavailable \(down since 0:30\.0: crash france\/host-1\)\./);
     }
   });
 
@@ -77,7 +75,9 @@ describe('why things are as they are', function () {
     expect(pending).not.to.deep.equal([]);
     for (const text of pending) {
       expect(text).to.include('of 4 current and former pod hosts have not confirmed');
-      expect(text).to.include('france/host-1 is given up (down since 0:30.0: crash france/host-1).');
+      expect(text).to.include(
+        'Host france/host-1 was declared dead (down since 0:30.0: crash france/host-1).',
+      );
     }
   });
 
@@ -88,7 +88,7 @@ describe('why things are as they are', function () {
       /Suspected: reported by france\/\S+ at 0:\d\d\.\d, because direct and indirect probes/,
     );
     expect(told).to.match(/Its cluster has declared it dead: reported by france\/\S+ at 0:\d\d\.\d/);
-    expect(told).to.include('The lower level applies: verified');
+    expect(told).to.include('claims trust level verified, and is attested at that level');
     expect(await why(pods, 'node', 'france/host-2')).to.include(
       'It is running, and has been ready since 0:00',
     );

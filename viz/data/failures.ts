@@ -51,7 +51,7 @@ export function findDebtRefusals({ requests }: Failures): FailureGroup | undefin
   return requests.find(isDebtRefusal);
 }
 
-export function isDebtRefusal({ reason }: FailureGroup): boolean {
+export function isDebtRefusal({ reason }: Pick<FailureGroup, 'reason'>): boolean {
   return reason.includes('unpaid bills');
 }
 

@@ -18,6 +18,8 @@ const NICE_US = [
 
 /** Minimum bin width, in px. */
 const BIN_WIDTH = 5;
+/** Minimum distance between the labels of the vertical axis, in px. */
+const TICK_HEIGHT = 13;
 
 export function niceSpanAbove(spanUs: number): number {
   return NICE_US.find((nice) => nice >= spanUs) ?? Math.ceil(spanUs / 86_400e6) * 86_400e6;
@@ -58,7 +60,9 @@ export function drawOutcomes(
   const most = max(bins, ({ counts }) => counts.reduce((sum, count) => sum + count, 0)) ?? 0;
   const y = scaleLinear([0, Math.max(most, 1)], [bottom, top]).nice(3);
   parent.selectAll('*').remove();
-  const ticks = y.ticks(3).filter((tick) => Number.isInteger(tick) && tick > 0 && most > 0);
+  const round = y.ticks(3).filter((tick) => Number.isInteger(tick) && tick > 0 && most > 0);
+  // Many fault lanes leave the chart too low for all labels.
+  const ticks = round.length * TICK_HEIGHT > bottom - top ? round.slice(-1) : round;
   const grid = parent.selectAll('g.grid').data(ticks).join('g').attr('class', 'grid');
   grid.append('path').attr('d', (tick) => `M${left},${y(tick)}H${right}`);
   grid

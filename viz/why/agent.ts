@@ -1,4 +1,5 @@
 import type { Fact } from '../../sim/record/frame.ts';
+import { reword } from '../words/reword.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
 export function explainAgent(facts: readonly Fact[]): string[] {
@@ -6,8 +7,9 @@ export function explainAgent(facts: readonly Fact[]): string[] {
   return facts.flatMap((fact) => [`${at(fact.timeUs)}  ${describeStep(fact)}`, ...describeOwners(fact)]);
 }
 
-function describeStep({ what, about, why }: Fact): string {
+function describeStep({ what, about, why: reason }: Fact): string {
   const host = about ?? 'nobody';
+  const why = reword(reason);
   switch (what) {
     case 'agent-asking':
       return 'It is waiting for consent from the owners of its input pods.';
@@ -27,5 +29,8 @@ function describeOwners({ others }: Fact): string[] {
     others,
     ({ reason }) => reason,
     ({ node }) => node,
-  ).map(({ names, reason }) => `  ${listOf(names)}: ${reason}.`);
+  ).map(
+    ({ names, reason }) =>
+      `  The owner of ${names.length === 1 ? 'pod' : 'each of the pods'} ${listOf(names)} ${reason}.`,
+  );
 }

@@ -3,6 +3,7 @@ import type { Summary } from '../../sim/record/summary.ts';
 import type { Histories } from '../data/histories.ts';
 import type { RunView } from '../data/run-view.ts';
 import { ViewError, type Explanation } from '../data/view.ts';
+import { describeViolation } from '../words/reword.ts';
 import { explainModel } from './model.ts';
 import { explainAgent } from './agent.ts';
 import { Rejections, explainNode } from './node.ts';
@@ -41,7 +42,7 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
     const story = await view.story(name);
     const violations = ((view.summary as Partial<Summary> | null)?.breaches ?? [])
       .filter(({ request }) => request === name)
-      .map(({ invariant, what }) => `It violated ${invariant}: ${what}.`);
+      .map(({ invariant, what }) => `It violated ${invariant}: ${describeViolation(what)}.`);
     if (story !== null) return { lines: [title, ...violations, ...explainRequest(story)] };
     const ofPods = await view.podStories();
     const ofPod = ofPods.find(({ id }) => id === name);
@@ -57,7 +58,7 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
   const names = namesOf(subject, view, histories);
   if (!names.includes(name)) return { names };
   const title = [
-    `${name}, as of ${at(untilUs)} in ${header.name}, seed ${header.seed}`,
+    `${subject} ${name}, as of ${at(untilUs)} in ${header.name}, seed ${header.seed}`,
     ...(untilUs < wantedUs
       ? [
           `facts.jsonl is truncated at that time, although the run continued to ${at(endUs)}. Later events are unknown.`,

@@ -1,5 +1,6 @@
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { Histories, ModelHistory } from '../data/histories.ts';
+import { reword } from '../words/reword.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
 export function explainModel(model: string, histories: Histories, { nodes }: FrameHeader): string[] {
@@ -40,6 +41,6 @@ function describeStep({ what, why, about, others }: Fact): string {
     case 'model-gone':
       return `Deleted ${why}.`;
     default:
-      return `Deployment refused: ${why}.`;
+      return `Deployment refused: ${reword(why)}.`;
   }
 }

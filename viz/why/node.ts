@@ -1,11 +1,14 @@
 import type { Fact, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
 import { describeBehaviour } from '../words/byzantine.ts';
+import { reword } from '../words/reword.ts';
+import { TRUST_LEVELS } from '../words/trust.ts';
 import { explainListing } from './listing.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
-const LEVELS = ['none', 'experimental', 'peer', 'community', 'verified'];
 const MOST_STEPS = 24;
+/** A suspicion can still spread for this long after the node has refuted it. */
+const GOSSIP_US = 2_000_000;
 
 /** Explains a node's availability, its trust level, and why requests skipped it. */
 export function explainNode(
@@ -24,12 +27,14 @@ export function explainNode(
   ];
   if (claimed !== undefined && attested !== undefined)
     lines.push(
-      `It claims trust level ${LEVELS[claimed]} and is attested as ${LEVELS[attested]}. The lower level applies: ${LEVELS[node.trust]}.`,
+      claimed === attested
+        ? `It claims trust level ${TRUST_LEVELS[claimed]}, and is attested at that level.`
+        : `It claims trust level ${TRUST_LEVELS[claimed]} and is attested as ${TRUST_LEVELS[attested]}. The lower level applies: ${TRUST_LEVELS[node.trust]}.`,
     );
   const level = history?.level ?? null;
   if (level !== null)
     lines.push(
-      `Based on vouches and observations, its trust level has been ${LEVELS[level.level]} since ${at(level.timeUs)}, according to ${level.node}${level.why === '' ? '' : `: ${level.why}`}.`,
+      `Based on vouches and observations, its trust level has been ${TRUST_LEVELS[level.level]} since ${at(level.timeUs)}, according to ${level.node}${level.why === '' ? '' : `: ${reword(level.why)}`}.`,
     );
   lines.push(...describeRejections(rejections));
   const steps = (history?.facts ?? []).filter(({ what }) => what !== 'level');
@@ -49,8 +54,11 @@ function describeMisbehaviour(name: string, header: FrameHeader): string[] {
 
 function describeAvailability(facts: readonly Fact[]): string[] {
   const state = facts.findLast(({ what }) => what === 'down' || what === 'ready');
-  const membership = facts.findLast(({ what }) =>
-    ['suspected', 'dead', 'left', 'refuted', 'ready'].includes(what),
+  const refutedUs = facts.findLast(({ what }) => what === 'refuted')?.timeUs ?? -Infinity;
+  const membership = facts.findLast(
+    ({ what, timeUs }) =>
+      ['dead', 'left', 'refuted', 'ready'].includes(what) ||
+      (what === 'suspected' && timeUs > refutedUs + GOSSIP_US),
   );
   const lines: string[] = [];
   if (state === undefined) lines.push('It has never been ready.');
@@ -66,7 +74,7 @@ function describeAvailability(facts: readonly Fact[]): string[] {
 function reasonOf({ node, why, others, timeUs }: Fact): string {
   const accusers = others.map((other) => other.node).filter((name) => name !== node);
   const on = accusers.length === 0 ? '' : ` (also suspected by ${listOf(accusers)})`;
-  return `reported by ${node} at ${at(timeUs)}${on}${why === '' ? '' : `, because ${why.startsWith('suspected') ? 'it was ' : ''}${why}`}`;
+  return `reported by ${node} at ${at(timeUs)}${on}${why === '' ? '' : `, because ${why.startsWith('suspected') ? 'it was ' : ''}${reword(why)}`}`;
 }
 
 function describeStep(fact: Fact): string {
@@ -91,7 +99,7 @@ function describeStep(fact: Fact): string {
     case 'lied':
       return `${node} received model data from it that no publisher signed, and stopped using it as a source.`;
     case 'alone':
-      return `${node} warns: it is the only ${why}.`;
+      return `${node} reports it as a single point of failure: it is the only ${why.includes(' of ') ? why : `${why.replace('-', ' ')} node`}.`;
     case 'expired':
       return `${node} removed it because its admission expired.`;
     case 'corrupt':
@@ -128,7 +136,7 @@ function describeRejections({ counts, asked }: Rejections): string[] {
     rows,
     () => '',
     ([reason, { count, example }]) =>
-      `${reason} (${count === 1 ? 'once' : `${count} times`}, e.g. ${example})`,
+      `${reword(reason)} (${count === 1 ? 'once' : `${count} times`}, e.g. ${example})`,
   ))
     lines.push(`Reasons it was skipped: ${listOf(names)}.`);
   return lines;

@@ -1,6 +1,7 @@
 import type { PodStory } from '../../sim/record/frame.ts';
 import { formatSpan } from '../words/clock.ts';
-import { OPEN, reasonOf } from '../words/outcomes.ts';
+import { labelOf, labelOfPodFailure, OPEN, reasonOf } from '../words/outcomes.ts';
+import { reword } from '../words/reword.ts';
 import { describeSteps } from './request.ts';
 import { at } from './format.ts';
 
@@ -9,7 +10,15 @@ const WHAT: Readonly<Record<PodStory['what'], string>> = {
   read: 'to read',
   rule: 'to change the policy of',
   delete: 'to delete',
-  log: 'to collect the receipts of',
+  log: 'to collect the access log of',
+};
+
+const NOUNS: Readonly<Record<PodStory['what'], string>> = {
+  write: 'write',
+  read: 'read',
+  rule: 'policy change',
+  delete: 'deletion',
+  log: 'access log request',
 };
 
 export function explainPodRequest(story: PodStory): string[] {
@@ -17,21 +26,23 @@ export function explainPodRequest(story: PodStory): string[] {
   const who = isOwner ? 'The owner' : 'A user other than the owner';
   // Omit the last host's error for an unknown outcome, because an earlier host may have applied the request.
   const isDoubtful = outcome === 'UNKNOWN_OUTCOME';
-  const why = detail === '' || isDoubtful ? reasonOf(outcome) : detail;
+  const why = detail === '' || isDoubtful ? reasonOf(outcome) : reword(detail);
   return [
-    `${who} asked ${gateway} ${WHAT[what]} ${pod} at ${at(askedUs)}.`,
+    `${who} asked ${gateway} ${WHAT[what]} pod ${pod} at ${at(askedUs)}.`,
     outcome === OPEN
       ? `It was still open when the run ended, ${spanOf(story)} later.`
       : isDone(story)
-        ? `It succeeded after ${spanOf(story)}: ${outcome}.`
+        ? `It succeeded after ${spanOf(story)}: ${labelOf(outcome)}.`
         : `It failed after ${spanOf(story)} with ${outcome}: ${why}.`,
-    ...describeSteps(steps, isDone(story)),
+    ...describeSteps(steps, isDone(story), 'host '),
   ];
 }
 
 export function summarisePodRequest(story: PodStory): string {
-  const { askedUs, what, isOwner, outcome } = story;
-  const end = outcome === OPEN ? `${what}, still open` : isDone(story) ? outcome : `${what}: ${outcome}`;
+  const { askedUs, isOwner, outcome, detail } = story;
+  const what = NOUNS[story.what];
+  const failure = `${what} failed (${labelOfPodFailure(outcome, detail)})`;
+  const end = outcome === OPEN ? `${what}, still open` : isDone(story) ? labelOf(outcome) : failure;
   return `${at(askedUs)}  ${end}${isOwner ? '' : ', by another user'}, after ${spanOf(story)}`;
 }
 

@@ -1,5 +1,7 @@
 import type { Fact } from '../../sim/record/frame.ts';
 import { placementOf, replicationOf, type Histories, type PodHistory } from '../data/histories.ts';
+import { reword } from '../words/reword.ts';
+import { nameHosts } from '../words/sentences.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
 const MAX_REMOVED = 6;
@@ -23,16 +25,16 @@ function describeDeletion(pod: PodHistory, histories: Histories): string[] {
     `Its owner requested deletion at ${at(deletionSinceUs)}. The deletion is not certified yet.`,
   ];
   if (pending === null) return lines;
-  lines.push(`As of ${at(pending.timeUs)}, ${pending.node} is waiting: ${pending.why}.`);
+  lines.push(`As of ${at(pending.timeUs)}, host ${pending.node} is waiting: ${reword(pending.why)}.`);
   for (const { node, reason } of pending.others)
-    lines.push(`  ${node} ${reason}${stateOf(node, histories)}.`);
+    lines.push(`  Host ${node} ${reword(reason)}${stateOf(node, histories)}.`);
   return lines;
 }
 
 function describeReplicas({ copies, deletedUs }: PodHistory): string[] {
   if (copies.size === 0) return deletedUs === null ? ['No host has a replica.'] : [];
   return [
-    `It is stored on ${listOf([...copies.keys()])}.`,
+    `It is stored on ${nameHosts([...copies.keys()])}.`,
     ...[...copies].map(
       ([node, { sinceUs, by }]) =>
         `  ${node} since ${at(sinceUs)}: ${by === null ? 'written by its owner' : by === node ? 'recovered from disk after a crash' : `replicated from ${by}`}.`,
@@ -43,7 +45,7 @@ function describeReplicas({ copies, deletedUs }: PodHistory): string[] {
 function describePlacement({ placed, copies }: PodHistory, histories: Histories): string[] {
   if (placed === null) return copies.size === 0 ? [] : ['No host has computed its placement yet.'];
   const lines = [
-    `Its placement follows ${placed.why}. As of ${at(placed.timeUs)}, ${placed.node} places it as follows:`,
+    `Its placement follows ${reword(placed.why)}. As of ${at(placed.timeUs)}, host ${placed.node} places it as follows:`,
   ];
   const holders = placed.others.filter((other) => placementOf(other) === 'holder');
   if (holders.length > 0)
@@ -63,7 +65,7 @@ function describePlacement({ placed, copies }: PodHistory, histories: Histories)
 function sentenceOf(other: Fact['others'][number]): string {
   return placementOf(other) === 'region'
     ? `in ${other.region}, which the policy does not allow`
-    : other.reason;
+    : reword(other.reason);
 }
 
 function describeShortage(pod: PodHistory, histories: Histories, most: number): string[] {
@@ -81,8 +83,8 @@ function describeShortage(pod: PodHistory, histories: Histories, most: number): 
     const why =
       declined === undefined
         ? 'has not stored it yet'
-        : `declined it at ${at(declined.timeUs)}: ${declined.why}`;
-    lines.push(`  ${node} is assigned a replica, but ${why}${stateOf(node, histories)}.`);
+        : `declined it at ${at(declined.timeUs)}: ${reword(declined.why)}`;
+    lines.push(`  Host ${node} is assigned a replica, but ${why}${stateOf(node, histories)}.`);
   }
   return lines;
 }
@@ -95,7 +97,7 @@ function describeRemoved({ gone }: PodHistory): string[] {
   const told = gone.slice(-MAX_REMOVED);
   const left = gone.length - told.length;
   return [
-    ...told.map(({ node, atUs, why }) => `${node} had a replica until ${at(atUs)}: ${why}.`),
+    ...told.map(({ node, atUs, why }) => `Host ${node} had a replica until ${at(atUs)}: ${reword(why)}.`),
     ...(left > 0 ? [`${left} other ${left === 1 ? 'replica was' : 'replicas were'} removed earlier.`] : []),
   ];
 }
@@ -109,8 +111,19 @@ function describeReads({ given }: PodHistory): string[] {
   const left = given.length - told.length;
   return [
     `Other users read it ${given.length === 1 ? 'once' : `${given.length} times`}${left > 0 ? `; the last ${told.length}` : ''}:`,
-    ...told.map(({ timeUs, node, about, why }) => `  ${at(timeUs)}  from ${node}, through ${about}: ${why}.`),
+    ...told.map(
+      ({ timeUs, node, about, why }) =>
+        `  ${at(timeUs)}  from host ${node}, through ${about}: ${describeReader(why)}.`,
+    ),
   ];
+}
+
+/** Shortens the simulator's name for a person, e.g. `pod owner 1 of france, pods 0`, whose last part numbers a scenario section. */
+function describeReader(why: string): string {
+  return why
+    .replace(/^(pod owner \d+ of \S+), pods \d+/, '$1')
+    .replace(/, by consent of its owner$/, ', with the owner’s consent')
+    .replace(/, without a consent that it names$/, ', without citing a consent');
 }
 
 /** Returns a suffix such as ` (down since 1:23.4)` if the node is down, or else an empty string. */

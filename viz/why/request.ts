@@ -1,6 +1,15 @@
 import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
+import { reword } from '../words/reword.ts';
 import { at, groupByReason, listOf } from './format.ts';
+
+/** Where a request was served. */
+const PLACES = { local: 'at the gateway', cluster: 'in the home cluster', federation: 'in another cluster' };
+const STAGES = {
+  local: 'trying locally',
+  cluster: 'searching the cluster',
+  federation: 'searching other clusters',
+};
 
 export function explainRequest(story: RequestStory): string[] {
   const { cluster, gateway, model, askedUs, endedUs, outcome, server, servedBy, detail } = story;
@@ -10,18 +19,21 @@ export function explainRequest(story: RequestStory): string[] {
     outcome === OPEN
       ? `It was still open when the run ended, ${seconds} s later.`
       : outcome === 'OK'
-        ? `It was answered after ${seconds} s by ${server ?? 'nobody'} (${servedBy ?? 'nowhere'}).`
-        : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${detail})`}.`,
+        ? `It was answered after ${seconds} s by ${server ?? 'nobody'}${servedBy === null ? '' : `, ${PLACES[servedBy]}`}.`
+        : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${reword(detail)})`}.`,
     ...describeSteps(story.steps, outcome === 'OK'),
   ];
 }
 
-/** Describes each step of a request trace. A skipped node is listed only once per reason. */
-export function describeSteps(steps: readonly StoryStep[], isAnswered: boolean): string[] {
+/**
+ * Describes each step of a request trace. A skipped node is listed only once per reason.
+ * @param noun precedes the name of each node that is asked, e.g. `host `
+ */
+export function describeSteps(steps: readonly StoryStep[], isAnswered: boolean, noun = ''): string[] {
   const lines: string[] = [];
   const told = new Set<string>();
   for (const step of steps) {
-    lines.push(`  ${at(step.timeUs)}  ${describeStep(step, isAnswered)}`);
+    lines.push(`  ${at(step.timeUs)}  ${describeStep(step, isAnswered, noun)}`);
     const fresh = step.struck.filter(({ node, cluster: of, reason }) => {
       const key = `${node} ${of} ${reason}`;
       return !told.has(key) && told.add(key).size > 0;
@@ -31,19 +43,21 @@ export function describeSteps(steps: readonly StoryStep[], isAnswered: boolean):
       (one) => one.reason,
       (one) => one.node,
     ))
-      lines.push(`    Skipped ${listOf(names)}: ${reason}.`);
+      lines.push(`    Skipped ${listOf(names)}: ${reword(reason)}.`);
   }
   return lines;
 }
 
-function describeStep({ what, node, about, stage, refusal }: StoryStep, isAnswered: boolean): string {
+function describeStep(step: StoryStep, isAnswered: boolean, noun: string): string {
+  const { what, node, stage, refusal } = step;
+  const about = step.about === null ? null : noun + step.about;
   switch (what) {
     case 'opened':
       return `${node} accepts the request.`;
     case 'asked':
-      return `${node} asks ${about ?? 'itself'}, stage ${stage}.`;
+      return `${node} asks ${about ?? 'itself'} (${STAGES[stage]}).`;
     case 'struck':
-      if (about === null) return `${node} finds no candidate, stage ${stage}.`;
+      if (about === null) return `${node} finds no candidate (${STAGES[stage]}).`;
       return `${about} ${refusal === null ? 'times out' : `refuses: ${refusal}`} (reported by ${node}).`;
     case 'outcome':
       return isAnswered

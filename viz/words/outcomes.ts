@@ -4,7 +4,7 @@ export type Place = (typeof PLACES)[number];
 
 export const PLACE_LABELS: Readonly<Record<Place, string>> = {
   local: 'by the gateway itself',
-  cluster: 'in the user’s cluster',
+  cluster: 'in the home cluster',
   federation: 'by another cluster',
 };
 
@@ -38,7 +38,13 @@ export function labelOf(outcome: string): string {
   if (outcome === 'OK') return 'answered';
   if (outcome === OPEN) return 'still open at the end';
   if (outcome === 'deletion asked for') return 'deletion requested';
+  if (outcome === 'written, fragile') return 'written to one host only';
   return outcome.toLowerCase().replaceAll('_', ' ');
+}
+
+/** Requests for a deleted pod get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
+export function labelOfPodFailure(outcome: string, detail: string): string {
+  return detail === 'the pod has been deleted' ? 'pod deleted' : labelOf(outcome);
 }
 
 const POD = 'pod:';

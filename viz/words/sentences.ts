@@ -1,6 +1,7 @@
 import type { FrameHeader, RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { formatSpan } from './clock.ts';
 import { OPEN, reasonOf } from './outcomes.ts';
+import { reword } from './reword.ts';
 
 /** One step of a request trace, as displayed. */
 export interface Sentence {
@@ -70,7 +71,7 @@ function gatherRejected(rejected: StoryStep['struck'], naming: Naming): Sentence
   }
   return [...lines.values()].map(({ cluster, reason, nodes }) => {
     const label = naming.labelOf(cluster);
-    return { who: nodes.length === 0 ? label : `${nodes.join(', ')} in ${label}`, reason };
+    return { who: nodes.length === 0 ? label : `${nodes.join(', ')} in ${label}`, reason: reword(reason) };
   });
 }
 
@@ -138,6 +139,12 @@ function whereOf(node: string, home: string, naming: Naming): string {
 /** Converts `korea/compute-1` to `compute-1`. */
 export function shortOf(node: string): string {
   return node.slice(node.lastIndexOf('/') + 1);
+}
+
+/** Formats `host a` or `hosts a, b and c`. The noun tells a host such as `pods-1` from a pod such as `pod-1`. */
+export function nameHosts(names: readonly string[]): string {
+  if (names.length < 2) return `host ${names.join('')}`;
+  return `hosts ${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
 /** Returns a cluster's display label, or its name if it is not in the header. */

@@ -1,8 +1,8 @@
 /** Finds the subjects of sequence charts in a run, with their times and outcomes. */
 import type { Fact } from '../../../sim/record/frame.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
-import { labelOf } from '../../words/outcomes.ts';
-import { describeViolation } from '../../words/violations.ts';
+import { labelOf, labelOfPodFailure } from '../../words/outcomes.ts';
+import { describeViolation } from '../../words/reword.ts';
 import { readFacts } from '../facts-file.ts';
 import type { RunView } from '../run-view.ts';
 import { NotFound, ViewError } from '../view.ts';
@@ -36,7 +36,7 @@ export async function listSequenceSubjects(run: RunView): Promise<SequenceSubjec
       title: `Violation ${i + 1}: ${invariant}`,
     })),
     ...proposals.map(({ id, title }) => ({ of: `proposal:${id}`, title: `Vote on “${title}”` })),
-    ...[...new Set(deleted)].map((pod) => ({ of: `deletion:${pod}`, title: `Deletion of ${pod}` })),
+    ...[...new Set(deleted)].map((pod) => ({ of: `deletion:${pod}`, title: `Deletion of pod ${pod}` })),
   ];
 }
 
@@ -77,7 +77,7 @@ async function planPodRequest(run: RunView, id: string): Promise<Draft | null> {
   const story = (await run.podStories()).find((one) => one.id === id);
   if (story === undefined) return null;
   return {
-    title: `Request ${id} to pod ${story.pod}: ${story.outcome}`,
+    title: `Request ${id} to pod ${story.pod}: ${labelOfPodFailure(story.outcome, story.detail)}`,
     topics: [`pod-request:${id}`],
     account: `pod ${story.pod}`,
     fromUs: story.askedUs,
@@ -96,7 +96,7 @@ async function planDeletion(run: RunView, pod: string, facts: readonly Fact[]): 
   const certified = own.find(({ what }) => what === 'pod-deleted');
   const erased = own.filter(({ what }) => what === 'pod-gone');
   return {
-    title: `Deletion of ${pod}: ${certified === undefined ? 'not certified' : 'certified'}`,
+    title: `Deletion of pod ${pod}: ${certified === undefined ? 'not certified' : 'certified'}`,
     topics: [`deletion:${pod}`],
     account: `pod ${pod}`,
     fromUs,
@@ -123,7 +123,7 @@ async function planVote(run: RunView, id: string, facts: readonly Fact[]): Promi
         why.startsWith(`decision ${height}:`) &&
         timeUs > atUs - LEAD_US,
     );
-    return fact === undefined ? [] : [markOf(fact, `records decision ${height} first: ${outcome}`)];
+    return fact === undefined ? [] : [markOf(fact, `is the first to record decision ${height}: ${outcome}`)];
   });
   const last = firsts.at(-1);
   const endUs = entries.at(-1)?.atUs ?? droppedUs ?? run.endUs;

@@ -6,6 +6,8 @@ import { labelOf, PLACE_LABELS, PLACES } from '../../words/outcomes.ts';
 import { element } from '../elements.ts';
 import type { Store } from '../store.ts';
 import { tableOf, type Cell, type Column } from '../table.ts';
+import type { Fate } from '../../../sim/world/watcher.ts';
+import { LOSS_REASONS } from '../../words/faults.ts';
 
 const MAX_ROWS = 200;
 const ABSENT = '–';
@@ -93,9 +95,9 @@ function resultsOf(summary: Partial<Summary> & Pick<Summary, 'verdict' | 'reques
   measure('Answered', requests.total === 0 ? null : (100 * requests.ok) / requests.total, '%');
   countAll((code) => `Failed: ${labelOf(code)}`, requests.errors);
   for (const rank of ['p50', 'p95', 'p99'] as const)
-    measure(`Latency, ${rank}`, summary.latencyMs?.[rank], 'ms');
+    measure(`Latency, ${rank === 'p50' ? 'median' : rank}`, summary.latencyMs?.[rank], 'ms');
   for (const rank of ['p50', 'p95'] as const)
-    measure(`Time to first token, ${rank}`, summary.firstTokenMs?.[rank], 'ms');
+    measure(`Time to first token, ${rank === 'p50' ? 'median' : rank}`, summary.firstTokenMs?.[rank], 'ms');
   for (const place of PLACES) count(`Served ${PLACE_LABELS[place]}`, requests.servedBy[place]);
   countAll((how) => `Pod requests: ${labelOf(how)}`, summary.pods?.ended);
   countAll((how) => `Agents: ${labelOf(how)}`, summary.agents?.ended);
@@ -110,7 +112,7 @@ function resultsOf(summary: Partial<Summary> & Pick<Summary, 'verdict' | 'reques
     'Messages sent',
     Object.values(summary.messages ?? {}).reduce((sum, one) => sum + one, 0),
   );
-  countAll((fate) => `Messages dropped: ${fate}`, summary.dropped);
+  countAll((fate) => `Messages lost: ${LOSS_REASONS[fate as Fate] ?? fate}`, summary.dropped);
   return results;
 }
 

@@ -96,8 +96,8 @@ function describeEvent({ event, what, to, message }: ComparedEvent): string {
   const { kind, from, account, dropped } = message;
   const context = `(${account === null ? '' : `${account}, `}event ${event})`;
   return dropped === null
-    ? `${to} receives ${kind} from ${from} ${context}.`
-    : `${kind} from ${from} to ${to} is dropped, because ${FATES[dropped]} ${context}.`;
+    ? `${to} receives the message ${kind} from ${from} ${context}.`
+    : `The message ${kind} from ${from} to ${to} is dropped, because ${FATES[dropped]} ${context}.`;
 }
 
 function describeEqual(untilUs: number, [a, b]: Pair<Store>): Description {

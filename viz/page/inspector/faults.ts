@@ -4,6 +4,7 @@ import { drawEvent } from '../event-rows.ts';
 import { describeFault } from '../fault-bands.ts';
 import { labelOf, PLACES } from '../../words/outcomes.ts';
 import type { Store } from '../store.ts';
+import { describeEffect } from '../../words/faults.ts';
 import { paragraphOf } from './members.ts';
 
 const MOST_ROWS = 100;
@@ -20,6 +21,7 @@ export function drawFault(store: Store, name: string): HTMLElement[] {
     ...describeFault(fault, store.startUs)
       .slice(fault.name === undefined ? 1 : 0)
       .map((line) => paragraphOf(line)),
+    ...describeEffect(fault).map((line) => paragraphOf(line)),
     ...describeOutcomes(store, 'Before', store.startUs, fault.atUs),
     ...(untilUs > fault.atUs ? describeOutcomes(store, 'During', fault.atUs, untilUs) : []),
     ...(untilUs < store.endUs ? describeOutcomes(store, 'After', untilUs, store.endUs) : []),

@@ -9,12 +9,13 @@ import {
   type Naming,
   type Sentence,
 } from '../../words/sentences.ts';
-import { describeViolation } from '../../words/violations.ts';
+import { describeViolation, reword } from '../../words/reword.ts';
 import { isMisbehaving } from '../../words/byzantine.ts';
 import { describeByzantine } from '../overview/faults.ts';
 import { drawPhrase } from '../overview/panel.ts';
 import type { Store } from '../store.ts';
 import { element, swatchOf, textOf } from '../elements.ts';
+import { isDebtRefusal } from '../../data/failures.ts';
 
 const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
   local: 'At the gateway',
@@ -74,7 +75,8 @@ export class TracePanel {
     const { startUs, summary, header } = this.store;
     const swatch = swatchOf(colourOf(seriesOf(story.outcome, story.servedBy)));
     const violations = (summary?.breaches ?? []).filter(({ request }) => request === story.id);
-    const label = `${labelOf(story.outcome)}${violations.length === 0 ? '' : ', with a violation'}`;
+    const outcome = isDebtRefusal({ reason: story.detail }) ? 'refused for debt' : labelOf(story.outcome);
+    const label = `${outcome}${violations.length === 0 ? '' : ', with a violation'}`;
     const title = element(
       'h2',
       violations.length === 0 ? '' : 'violated',
@@ -105,7 +107,8 @@ export class TracePanel {
         ? []
         : [element('p', '', `Allowed regions: ${story.regions.join(', ')}.`)]),
       element('p', 'answer', describeOutcome(story, this.naming)),
-      element('p', 'when', `${from} – ${until}${story.detail === '' ? '' : ` · ${story.detail}`}`),
+      ...(story.detail === '' ? [] : [element('p', '', `Details: ${reword(story.detail)}.`)]),
+      element('p', 'when', `${from} – ${until}`),
     );
   }
 }

@@ -1,10 +1,13 @@
 import type { DebtReport } from '../../../sim/people/creditors.ts';
-import { findDebtRefusals } from '../../data/failures.ts';
+import { findDebtRefusals, type FailureGroup } from '../../data/failures.ts';
 import { describeMonthLength, formatMoney } from '../../words/money.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Evidence } from './evidence.ts';
 import { exampleLink } from './requests.ts';
 import { amountOf, clusterLink, listOf, say, timeLink, type Phrase, type Topic } from './sentence.ts';
+
+/** A gap between refusals that is shorter than this does not count as a pause. */
+const PAUSE_US = 5_000_000;
 
 /** Describes requests that were refused because one cluster did not pay another. */
 export function debtTopic(evidence: Evidence): Topic | null {
@@ -27,7 +30,7 @@ export function debtTopic(evidence: Evidence): Topic | null {
     weight: 70,
     guarantees: ['debtors-warned', 'settlements-true', 'bills-true'],
     what: say`Between ${timeLink(firstUs)} and ${timeLink(lastUs)}, ${creditor} refused ${refused} from users in ${debtors} because of unpaid bills (e.g. ${exampleLink(refusals)}).`,
-    why: debt === undefined ? [] : [explainDebt(evidence, debt)],
+    why: debt === undefined ? [] : [explainDebt(evidence, debt, refusals)],
     opening: {
       view: 'money',
       atUs: firstUs,
@@ -37,22 +40,43 @@ export function debtTopic(evidence: Evidence): Topic | null {
 }
 
 /** Explains, in the order of events, how a bill arose and why it stopped the service. */
-function explainDebt({ header, summary }: Evidence, debt: DebtReport): Phrase {
-  const { currency, micros, issuedUs, paidUs, paidMicros, levyMicros } = debt;
+function explainDebt(evidence: Evidence, debt: DebtReport, refusals: FailureGroup): Phrase {
+  const { header } = evidence;
+  const { currency, micros, issuedUs, levyMicros } = debt;
   const [creditor, debtor] = [debt.creditor, debt.debtor].map((name) => labelOfCluster(header, name));
   const amount = (some: number): string => `${formatMoney(some)} ${currency}`;
   const bill = say`the bill of ${amount(micros)} issued at ${timeLink(issuedUs)}`;
+  const limited = 'limited those users to their free daily requests';
   const cause =
     levyMicros === null
-      ? say`${debtor} did not settle ${bill} in time, so ${creditor} suspended service.`
-      : say`${creditor} agreed to cover these bills from a solidarity levy on its own subscribers. The levy held only ${amount(levyMicros)}, too little for ${bill}. The bill stayed open, so ${creditor} suspended service.`;
-  const part = paidMicros < micros ? ` only in part (${amount(paidMicros)})` : '';
-  const state = paidUs === null ? say`never paid` : say`paid${part} at ${timeLink(paidUs)}`;
-  const next = summary?.debts?.find(
-    (one) => one.debtor === debt.debtor && one.creditor === debt.creditor && one.issuedUs > issuedUs,
-  );
-  const later = next?.paidUs === null ? '; the next one was never paid' : '';
-  return say`${creditor} serves the users of ${debtor} and bills ${debtor} for it. ${cause} That bill was ${state}${later}.`;
+      ? say`${debtor} did not settle ${bill} in time, so ${creditor} ${limited}.`
+      : say`${creditor} agreed to cover these bills from a solidarity levy on its own subscribers. The levy held only ${amount(levyMicros)}, too little for ${bill}. The bill stayed open, so ${creditor} ${limited}.`;
+  return say`${creditor} serves the users of ${debtor} and bills ${debtor} for it. ${cause} ${describeSequel(evidence, debt, refusals)}`;
+}
+
+/** Says whether the bill was paid, and whether full service resumed. Only a payment lifts the limit. */
+function describeSequel(evidence: Evidence, debt: DebtReport, { outcome, lastUs }: FailureGroup): Phrase {
+  const { header, summary, frames, failures } = evidence;
+  const { creditor, debtor, currency, micros, paidUs, paidMicros } = debt;
+  if (paidUs === null) return say`That bill was never paid, so full service never resumed.`;
+  const part = paidMicros < micros ? ` only in part (${formatMoney(paidMicros)} ${currency})` : '';
+  const paid = say`That bill was paid${part} at ${timeLink(paidUs)}`;
+  if (lastUs < paidUs + PAUSE_US) return say`${paid}, and the refusals stopped.`;
+  // Frames count failures by error code, so they date the next refusal only if no other failure shares its code.
+  const isDatable = failures.requests.filter((group) => group.outcome === outcome).length === 1;
+  const nextUs = frames.find(
+    ({ timeUs, outcomes }) => timeUs > paidUs + 1_000_000 && outcomes[outcome] > 0,
+  )?.timeUs;
+  const pause =
+    isDatable && nextUs !== undefined && nextUs >= paidUs + PAUSE_US
+      ? say`and the refusals stopped until ${timeLink(nextUs - header.periodUs)}`
+      : say`but there were further refusals`;
+  const bills = summary!.debts!.filter((one) => one.debtor === debtor && one.creditor === creditor);
+  const isFinal = bills.every((one) => one.paidUs === null || one.paidUs < lastUs);
+  const why = bills.some((one) => one.paidUs === null) ? 'A later bill was never paid, so the' : 'The';
+  return isFinal
+    ? say`${paid}, ${pause}. ${why} limit then lasted until the run ended.`
+    : say`${paid}, ${pause}.`;
 }
 
 /** Describes the finances of the cluster that charged the most, and what its users could afford. */
@@ -73,8 +97,8 @@ export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
     cashMicros === undefined
       ? ''
       : cashMicros < 0
-        ? `, and ended with a deficit of ${amount(-cashMicros)}`
-        : `, and ended with ${amount(cashMicros)} in cash`;
+        ? `, and ended the run with a cash deficit of ${amount(-cashMicros)}`
+        : `, and ended the run with ${amount(cashMicros)} in cash`;
   const overpaid = sumOf(cluster, ({ overpaidMicros = 0 }) => overpaidMicros);
   const excess = overpaid === 0 ? '' : ` after paying suppliers ${amount(overpaid)} above market prices`;
   const quintiles = (summary?.fifths ?? []).filter((one) => one.cluster === cluster && one.people > 0);

@@ -1,7 +1,8 @@
 import { formatSpan } from '../../words/clock.ts';
-import { labelOf, reasonOf } from '../../words/outcomes.ts';
+import { labelOfPodFailure, reasonOf } from '../../words/outcomes.ts';
 import { shortOf } from '../../words/sentences.ts';
 import { affects, overlaps } from '../partitions.ts';
+import { reword } from '../../words/reword.ts';
 import type { Deletion, Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import { exampleLink } from './requests.ts';
@@ -12,6 +13,8 @@ const POD_LIST = { view: 'map', options: { tab: 'pods' } };
 function podLink(name: string, atUs: number): Link {
   return { text: shortOf(name), view: 'map', atUs, subject: { kind: 'pod', name } };
 }
+
+const podsOf = (names: readonly string[]): string => (names.length === 1 ? 'pod' : 'pods');
 
 /** Describes what became of the pods: deletions, lost replicas and failed requests. */
 export function podsTopic(evidence: Evidence): Topic | null {
@@ -24,10 +27,14 @@ export function podsTopic(evidence: Evidence): Topic | null {
   const problems = [
     ...(lost.length === 0
       ? []
-      : [say`All replicas of ${listOf(lost.map((name) => podLink(name, endUs)))} were lost.`]),
+      : [
+          say`All replicas of ${podsOf(lost)} ${listOf(lost.map((name) => podLink(name, endUs)))} were lost.`,
+        ]),
     ...(short.length === 0
       ? []
-      : [say`At the end, too few replicas existed of ${listOf(short.map((name) => podLink(name, endUs)))}.`]),
+      : [
+          say`At the end, too few replicas existed of ${podsOf(short)} ${listOf(short.map((name) => podLink(name, endUs)))}.`,
+        ]),
     ...describeQuarantine(evidence),
   ];
   const asked = deleted.length + deleting.length;
@@ -69,7 +76,7 @@ function describeDeletion({ header, faults, endUs }: Evidence, deletion: Deletio
     .filter((one) => overlaps(one, missingAtUs) && missing.some((node) => affects(header, one, node)))
     .map((fault) => nameFault(header, fault));
   const cause = causes.length === 0 ? [] : say`, during ${listOf(causes, 3)}`;
-  return say`The slowest deletion, of ${podLink(pod, missingAtUs)} at ${timeLink(fromUs)}, ${took}${hosts}${cause}.`;
+  return say`The slowest deletion, of pod ${podLink(pod, missingAtUs)} at ${timeLink(fromUs)}, ${took}${hosts}${cause}.`;
 }
 
 function describeQuarantine({ header, frames }: Evidence): Phrase[] {
@@ -79,7 +86,7 @@ function describeQuarantine({ header, frames }: Evidence): Phrase[] {
     frame.quarantined!.map((node) => nodeLink(header, header.nodes[node].name, frame.timeUs)),
   );
   return [
-    say`At ${timeLink(frame.timeUs)}, ${hosts} went into quarantine, in which a host serves no replicas until it has learned of all deletions that it missed.`,
+    say`At ${timeLink(frame.timeUs)}, ${frame.quarantined!.length === 1 ? 'host' : 'hosts'} ${hosts} went into quarantine, in which a host serves no replicas until it has learned of all deletions that it missed.`,
   ];
 }
 
@@ -90,8 +97,8 @@ function describeFailures({ failures }: Evidence): Phrase[] {
   const all = amountOf(failed, 'failed pod request');
   const share =
     failed === group.count ? say`${failed === 1 ? 'The' : 'All'} ${all}` : say`Of ${all}, ${group.count}`;
-  const reason = group.reason === '' ? reasonOf(group.outcome) : group.reason;
-  return [
-    say`${share} ended with “${labelOf(group.outcome)}”: ${reason} (e.g. ${exampleLink(group, 'pod-request')}).`,
-  ];
+  const reason = group.reason === '' ? reasonOf(group.outcome) : reword(group.reason);
+  const label = labelOfPodFailure(group.outcome, group.reason);
+  const end = label === 'pod deleted' ? 'came after the pod’s deletion' : `ended with “${label}”: ${reason}`;
+  return [say`${share} ${end} (e.g. ${exampleLink(group, 'pod-request')}).`];
 }

@@ -3,6 +3,7 @@ import { formatSpan } from '../../words/clock.ts';
 import { labelOf, reasonOf } from '../../words/outcomes.ts';
 import { shortOf } from '../../words/sentences.ts';
 import type { ShownFault } from '../store.ts';
+import { reword } from '../../words/reword.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import {
@@ -44,7 +45,10 @@ export function requestsTopic(evidence: Evidence): Topic | null {
   const [group] = failures.requests;
   if (group === undefined) {
     const abroad = servedBy?.['federation'] ?? 0;
-    const why = abroad === 0 ? [] : [say`Another cluster than the user’s own served ${abroad} of them.`];
+    const why =
+      abroad === 0
+        ? []
+        : [say`Of these, ${abroad} ${abroad === 1 ? 'was' : 'were'} served outside the user’s home cluster.`];
     return {
       weight: 20,
       guarantees: GUARANTEES,
@@ -88,7 +92,8 @@ function describeFailures({ header }: Evidence, group: FailureGroup, failed: num
     : say`, for users in ${listOf(clusters.map((name) => clusterLink(header, name)))}`;
   const when =
     count === 1 ? say`at ${timeLink(firstUs)}` : say`between ${timeLink(firstUs)} and ${timeLink(lastUs)}`;
-  const because = reason === '' ? reasonOf(outcome) : `the last candidate was rejected with “${reason}”`;
+  const because =
+    reason === '' ? reasonOf(outcome) : `the last candidate was rejected with “${reword(reason)}”`;
   return say`${share} “${label}” ${when}${users}: ${because} (e.g. ${exampleLink(group)}).`;
 }
 

@@ -179,8 +179,32 @@ function describeVote({ said }: ProposalHistory, operator: string, atUs: number)
   return delegate === null ? 'not voted' : `delegated to ${delegate}`;
 }
 
+/** What each kind of change decides, where its name does not say so. */
+const SUBJECTS: Readonly<Record<string, string>> = {
+  'admit-operator': 'new operators',
+  'remove-operator': 'removal of operators',
+  threshold: 'signatures needed to admit a node',
+  parameter: 'settings',
+  track: 'voting rules',
+  export: 'model exports',
+  peering: 'peerings',
+  model: 'model approvals',
+  confirm: 'making temporary decisions permanent',
+  join: 'following a region or council',
+  limit: 'limits on settings',
+  node: 'node bans',
+  stand: 'council candidates',
+  seat: 'council seats',
+  recall: 'recalls',
+  election: 'election rules',
+  release: 'staged model releases',
+  protocol: 'protocol changes',
+  cluster: 'clusters counted for readiness',
+  ready: 'readiness for protocol changes',
+};
+
 function drawTracks(tracks: readonly TrackRecord[]): HTMLElement {
-  return tableOf(
+  const table = tableOf(
     'Voting rules',
     [
       { heading: 'Track' },
@@ -188,11 +212,11 @@ function drawTracks(tracks: readonly TrackRecord[]): HTMLElement {
       { heading: 'Voting period' },
       { heading: 'Quorum' },
       { heading: 'Passes with' },
-      { heading: 'Duration', needs: 'some' },
+      { heading: 'Decision lasts', needs: 'some' },
     ],
     tracks.map(({ name, decides, ballotUs, endsEarly, quorumPpm, passPpm, yesPpm, lastsUs }) => [
       name,
-      decides.map((what) => what.replaceAll('-', ' ')).join(', '),
+      decides.map((what) => SUBJECTS[what] ?? what.replaceAll('-', ' ')).join(', '),
       `${describeTerm(ballotUs)}${endsEarly ? ' at most' : ''}`,
       formatShare(quorumPpm),
       yesPpm > passPpm
@@ -201,4 +225,6 @@ function drawTracks(tracks: readonly TrackRecord[]): HTMLElement {
       describeTerm(lastsUs),
     ]),
   );
+  table.classList.add('tracks');
+  return table;
 }

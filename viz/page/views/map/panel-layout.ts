@@ -43,7 +43,9 @@ export function layOutPanels(
     const rows = Math.ceil(most / Math.max(1, Math.floor((slotWidth - 2 * PADDING) / cell.width)));
     const slotHeight = TITLE_HEIGHT + rows * cell.height + PADDING;
     const needed = down * slotHeight + (down - 1) * GAP.y + 2 * MARGIN + TOOLS_HEIGHT;
-    if (needed > height && !((mayGrow || isNarrow) && scale === SCALES.at(-1))) continue;
+    // A world map would show a single cluster as a small disc, so its panel scrolls instead.
+    const mayScroll = mayGrow || isNarrow || header.clusters.length === 1;
+    if (needed > height && !(mayScroll && scale === SCALES.at(-1))) continue;
     const top = TOOLS_HEIGHT + MARGIN + Math.max(0, height - needed) / 2;
     const places = clusters.map((cluster, i) => {
       const isAlone = i === clusters.length - 1 && i % across === 0;

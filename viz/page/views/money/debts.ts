@@ -63,6 +63,11 @@ function describeArrears({ header, failures, summary, positionUs }: Store, debt:
   const refusals = failures === null ? undefined : findDebtRefusals(failures);
   if (refusals?.clusters.includes(debtor) !== true) return status;
   const { firstUs, lastUs } = refusals;
-  if (positionUs < firstUs || positionUs > lastUs) return status;
-  return `${status}; service suspended since ${formatClock(firstUs)}`;
+  // A payment lifts the limit, so the first refusal dates it only for the bill that was open then.
+  const wasPaid = summary!.debts!.some(
+    ({ debtor: one, paidUs }) =>
+      one === debtor && paidUs !== null && paidUs > firstUs && paidUs <= positionUs,
+  );
+  if (positionUs < firstUs || positionUs > lastUs || wasPaid) return status;
+  return `${status}; only free daily requests are served since ${formatClock(firstUs)}`;
 }

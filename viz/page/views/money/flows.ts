@@ -17,7 +17,7 @@ export const PLACES: readonly Place[] = [
   { id: 'shortfall', column: 1, label: 'Shortfall' },
   { id: 'others', column: 1, label: 'Other clusters' },
   { id: 'bills', column: 1, label: 'Bills' },
-  { id: 'cash', column: 2, label: 'Cash' },
+  { id: 'cash', column: 2, label: 'Funds' },
   { id: 'rebate', column: 2, label: 'Rebates' },
   { id: 'unpaid', column: 2, label: 'Unpaid' },
   { id: 'operations', column: 3, label: 'Operations' },

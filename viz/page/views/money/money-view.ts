@@ -214,7 +214,8 @@ class MoneyPage {
 
   private drawDay(day: LifelineDay, when: string): void {
     const isCut = day.name !== undefined && day.fromUs < 0;
-    this.find('.lifelines h2 span').textContent = `for the day ${when}${isCut ? ', since the start' : ''}`;
+    this.find('.lifelines h2 span').textContent =
+      `(each account’s free daily requests) for the day ${when}${isCut ? ', since the start' : ''}`;
     this.find('.meters').replaceChildren(...drawGauge(day));
   }
 
@@ -223,12 +224,24 @@ class MoneyPage {
     const length = describeMonthLength(this.ofCluster(this.money.money));
     this.find('.flows figcaption span').textContent =
       `in ${label}, for the month ${when}${length === null ? '' : ` (${length})`}, in ${month.currency}`;
-    this.find('.figures').replaceChildren(listMonth(month));
+    this.find('.figures').replaceChildren(listMonth(month, this.listCash(month)));
     const { fifths } = this.money;
     this.find('.fifths').hidden = fifths === undefined;
     if (fifths !== undefined)
       this.find('.fifths').replaceChildren(listQuintiles(this.ofCluster(fifths), month.currency));
     this.drawChart();
+  }
+
+  /** Returns the month's closing cash. For an earlier month it adds the final cash, which the overview quotes. */
+  private listCash(month: BillingMonth): Amount[] {
+    const months = this.ofCluster(this.money.money);
+    const next = months[months.indexOf(month) + 1];
+    const final: Amount = [
+      `Cash at the end of the run (${formatClock(this.place.store.endUs)})`,
+      months.at(-1)!.cashMicros ?? 0,
+    ];
+    if (next === undefined) return [final];
+    return [[`Cash at the end of this month (${formatClock(next.fromUs)})`, month.cashMicros ?? 0], final];
   }
 
   private drawChart(): void {
@@ -239,11 +252,13 @@ class MoneyPage {
   }
 }
 
-function listMonth(month: BillingMonth): HTMLTableElement {
+type Amount = readonly [label: string, micros: number];
+
+function listMonth(month: BillingMonth, cash: readonly Amount[]): HTMLTableElement {
   const flows = flowsOf(month).map(({ means, micros }) => [means, micros] as const);
   const { reserveMicros } = month;
   const others = [
-    ['Cash at the end of the month', month.cashMicros ?? 0],
+    ...cash,
     ['Hardware reserve', Math.max(0, reserveMicros)],
     ['Hardware spending in excess of the reserve', Math.max(0, -reserveMicros)],
     ['Paid above market price', month.overpaidMicros ?? 0],

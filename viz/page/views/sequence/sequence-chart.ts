@@ -1,5 +1,4 @@
 import { select, type Selection } from 'd3';
-import type { Fate } from '../../../../sim/world/watcher.ts';
 import type { Sequence, SequenceRow } from '../../../data/sequence/sequence.ts';
 import { formatClock, formatSpan } from '../../../words/clock.ts';
 import { labelOfCluster, shortOf } from '../../../words/sentences.ts';
@@ -7,6 +6,8 @@ import type { ChartData } from '../../download/downloads.ts';
 import type { LegendEntry } from '../../download/standalone-svg.ts';
 import type { Store } from '../../store.ts';
 import { clipText, widthOf } from '../../text-width.ts';
+import { reword } from '../../../words/reword.ts';
+import { LOSS_REASONS } from '../../../words/faults.ts';
 
 export const TIME_AXIS = 'Time (min:s)';
 
@@ -16,17 +17,6 @@ export const SEQUENCE_LEGEND: readonly LegendEntry[] = [
   { label: 'lost message', colour: 'var(--harm)', shape: 'dashed' },
   { label: 'event on a node', colour: 'var(--link)', shape: 'dot' },
 ];
-
-const REASONS: Readonly<Record<Fate, string>> = {
-  cut: 'network partition',
-  lost: 'packet loss',
-  'queue full': 'the link’s queue was full',
-  down: 'the receiver was down',
-  'inbox full': 'the receiver’s inbox was full',
-  'other version': 'incompatible protocol version',
-  forged: 'forged sender',
-  withheld: 'the Byzantine receiver discarded it',
-};
 
 const GUTTER = 84;
 const LEAST_LANE = 96;
@@ -145,8 +135,10 @@ function drawRow(group: Group, row: SequenceRow, xOf: (lane: string) => number, 
 
 function describeRow({ label, detail, count, dropped, spanUs }: SequenceRow): string {
   const span = spanUs === null ? '' : spanUs < 1_000 ? ' (< 1 ms)' : ` (${formatSpan(spanUs)})`;
-  const fate = dropped === null ? span : ` – lost: ${REASONS[dropped]}`;
-  return `${label}${count > 1 ? ` × ${count}` : ''}${fate}${detail === '' ? '' : ` · ${detail}`}`;
+  const fate = dropped === null ? span : ` – lost: ${LOSS_REASONS[dropped]}`;
+  // Only a refusal starts with an error code. Other details can quote a proposal's title.
+  const contents = /^[A-Z_]+: /.test(detail) ? reword(detail) : detail;
+  return `${label}${count > 1 ? ` × ${count}` : ''}${fate}${contents === '' ? '' : ` · ${contents}`}`;
 }
 
 /** Formats a time with milliseconds, e.g. `1:23.456`. Times during the warm-up are negative. */
@@ -160,7 +152,7 @@ export function sequenceData({ rows }: Sequence): ChartData {
     columns: ['time_s', 'from', 'to', 'what', 'detail', 'duration_ms', 'lost', 'count', 'causal'],
     rows: rows.map(({ timeUs, from, to, label, detail, spanUs, dropped, count, isCausal }) => [
       ...[timeUs / 1_000_000, from, to, label, detail, spanUs === null ? null : spanUs / 1_000],
-      ...[dropped === null ? null : REASONS[dropped], count, isCausal],
+      ...[dropped === null ? null : LOSS_REASONS[dropped], count, isCausal],
     ]),
   };
 }
