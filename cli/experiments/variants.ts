@@ -3,6 +3,7 @@ import { allowsOutsideData } from '../terminal/outside-data.ts';
 import { readFileSync } from 'node:fs';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
+import { decodeCsv } from '../../sim/scenario/data/csv.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Choice } from '../../sim/scenario/settings.ts';
@@ -10,7 +11,7 @@ import { readDesign } from '../../sim/study/design.ts';
 import { findOriginals, StudyError, type Variant } from '../../sim/study/variant.ts';
 import type { TypedSetting } from '../simulation/overrides.ts';
 import { cliExtensions } from '../terminal/extensions.ts';
-import { printError } from '../terminal/lines.ts';
+import { printError, printNote } from '../terminal/lines.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
 
 /** A variant before its file is loaded. */
@@ -39,7 +40,7 @@ export function* combine(
 /** Returns a request for each row of a design. The `common` settings apply to every row. Throws StudyError. */
 export function requestDesign(file: string, design: string, common: readonly TypedSetting[]): Request[] {
   try {
-    return readDesign(readFileSync(design)).map(({ line, settings }, i) => ({
+    return readDesign(decodeCsv(readFileSync(design), design, printNote)).map(({ line, settings }, i) => ({
       file,
       settings: [...common, ...settings],
       name: `row ${i + 1}`,

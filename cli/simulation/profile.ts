@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { decodeCsv } from '../../sim/scenario/data/csv.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
 import { readTimingTable, type TimingOptions, type TimingRow } from '../../sim/scenario/data/timing-table.ts';
 import { EXACT_NAME, NAME } from '../../sim/scenario/fields.ts';
@@ -10,7 +11,7 @@ import {
   type ProfileFit,
 } from '../../sim/scenario/fit-profile.ts';
 import { checkOutput, readInput, writeOutput } from '../terminal/files.ts';
-import { counted, escapeControls, formatNumber, printError } from '../terminal/lines.ts';
+import { counted, escapeControls, formatNumber, printError, printNote } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
 
 export interface ProfileOptions extends Omit<TimingOptions, 'decimal'> {
@@ -27,7 +28,8 @@ export function fitProfileFile(file: string, options: ProfileOptions): number {
     if (name !== undefined && !isName(name)) throw new UsageError(`--name must be ${EXACT_NAME}`);
     if (out !== undefined) checkOutput(out, force);
     const decimal = options.decimal && ({ point: '.', comma: ',' } as const)[options.decimal];
-    const { rows, labels } = readTimingTable(readInput(file), { ...options, decimal });
+    const csv = decodeCsv(readInput(file), file, printNote);
+    const { rows, labels } = readTimingTable(csv, { ...options, decimal });
     const fit = fitProfile(rows);
     const about = [`Fitted from ${basename(file)}`, ...labels].join(', ');
     const text = formatProfile(name ?? nameOf(labels), escapeControls(about), fit);

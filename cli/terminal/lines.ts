@@ -75,6 +75,10 @@ export function printError(text: string): void {
   for (const line of fit(text)) console.error(line);
 }
 
+export function printNote(note: string): void {
+  printError(`note: ${note}`);
+}
+
 /** Formats a count with its noun, e.g. `1 chunk` or `2 chunks`. */
 export function counted(count: number, what: string, many = `${what}s`): string {
   return `${formatNumber(count)} ${count === 1 ? what : many}`;

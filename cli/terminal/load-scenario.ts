@@ -5,7 +5,7 @@ import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { formatProblems, ScenarioError } from '../../sim/scenario/scenario-error.ts';
-import { COLUMNS, fit, printError } from './lines.ts';
+import { COLUMNS, fit, printError, printNote } from './lines.ts';
 import { findMemoryShortage } from './memory-check.ts';
 import { cliExtensions } from './extensions.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
@@ -26,7 +26,7 @@ export function loadForCli(
     loadScenario(file, { ...options, extensions: cliExtensions(), allowOutsideData: allowsOutsideData() }),
   );
   for (const note of scenario?.notes ?? []) {
-    if (!printedNotes.has(note)) printError(`note: ${note}`);
+    if (!printedNotes.has(note)) printNote(note);
     printedNotes.add(note);
   }
   return scenario ?? null;

@@ -30,7 +30,7 @@ const CURRENCY = /^[A-Z]{3}$/;
 const ROW_NUMBERS = /^(|Unnamed: 0|index|row|design_row|#)$/i;
 
 /** Returns the rows in the file's order, including repeated rows. Throws DataError. */
-export function readDesign(input: string | Uint8Array): DesignRow[] {
+export function readDesign(input: string): DesignRow[] {
   const table = readCsv(input, { maxRows: MAX_ROWS });
   const columns = readHeader(table);
   const cells = table.rows.map((row) => row.cells.map(splitUnit));

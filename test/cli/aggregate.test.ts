@@ -26,7 +26,7 @@ describe('aggregate mode on the command line', function () {
   }
 
   function column(file: string, name: string) {
-    const { columns, rows } = readCsv(readFileSync(join(folder, file)));
+    const { columns, rows } = readCsv(readFileSync(join(folder, file), 'utf8'));
     expect(columns).to.include(name);
     return rows.map(({ cells }) => cells[columns.indexOf(name)]);
   }

@@ -19,6 +19,7 @@ import { EXAMPLE, exampleFile } from '../sim/data/fixture.ts';
 import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
+const TARIFFS = fileURLToPath(new URL('../../examples/two-tariffs/blocks.yaml', import.meta.url));
 const GUIDE = readFileSync(new URL('../../docs/guides/own-data.md', import.meta.url), 'utf8');
 
 describe('your own data on the command line', function () {
@@ -44,10 +45,33 @@ describe('your own data on the command line', function () {
     expect(stdout).to.match(/affected 1\n.*counts the pairs of regions whose latency changed/);
     for (const name of Object.keys(files)) rmSync(join(folder, name));
     expect(watershed('tables', 'runs/replay-1')).to.include({ status: 0, stderr: '' });
-    const { columns, rows } = readCsv(readFileSync(join(folder, 'runs/replay-1/tables/requests.csv')));
+    const { columns, rows } = readCsv(
+      readFileSync(join(folder, 'runs/replay-1/tables/requests.csv'), 'utf8'),
+    );
     const column = (name: string) => rows.map(({ cells }) => cells[columns.indexOf(name)]);
     expect(column('asked_us')).to.deep.equal(['10000000', '22500000', '41200000']);
     expect(column('outcome')).to.deep.equal(['OK', 'OK', 'OK']);
+  });
+
+  it('reads timings and designs in Windows-1252, with a note', () => {
+    const writeAnsi = (name: string, text: string) => writeFileSync(join(folder, name), text, 'latin1');
+    writeAnsi(
+      'times.csv',
+      'batch_size;prompt_size;prompt_time (µs);token_time (µs)\n1;10;800;40\n2;10;900;50\n',
+    );
+    const profile = watershed('profile', 'times.csv');
+    expect(profile.stdout).to.contain('10: 800us');
+    expect(profile.stderr).to.match(/^note: times.csv: .*Windows-1252/);
+
+    // The byte 0x80 is the euro sign.
+    writeAnsi('rows.csv', 'economy.fixed (\x80);users.0.people;duration\n2,5;10;1mo\n');
+    const sweep = watershed(
+      'sweep',
+      TARIFFS,
+      ...'--design rows.csv --seeds 1..1 --jobs 1 --out d'.split(' '),
+    );
+    expect(sweep.stderr).to.match(/^note: rows.csv: .*Windows-1252/);
+    expect(readFileSync(join(folder, 'd/measures.csv'), 'utf8')).to.contain(',2.5EUR,10,');
   });
 
   it('prints the report that the guide shows', () => {

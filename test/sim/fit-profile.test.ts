@@ -76,7 +76,7 @@ describe('the shipped GPU profiles', () => {
     for (const [name, written] of Object.entries(SHIPPED)) {
       const [, model, gpu, count] = /^(.+)-([ah]100)-tp(\d)$/.exec(name)!;
       const filter = { model, hardware: `${gpu}-80gb`, tensorParallel: Number(count) };
-      const { prefill, decode } = fitProfile(readTimingTable(readFileSync(TABLE), filter).rows);
+      const { prefill, decode } = fitProfile(readTimingTable(readFileSync(TABLE, 'utf8'), filter).rows);
       expect(profileSchema.parse(written), name).to.deep.include({ prefill, decode });
     }
   });

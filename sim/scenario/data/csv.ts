@@ -3,7 +3,7 @@
  * the header, and separates data from titles and notes. It uses no Node API. `csv-numbers.ts` converts cells to numbers.
  */
 import Papa from 'papaparse';
-import { decodeText, SAVE_AS_UTF8 } from '../text-encoding.ts';
+import { decodeText, decodeWindows1252, SAVE_AS_UTF8 } from '../text-encoding.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 
 interface CsvRow {
@@ -48,8 +48,32 @@ export function textOf(input: string | Uint8Array): string {
   throw new DataError(0, `${decoded.fault}; ${SAVE_AS_UTF8}`);
 }
 
-/** Parses a table with a header row. Throws DataError. */
-export function readCsv(input: string | Uint8Array, options: CsvOptions = {}): CsvTable {
+/**
+ * Decodes a user's CSV file. Unlike `textOf`, it also accepts Windows-1252, which Excel writes. That encoding is a
+ * guess, so `onNote` gets a note for the user, which calls the file `name`. Throws DataError.
+ */
+export function decodeCsv(
+  content: string | Uint8Array,
+  name: string,
+  onNote: (note: string) => void,
+): string {
+  const text = typeof content === 'string' ? null : decodeWindows1252(content);
+  if (text === null) return textOf(content);
+  const at = text.search(/\P{ASCII}/u);
+  const from = Math.max(0, at - 20);
+  const sample =
+    text
+      .slice(from, at)
+      .split(/[\s,;|"]/)
+      .at(-1)! + text.slice(at, at + 20).split(/[\t\r\n ,;|"]/)[0];
+  onNote(
+    `${name}: this file is not UTF-8, so it is read as Windows-1252; if ${quoted(sample)} looks wrong, ${SAVE_AS_UTF8}`,
+  );
+  return text;
+}
+
+/** Parses a table with a header row. For a file, `input` is the result of `decodeCsv`. Throws DataError. */
+export function readCsv(input: string, options: CsvOptions = {}): CsvTable {
   const { headerNames = [], maxRows = 1_000_000 } = options;
   const written = textOf(input).replace(/\r\n?/g, '\n');
   const declared = /^"?sep=(.)"?[^\S\n]*(?=\n)/i.exec(written);

@@ -1,7 +1,7 @@
 import type { Problems } from '../problems.ts';
 import type { SourcePath } from '../source.ts';
-import { decodeWindows1252, SAVE_AS_UTF8 } from '../text-encoding.ts';
-import { DataError, quoted } from './data-error.ts';
+import { decodeCsv } from './csv.ts';
+import { DataError } from './data-error.ts';
 
 /** Returns the content of a data file, given its name in the scenario. */
 export type ReadData = (name: string) => Uint8Array | string;
@@ -26,7 +26,7 @@ export class DataFiles {
   readEither<T>(
     place: SourcePath,
     { file, text }: { readonly file?: string | undefined; readonly text?: string | undefined },
-    parse: (content: Uint8Array | string, name: string) => T,
+    parse: (content: string, name: string) => T,
   ): T | null {
     if ((file === undefined) === (text === undefined)) {
       this.problems.add(
@@ -36,27 +36,11 @@ export class DataFiles {
       );
       return null;
     }
+    const addNote = (note: string): void => void this.problems.notes.push(note);
     if (file !== undefined)
-      return this.read(place.at('file'), file, (content) => parse(this.decodeLegacy(content, file), file));
+      return this.read(place.at('file'), file, (content) => parse(decodeCsv(content, file, addNote), file));
     const name = [...place.path, 'text'].join('.');
     return this.report(place.at('text'), name, () => parse(text!, name));
-  }
-
-  /** Decodes a file that Excel has saved in Windows-1252, and notes the guess. Other content is returned unchanged. */
-  private decodeLegacy(content: Uint8Array | string, name: string): Uint8Array | string {
-    const text = typeof content === 'string' ? null : decodeWindows1252(content);
-    if (text === null) return content;
-    const at = text.search(/\P{ASCII}/u);
-    const from = Math.max(0, at - 20);
-    const sample =
-      text
-        .slice(from, at)
-        .split(/[\s,;|"]/)
-        .at(-1)! + text.slice(at, at + 20).split(/[\t\r\n ,;|"]/)[0];
-    this.problems.notes.push(
-      `${name}: this file is not UTF-8, so it is read as Windows-1252; if ${quoted(sample)} looks wrong, ${SAVE_AS_UTF8}`,
-    );
-    return text;
   }
 
   private report<T>(place: SourcePath, name: string, read: () => T): T | null {

@@ -32,7 +32,7 @@ const MAX_ROWS = 100_000;
 const MICROSECONDS: Readonly<Record<string, number>> = { us: 1, μs: 1, ms: 1e3, s: 1e6 };
 
 /** Returns the rows of one model on one kind of machine. Throws DataError, also if the filters leave several kinds. */
-export function readTimingTable(content: string | Uint8Array, options: TimingOptions = {}): TimingTable {
+export function readTimingTable(content: string, options: TimingOptions = {}): TimingTable {
   let table = readCsv(content, { headerNames: COLUMNS, maxRows: MAX_ROWS });
   const [batch, prompt, prefill, decode] = COLUMNS.map((name) => requireColumn(table, [name]));
   if (table.rows.length === 0) throw new DataError(0, 'the table has no measurements; add some rows');

@@ -1,8 +1,9 @@
 import { expect } from 'chai';
-import { findColumn, readCsv, requireColumn, unitOf } from '../../../sim/scenario/data/csv.ts';
+import { decodeCsv, findColumn, readCsv, requireColumn, unitOf } from '../../../sim/scenario/data/csv.ts';
 import { numberColumn } from '../../../sim/scenario/data/csv-numbers.ts';
 
-const cellsOf = (text: string | Uint8Array) => readCsv(text).rows.map(({ cells }) => cells);
+const decoded = (content: string | Uint8Array) => decodeCsv(content, 'a.csv', (note) => expect.fail(note));
+const cellsOf = (text: string | Uint8Array) => readCsv(decoded(text)).rows.map(({ cells }) => cells);
 const numbers = (text: string, options = {}) => numberColumn(readCsv(text), 1, options);
 
 describe('the CSV reader', () => {
@@ -17,7 +18,7 @@ describe('the CSV reader', () => {
   };
   for (const [name, input] of Object.entries(same))
     it(`reads ${name}`, () => {
-      expect(readCsv(input).columns).to.deep.equal(['a', 'b']);
+      expect(readCsv(decoded(input)).columns).to.deep.equal(['a', 'b']);
       expect(cellsOf(input).flat()).to.deep.equal(['x', '1', 'y', '2']);
     });
 
@@ -44,7 +45,7 @@ describe('the CSV reader', () => {
     expect(() => readCsv('a,b\n1,2\n1,2,3\n4,5\n')).to.throw('line 3: this row has 3 cells');
     expect(() => readCsv('a,b\n1,2\n"1,2\n3,4\n')).to.throw('line 3: a quoted cell is not closed');
     expect(() => readCsv('a,b\n')).to.throw('line 1: there are no rows');
-    expect(() => readCsv(Buffer.from('a,b\né,1\n', 'latin1'))).to.throw(/line 2.*save it as UTF-8/);
+    expect(() => decoded(Buffer.from('a,b\n\x81,1\n', 'latin1'))).to.throw(/line 2.*save it as UTF-8/);
     expect(() => readCsv('a\n1\n2\n3\n', { maxRows: 2 })).to.throw('more than 2 rows');
   });
 
