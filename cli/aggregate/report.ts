@@ -1,5 +1,5 @@
 import { sumOf } from '../../sim/aggregate/arithmetic.ts';
-import type { MonthRecord, VoteRecord } from '../../sim/aggregate/records.ts';
+import { sumsOver, type VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { labelOf } from '../../sim/study/metric.ts';
@@ -78,17 +78,15 @@ function printPeriods({ months, currency }: AggregateResult): void {
   const length = last <= MOST_ROWS ? 1 : 12 * Math.ceil(last / 12 / MOST_ROWS);
   const rows = Array.from({ length: Math.ceil(last / length) }, (_, i) => {
     const [from, to] = [i * length + 1, Math.min(last, (i + 1) * length)];
-    const own = months.filter(({ month }) => month >= from && month <= to);
-    const closing = own.filter(({ month }) => month === to);
-    const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>, rows = own): number =>
-      sumOf(rows, (one) => one[field]);
+    const sum = sumsOver(months.filter(({ month }) => month >= from && month <= to));
+    const closing = sumsOver(months.filter(({ month }) => month === to));
     const period = from === to ? String(from) : `${from}-${to}`;
-    const amounts = [sum('revenue'), sum('fromOthers'), sum('spent'), sum('cash', closing)];
+    const amounts = [sum('revenue'), sum('fromOthers'), sum('spent'), closing('cash')];
     return {
       service: [
         period,
-        formatNumber(sum('subscribers', closing)),
-        formatNumber(sum('nodes', closing)),
+        formatNumber(closing('subscribers')),
+        formatNumber(closing('nodes')),
         percent(sum('answered'), sum('sent')),
       ],
       money: [period, ...amounts.map((amount) => formatNumber(Math.round(amount)))],
@@ -106,9 +104,7 @@ function printPeriods({ months, currency }: AggregateResult): void {
 
 function printQuintiles({ quintiles }: AggregateResult): void {
   const rows = ['1 (poorest)', '2', '3', '4', '5 (richest)'].map((label, i) => {
-    const own = quintiles.filter(({ quintile }) => quintile === i + 1);
-    const sum = (field: 'people' | 'subscribers' | 'answered' | 'wanted' | 'paid' | 'income'): number =>
-      sumOf(own, (one) => one[field]);
+    const sum = sumsOver(quintiles.filter(({ quintile }) => quintile === i + 1));
     const burden = sum('income') === 0 ? '-' : `${((100 * sum('paid')) / sum('income')).toFixed(2)} %`;
     return [
       label,

@@ -5,6 +5,7 @@ import type { InferenceRequest, RequestOutcome } from '../http/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { amountSchema as amount, idSchema, textSchema as text } from './neighbours.ts';
 import { fitServiceTime, median, quantile, quantileTable } from './statistics.ts';
+import { groupBy } from '../../sim/base/group-by.ts';
 
 const MAX_SAMPLES = 2_048;
 const MAX_AGE_MS = 24 * 3_600_000;
@@ -123,14 +124,4 @@ function summarizeServer({ ids }: LiveNode, samples: readonly Sample[]): Server 
       QUANTILE_STEPS,
     ),
   };
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string | number): T[][] {
-  const groups = new Map<string | number, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(item);
-  }
-  return [...groups.values()];
 }

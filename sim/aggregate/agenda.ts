@@ -1,10 +1,9 @@
 import type { ResolvedTrigger } from '../scenario/aggregate/resolved-aggregate.ts';
 import { isSetupProposal } from '../scenario/resolve-scope.ts';
 import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
-import { sumOf } from './arithmetic.ts';
 import type { Cluster } from './cluster.ts';
 import { MICROS, type RunContext } from './context.ts';
-import type { MonthRecord } from './records.ts';
+import { sumsOver, type MonthRecord } from './records.ts';
 
 /** One submission of a planned proposal. Its `name` is numbered if the proposal recurs, and `atUs` is its own time. */
 export interface Submission extends ResolvedProposal {
@@ -52,8 +51,7 @@ export class Agenda {
 }
 
 function isTriggered(when: ResolvedTrigger, months: readonly MonthRecord[]): boolean {
-  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number =>
-    sumOf(months, (one) => one[field]);
+  const sum = sumsOver(months);
   const { answeredBelowPpm, churnAbovePpm, coveredBelowPpm, coveredAbovePpm } = when;
   const received = (sum('revenue') + sum('fromOthers')) * MICROS;
   return (

@@ -5,7 +5,7 @@ import { measureVotes } from '../record/vote-measurements.ts';
 import { sumOf } from './arithmetic.ts';
 import type { RunContext } from './context.ts';
 import { Hook } from './hook.ts';
-import type { MonthRecord, QuintileRecord, RunRecords, VoteRecord } from './records.ts';
+import { sumsOver, type MonthRecord, type RunRecords, type VoteRecord } from './records.ts';
 
 /** Returns the metrics of the whole federation, followed by those of the extensions. */
 export function measureAggregate(context: RunContext, records: RunRecords): Measurement[] {
@@ -37,8 +37,7 @@ function ratio(
 }
 
 function measureService({ months, quintiles }: RunRecords): Measurement[] {
-  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number =>
-    sumOf(months, (one) => one[field]);
+  const sum = sumsOver(months);
   const served = (
     name: string,
     who: string,
@@ -91,12 +90,9 @@ function measureService({ months, quintiles }: RunRecords): Measurement[] {
 }
 
 function measureMoney({ months, quintiles }: RunRecords, currency: string): Measurement[] {
-  const sum = (field: Exclude<keyof MonthRecord, 'cluster' | 'tariff'>): number =>
-    sumOf(months, (one) => one[field]);
+  const sum = sumsOver(months);
   const burden = (who: string, quintile: number): Measurement => {
-    const own = quintiles.filter((one) => one.quintile === quintile);
-    const total = (field: keyof Pick<QuintileRecord, 'paid' | 'income'>): number =>
-      sumOf(own, (one) => one[field]);
+    const total = sumsOver(quintiles.filter((one) => one.quintile === quintile));
     return ratio(
       `${who} pay, % of income`,
       '%',

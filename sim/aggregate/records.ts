@@ -1,4 +1,5 @@
 /** The results of an aggregate run. Amounts are in units of the scenario's currency, and requests are rounded. */
+import { sumOf } from './arithmetic.ts';
 
 /** One month of one cluster. */
 export interface MonthRecord {
@@ -91,6 +92,13 @@ export interface RunRecords {
   readonly votes: readonly VoteRecord[];
   readonly quintiles: readonly QuintileRecord[];
 }
+
+/** Returns a function that sums a numeric field over the records. */
+export function sumsOver<Row>(rows: readonly Row[]): (field: NumericField<Row>) => number {
+  return (field) => sumOf(rows, (row) => row[field] as number);
+}
+
+type NumericField<Row> = { [Key in keyof Row]: Row[Key] extends number ? Key : never }[keyof Row];
 
 /** A cluster's recent outcomes, as shares from 0. */
 export type Experience = Readonly<Record<'failed' | 'deficit' | 'churn', number>>;

@@ -2,6 +2,7 @@
 import { writeFault } from './faults/write-faults.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { writeDuration, writeShare, writeSize } from './write-quantities.ts';
+import { groupBy } from '../base/group-by.ts';
 
 export interface SettingDifference {
   /** The path in the resolved scenario, e.g. `parameters.retries` or `nodes[france/compute-1].slots`. */
@@ -113,12 +114,8 @@ function shorten(a: string | null, b: string | null): Pick<SettingDifference, 'a
 /** Turns the same change to many entries into one, e.g. `nodes[24 entries].slots`. */
 function mergeRepeats(found: readonly SettingDifference[]): SettingDifference[] {
   const ENTRY = /\[[^\]]*\]/;
-  const groups = new Map<string, SettingDifference[]>();
-  for (const one of found) {
-    const key = JSON.stringify([one.setting.replace(ENTRY, '[]'), one.a, one.b]);
-    if (!groups.get(key)?.push(one)) groups.set(key, [one]);
-  }
-  return [...groups.values()].flatMap((group) =>
+  const groups = groupBy(found, ({ setting, a, b }) => JSON.stringify([setting.replace(ENTRY, '[]'), a, b]));
+  return groups.flatMap((group) =>
     group.length <= MAX_REPEATS || !ENTRY.test(group[0].setting)
       ? group
       : [{ ...group[0], setting: group[0].setting.replace(ENTRY, `[${group.length} entries]`) }],

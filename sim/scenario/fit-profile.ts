@@ -4,6 +4,7 @@ import { DataError } from './data/data-error.ts';
 import type { TimingRow } from './data/timing-table.ts';
 import { MAX_POINTS, type Curve, type Timings } from './profile-schema.ts';
 import { writeDuration } from './write-quantities.ts';
+import { groupBy } from '../base/group-by.ts';
 
 export interface ProfileFit extends Timings {
   /** The median times of each setting (a batch size and a prompt length) that the fit uses. */
@@ -115,14 +116,4 @@ export function median(values: readonly number[]): number {
   const sorted = [...values].sort((left, right) => left - right);
   const middle = (sorted.length - 1) / 2;
   return (sorted[Math.floor(middle)] + sorted[Math.ceil(middle)]) / 2;
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string | number): T[][] {
-  const groups = new Map<string | number, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(item);
-  }
-  return [...groups.values()];
 }

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { DETECTORS } from '../../core/schema/config.ts';
 import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
-import { MAX_DEADLINE_US, MAX_STREAM_US } from '../../core/schema/request-spec.ts';
+import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts';
 import { MAX_VOTERS } from './aggregate/resolved-aggregate.ts';
@@ -46,7 +46,14 @@ import { vouchSchema } from './trust/vouch-schema.ts';
 import { START_KINDS } from './resolved.ts';
 import { rolloutSchema } from './rollout-schema.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
-import { modelName, regionPath, regionsField, TRUST_LEVELS, trustLevel } from './word-fields.ts';
+import {
+  modelName,
+  regionPath,
+  regionsField,
+  REQUEST_FIELDS,
+  TRUST_LEVELS,
+  trustLevel,
+} from './word-fields.ts';
 import { parametersSchema } from './parameters-schema.ts';
 import { useField } from './extension-use.ts';
 import { observerSchema } from './resolve-observers.ts';
@@ -300,13 +307,7 @@ export const usersSchema = mapField('A group of users who send inference request
   demandModel: useField(
     'A demand model from an extension, which changes the gaps between requests and their sizes.',
   ).optional(),
-  deadline: durationField(
-    'The request deadline. Default 30s.',
-    1,
-    MAX_DEADLINE_US,
-    'a time of at most 60s',
-  ).optional(),
-  streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+  ...REQUEST_FIELDS,
   cancelled: chanceField(
     'The share of requests that the user cancels if they have not ended by then. Default 0%.',
   ).optional(),

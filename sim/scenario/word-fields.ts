@@ -1,8 +1,18 @@
 import { z } from 'zod';
+import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import { MAX_VOTERS } from './aggregate/resolved-aggregate.ts';
-import { choiceField, countField, listField, MODEL, REGION, wordField } from './fields.ts';
+import {
+  chanceField,
+  choiceField,
+  countField,
+  durationField,
+  listField,
+  MODEL,
+  REGION,
+  wordField,
+} from './fields.ts';
 
-/** Schema fields for trust levels, regions, models and operators, which several sections share. */
+/** Schema fields for trust levels, regions, models, requests and operators, which several sections share. */
 
 export const TRUST_LEVELS = ['experimental', 'peer', 'community', 'verified'] as const;
 export type TrustLevel = (typeof TRUST_LEVELS)[number];
@@ -25,6 +35,17 @@ export const regionsField = (about: string) =>
       { error: 'home, anywhere, or a list of regions' },
     )
     .meta({ description: about });
+
+/** The keys that `users` and `traces` have in common. */
+export const REQUEST_FIELDS = {
+  deadline: durationField(
+    'The request deadline. Default 30s.',
+    1,
+    MAX_DEADLINE_US,
+    'a time of at most 60s',
+  ).optional(),
+  streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+};
 
 export const operatorField = (about: string) => countField(about, 1, MAX_VOTERS);
 export const operatorsField = (about: string) =>

@@ -6,7 +6,7 @@ import { POD_COPIES, POD_GAPS, POD_REQUESTS } from './pod-tables.ts';
 import type { RunRecord } from './record.ts';
 import { OUTCOMES, PASSED_OVER, REQUESTS, STEPS } from './request-tables.ts';
 import { CLUSTERS, FAULTS, NODES, PEERINGS, RUNS } from './run-tables.ts';
-import { columnsOf, lineOf, rowsOf, type Column, type Table } from './table.ts';
+import { columnsOf, rowsOf, type Column, type Table } from './table.ts';
 import { LEVELS, VOUCHES } from './trust-tables.ts';
 
 export interface AnyTable {
@@ -36,13 +36,3 @@ export const TABLES: readonly AnyTable[] = [
   ...[anyTable(POD_GAPS), anyTable(VOUCHES), anyTable(LEVELS), anyTable(DECISIONS), anyTable(PROPOSALS)],
   ...[anyTable(MONEY), anyTable(FIFTHS), anyTable(LIFELINES)],
 ];
-
-/** Returns the codebook of the built-in tables, a CSV table that documents every column. */
-export function codebook(): string {
-  const header = ['table', 'column', 'type', 'unit', 'meaning', 'empty_means'];
-  const variant = ['runs', 'variant', 'text', '', 'The file or the settings that the run belongs to', ''];
-  const [runs, ...others] = TABLES.map(({ name: table, columns }) =>
-    columns.map(({ name, type, unit, meaning, empty }) => [table, name, type, unit, meaning, empty]),
-  );
-  return [header, ...runs, variant, ...others.flat()].map(lineOf).join('');
-}

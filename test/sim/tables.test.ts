@@ -5,7 +5,7 @@ import type { Fact } from '../../sim/record/frame.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import { loadScenario, loadScenarioText } from '../../sim/explore/load.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { codebook, TABLES } from '../../sim/tables/all.ts';
+import { TABLES } from '../../sim/tables/all.ts';
 import { RunRecord } from '../../sim/tables/record.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
 import { lineOf } from '../../sim/tables/table.ts';
@@ -197,17 +197,12 @@ governance:
   });
 
   it('hold in each column what the codebook says', () => {
-    const columns = read(codebook());
-    for (const { name, header } of TABLES) {
-      const told = columns.filter(({ table }) => table === name);
-      // The table writer appends the variant to each run.
-      if (name === 'runs') expect(told.pop()!.column).to.equal('variant');
-      expect(told.map(({ column }) => column)).to.deep.equal(header);
-      for (const { column, type, empty_means, meaning } of told) {
+    for (const { name, columns } of TABLES) {
+      for (const { name: column, type, empty, meaning } of columns) {
         expect(meaning, `${name}.${column}`).not.to.equal('');
         for (const row of of(name)) {
           const cell = row[column];
-          if (cell === '') expect(empty_means, `${name}.${column} is empty`).not.to.equal('');
+          if (cell === '') expect(empty, `${name}.${column} is empty`).not.to.equal('');
           else if (type === 'integer') expect(cell, `${name}.${column}`).to.match(/^-?\d+$/);
           else if (type === 'boolean') expect(['true', 'false'], `${name}.${column}`).to.include(cell);
         }

@@ -1,8 +1,6 @@
 /** The scenario sections that refer to data files: `traces`, `latencies`, `outages` and `topology`. */
 import { z } from 'zod';
-import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
 import {
-  chanceField,
   choiceField,
   countField,
   durationField,
@@ -17,7 +15,7 @@ import {
 } from '../fields.ts';
 import { placesField } from '../places/place-fields.ts';
 import { parseDuration } from '../units.ts';
-import { modelName, regionsField, trustLevel } from '../word-fields.ts';
+import { modelName, regionsField, REQUEST_FIELDS, trustLevel } from '../word-fields.ts';
 import { TIME_UNITS } from './csv-times.ts';
 import { parseTimestamp, TimeZone } from './timestamps.ts';
 
@@ -100,13 +98,7 @@ export const traceSchema = mapField('A request trace, which is replayed in order
   regions: regionsField(
     'Where requests may be computed: home, anywhere, or a list of regions. Default home.',
   ).optional(),
-  deadline: durationField(
-    'The request deadline. Default 30s.',
-    1,
-    MAX_DEADLINE_US,
-    'a time of at most 60s',
-  ).optional(),
-  streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+  ...REQUEST_FIELDS,
 });
 
 const latencyUnit = choiceField('The unit of latencies that state none. Default ms.', [

@@ -26,6 +26,7 @@ import { OUTAGE_KINDS, type Outages } from './data-schema.ts';
 import { Columns, footerNotes, Names } from './names.ts';
 import { linksAt, siteNames } from './resolve-topology.ts';
 import { orderOf, parseTimestamp } from './timestamps.ts';
+import { groupOf } from '../places/node-group.ts';
 
 const COLUMNS = {
   start: withUnits([
@@ -275,8 +276,4 @@ class Targets {
         : own!.filter((node) => chosen.has(node)).map(({ name }) => name),
     );
   }
-}
-
-function groupOf(node: string): string {
-  return node.slice(0, node.lastIndexOf('-'));
 }

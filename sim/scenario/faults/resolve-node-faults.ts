@@ -4,6 +4,7 @@ import type { ResolveContext, ResolveEffects, FaultContext } from './fault-conte
 import { placeOfWord } from '../places/resolve-places.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 import type { SourcePath } from '../source.ts';
+import { groupOf } from '../places/node-group.ts';
 
 type Written<K extends keyof Fault> = NonNullable<Fault[K]>;
 type NodesKind = {
@@ -100,8 +101,4 @@ export function resolveNodeWords(
     problems.addUnknown(placeOfWord(place, words, i), 'node', word, new Set(known));
   });
   return [...found];
-}
-
-function groupOf(node: string): string {
-  return node.slice(0, node.lastIndexOf('-'));
 }

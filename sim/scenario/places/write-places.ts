@@ -1,4 +1,5 @@
 import type { ResolvedScenario } from '../resolved.ts';
+import { groupOf } from './node-group.ts';
 
 /** Returns a single name without a list around it, and several names as a list. */
 export function writeWords(words: readonly string[]): string | string[] {
@@ -29,8 +30,4 @@ export function writeNodes(
       nodes.flatMap(({ name }) => (groupOf(name) === group ? [name] : [])),
     );
   return writeWords([...words, ...names.filter((name) => left.has(name))]);
-}
-
-function groupOf(node: string): string {
-  return node.slice(0, node.lastIndexOf('-'));
 }
