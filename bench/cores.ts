@@ -4,9 +4,10 @@ import { divideClusters } from '../sim/world/divide.ts';
 import { PartitionedWorld } from '../sim/world/partition.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
-import { heartbeatScenario, secondsOf } from './heartbeats.ts';
+import { heartbeatScenario } from './heartbeats.ts';
 import { SECOND_US } from './lan-cluster.ts';
 import type { Figures } from './main.ts';
+import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const OPTIONS = {
   nodes: { type: 'string', default: '100000' },
@@ -51,7 +52,7 @@ export function measure(args: string[]): Figures {
   // The second run finds its code compiled: that advantage goes to the single core.
   const inParts = runParts(scenario, cores);
   const world = new World(scenario);
-  const oneS = secondsOf(() => {
+  const oneS = cpuSecondsOf(() => {
     world.start();
     world.run(scenario.durationUs);
   });
@@ -63,9 +64,9 @@ export function measure(args: string[]): Figures {
     cores,
     seconds,
     turns: inParts.turns,
-    oneCoreS: round(oneS),
-    longestS: round(inParts.longestS),
-    speedup: round(oneS / inParts.longestS),
+    oneCoreS: rounded(oneS),
+    longestS: rounded(inParts.longestS),
+    speedup: rounded(oneS / inParts.longestS),
     digest,
   };
 }
@@ -77,11 +78,11 @@ function runParts(
   const world = new PartitionedWorld(scenario, divideClusters(scenario, cores));
   let turns = 0;
   let turnS: number[] = [];
-  let longestS = secondsOf(() => world.start()) / cores;
+  let longestS = cpuSecondsOf(() => world.start()) / cores;
   for (const part of world.parts) {
     const run = part.run.bind(part);
     part.run = (untilUs) => {
-      turnS.push(secondsOf(() => run(untilUs)));
+      turnS.push(cpuSecondsOf(() => run(untilUs)));
       if (turnS.length < cores) return;
       longestS += Math.max(...turnS);
       turns++;
@@ -90,8 +91,4 @@ function runParts(
   }
   world.run(scenario.durationUs);
   return { digest: world.digest(), turns, longestS };
-}
-
-function round(value: number): number {
-  return Math.round(value * 100) / 100;
 }

@@ -6,7 +6,6 @@ export function cpuSecondsOf(work: () => unknown): number {
   return (user + system) / 1_000_000;
 }
 
-/** Rounds to two decimals. */
-export function rounded(value: number): number {
-  return Math.round(value * 100) / 100;
+export function rounded(value: number, decimals = 2): number {
+  return Math.round(value * 10 ** decimals) / 10 ** decimals;
 }

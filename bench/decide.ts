@@ -7,6 +7,7 @@ import { decide, type CallerState } from '../core/requests/decide.ts';
 import { REJECTED_NONE } from '../core/schema/outcomes.ts';
 import type { RequestSpec } from '../core/schema/request-spec.ts';
 import type { Figures } from './main.ts';
+import { rounded } from './cpu-time.ts';
 
 const WARM_UP = 20_000;
 const DECISIONS = 50_000;
@@ -40,11 +41,11 @@ export function measure(args: string[]): Figures {
   const lookUs = timeOf(() => candidates.reduce((sum, candidate) => sum + lookAt(candidate), REJECTED_NONE));
   return {
     candidates: count,
-    decideUs: round(decideUs),
-    sortUs: round(sortUs),
-    lookUs: round(lookUs),
-    ratioToSort: round(decideUs / sortUs),
-    ratioToLook: round(decideUs / lookUs),
+    decideUs: rounded(decideUs),
+    sortUs: rounded(sortUs),
+    lookUs: rounded(lookUs),
+    ratioToSort: rounded(decideUs / sortUs),
+    ratioToLook: rounded(decideUs / lookUs),
   };
 }
 
@@ -119,8 +120,4 @@ function timeOf(call: () => number): number {
   });
   if (!Number.isFinite(sum)) throw new Error('nothing was measured');
   return turns.sort((left, right) => left - right)[2];
-}
-
-function round(value: number): number {
-  return Math.round(value * 100) / 100;
 }

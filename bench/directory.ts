@@ -5,6 +5,7 @@ import { Directory } from '../core/directory/directory.ts';
 import type { Load } from '../core/schema/manifest.ts';
 import type { Announcement } from '../core/schema/registry-bodies.ts';
 import type { Figures } from './main.ts';
+import { rounded } from './cpu-time.ts';
 
 const MODELS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
 /** As many as an index node names at most. */
@@ -58,9 +59,9 @@ function measureAt(size: number): Figures {
     directory.fold(new Digest(), ranks.rank);
   });
   return {
-    bytesPerMember: round(bytes),
-    bytesPerMemberOfMap: round(mapBytes),
-    findUs: round(byList),
+    bytesPerMember: rounded(bytes, 1),
+    bytesPerMemberOfMap: rounded(mapBytes, 1),
+    findUs: rounded(byList, 1),
     timesFasterThanFilter: Math.round(byFilter / byList),
     timesFasterFoldUnchanged: Math.round(foldAll / foldUnchanged),
   };
@@ -121,8 +122,4 @@ function timeOf(work: () => unknown): number {
     return Number(process.hrtime.bigint() - startedNs) / 50_000;
   });
   return rounds.sort((left, right) => left - right)[7];
-}
-
-function round(figure: number): number {
-  return Math.round(figure * 10) / 10;
 }

@@ -4,9 +4,10 @@ import { setFlagsFromString } from 'node:v8';
 import { loadScenarioText } from '../sim/explore/load.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
-import { pholdRate, secondsOf } from './heartbeats.ts';
+import { pholdRate } from './heartbeats.ts';
 import { SECOND_US } from './lan-cluster.ts';
 import type { Figures } from './main.ts';
+import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const REGIONS = {
   france: 'eu/fr',
@@ -64,10 +65,10 @@ export function measure(args: string[]): Figures {
   let atS = 0;
   const runUntil = (isDone: () => boolean): number => {
     let spentS = 0;
-    while (!isDone() && atS < MOST_JOINING_S) spentS += secondsOf(() => world.run(++atS * SECOND_US));
+    while (!isDone() && atS < MOST_JOINING_S) spentS += cpuSecondsOf(() => world.run(++atS * SECOND_US));
     return spentS;
   };
-  const startingS = secondsOf(() => world.start());
+  const startingS = cpuSecondsOf(() => world.start());
   const joiningS =
     startingS +
     runUntil(() => world.machines.every(({ node }) => node.membership?.table.liveCount === members));
@@ -76,7 +77,7 @@ export function measure(args: string[]): Figures {
   const tellingS = runUntil(() => world.machines.every(({ node }) => node.membership?.queue.size === 0));
   const quietAfterS = atS;
   const quietEvents = world.events;
-  const quietS = secondsOf(() => world.run((quietAfterS + seconds) * SECOND_US));
+  const quietS = cpuSecondsOf(() => world.run((quietAfterS + seconds) * SECOND_US));
   const pholdEventsPerSecond = pholdRate(world.pending);
   const ratioOf = (events: number, spentS: number): number =>
     Math.round((1_000 * events) / spentS / pholdEventsPerSecond) / 1_000;
@@ -84,18 +85,14 @@ export function measure(args: string[]): Figures {
     benchmark: 'federation',
     nodes: world.machines.length,
     joinedAfterS,
-    joiningCpuS: round(joiningS),
+    joiningCpuS: rounded(joiningS, 1),
     quietAfterS,
-    tellingCpuS: round(tellingS),
-    simulatedSecondsPerSecond: round(seconds / quietS),
+    tellingCpuS: rounded(tellingS, 1),
+    simulatedSecondsPerSecond: rounded(seconds / quietS, 1),
     pholdEventsPerSecond: Math.round(pholdEventsPerSecond),
     ratioJoining: ratioOf(joiningEvents, joiningS),
     ratioQuiet: ratioOf(world.events - quietEvents, quietS),
     mostMb: Math.round(process.resourceUsage().maxRSS / 1_024),
     digest: world.digest(),
   };
-}
-
-function round(value: number): number {
-  return Math.round(value * 10) / 10;
 }

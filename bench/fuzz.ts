@@ -6,6 +6,7 @@ import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { loadScenario } from '../sim/explore/load.ts';
 import { World } from '../sim/world/world.ts';
 import type { Figures } from './main.ts';
+import { rounded } from './cpu-time.ts';
 
 const PILOT = fileURLToPath(new URL('../scenarios/pilot-three-clusters.yaml', import.meta.url));
 
@@ -40,9 +41,9 @@ export function measure(args: string[]): Figures {
   }
   return {
     seeds,
-    seedsPerCpuSecondAtFirst: round1(seeds / cold),
-    seedsPerCpuSecond: round1(seeds / judged),
-    bareRunsPerCpuSecond: round1(seeds / bare),
+    seedsPerCpuSecondAtFirst: rounded(seeds / cold, 1),
+    seedsPerCpuSecond: rounded(seeds / judged, 1),
+    bareRunsPerCpuSecond: rounded(seeds / bare, 1),
     ratio: Math.round((bare / judged) * 100) / 100,
   };
 }
@@ -52,8 +53,4 @@ function secondsOf(seeds: number, run: (seed: number) => void): number {
   for (let seed = 1; seed <= seeds; seed++) run(seed);
   const { user, system } = process.cpuUsage(start);
   return (user + system) / 1_000_000;
-}
-
-function round1(value: number): number {
-  return Math.round(value * 10) / 10;
 }

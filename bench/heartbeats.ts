@@ -8,6 +8,7 @@ import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
 import type { Figures } from './main.ts';
 import { median, Phold, tabulateDelays } from './phold.ts';
+import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const SECOND_US = 1_000_000;
 const NODES_PER_CLUSTER = 1_000;
@@ -97,7 +98,7 @@ export function measure(args: string[]): Figures {
   const world = new World(heartbeatScenario(nodes, indexNodes, seconds));
   globalThis.gc();
   const madeMb = residentMb();
-  const startingS = secondsOf(() => {
+  const startingS = cpuSecondsOf(() => {
     world.start();
     world.run(SETTLED_US);
   });
@@ -110,7 +111,7 @@ export function measure(args: string[]): Figures {
   const pholdRates: number[] = [];
   let spentS = 0;
   for (let turn = 1; turn <= turns; turn++) {
-    spentS += secondsOf(() => world.run(SETTLED_US + turn * turnS * SECOND_US));
+    spentS += cpuSecondsOf(() => world.run(SETTLED_US + turn * turnS * SECOND_US));
     pholdRates.push(pholdRate(pending));
   }
   const eventsPerSecond = (world.events - settledEvents) / spentS;
@@ -120,11 +121,11 @@ export function measure(args: string[]): Figures {
     seconds,
     unready,
     pending,
-    startingUsPerNode: round((startingS * 1e6) / nodes),
+    startingUsPerNode: rounded((startingS * 1e6) / nodes, 3),
     eventsPerSecond: Math.round(eventsPerSecond),
     pholdEventsPerSecond: Math.round(median(pholdRates)),
-    ratioToPhold: round(eventsPerSecond / median(pholdRates)),
-    simulatedSecondsPerSecond: round(seconds / spentS),
+    ratioToPhold: rounded(eventsPerSecond / median(pholdRates), 3),
+    simulatedSecondsPerSecond: rounded(seconds / spentS, 3),
     madeMb,
     runningMb,
     bytesPerNode: Math.round((heapUsed + external) / nodes),
@@ -136,7 +137,7 @@ export function measure(args: string[]): Figures {
 export function pholdRate(pending: number): number {
   const phold = new Phold({ lps: pending, perLp: 1, events: 0, warmup: 0, seed: 1 }, tabulateDelays());
   phold.run(PHOLD_EVENTS / 2);
-  return PHOLD_EVENTS / secondsOf(() => phold.run(PHOLD_EVENTS));
+  return PHOLD_EVENTS / cpuSecondsOf(() => phold.run(PHOLD_EVENTS));
 }
 
 function inProcess(args: string[]): Figures {
@@ -159,18 +160,6 @@ function inProcess(args: string[]): Figures {
   return JSON.parse(stdout) as Figures;
 }
 
-/** Seconds of the processor. */
-export function secondsOf(work: () => void): number {
-  const before = process.cpuUsage();
-  work();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1e6;
-}
-
 function residentMb(): number {
   return Math.round(process.memoryUsage().rss / 2 ** 20);
-}
-
-function round(value: number): number {
-  return Math.round(value * 1_000) / 1_000;
 }

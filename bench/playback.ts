@@ -11,6 +11,7 @@ import { buildPage } from '../viz/build.ts';
 import { serveView } from '../viz/server.ts';
 import { wholeNumber } from './arguments.ts';
 import type { Figures } from './main.ts';
+import { rounded } from './cpu-time.ts';
 
 const REGIONS = [
   ...['eu/fr', 'eu/de', 'americas/us-east', 'americas/us-west'],
@@ -100,14 +101,13 @@ export async function measure(args: string[]): Promise<Figures> {
     };
     const [small] = await costOf(BASELINE_NODES, join(folder, 'small'));
     const [thread, whole] = await costOf(nodes, values.out ?? join(folder, 'large'));
-    const round = (value: number): number => Number(value.toFixed(2));
     return {
       nodes,
-      mainThreadPerFrameMs: round(thread),
-      withSoftwareDrawingPerFrameMs: round(whole),
+      mainThreadPerFrameMs: rounded(thread),
+      withSoftwareDrawingPerFrameMs: rounded(whole),
       baselineNodes: BASELINE_NODES,
-      baselineMainThreadPerFrameMs: round(small),
-      ratioToBaseline: round(thread / small),
+      baselineMainThreadPerFrameMs: rounded(small),
+      ratioToBaseline: rounded(thread / small),
     };
   } finally {
     await browser.close();

@@ -20,6 +20,7 @@ import type { Machine } from '../sim/world/machine.ts';
 import type { ResolvedNode, ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { World } from '../sim/world/world.ts';
 import type { Figures } from './main.ts';
+import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const SECOND_US = 1_000_000;
 const HOSTS = 10;
@@ -157,7 +158,7 @@ export function measure(args: string[]): Figures {
   const isWhole = ({ hosts, hash }: (typeof placed)[number]): boolean =>
     hosts.filter(({ isUp, platter }) => isUp && platter.contents.has(hash)).length >= COPIES;
   world.start();
-  const startingS = secondsOf(() => world.run(SETTLED_US));
+  const startingS = cpuSecondsOf(() => world.run(SETTLED_US));
   const before = world.events;
   // A copy is anywhere in the Union, so of some pods all three are where the lights go out.
   const kept = placed.filter(({ hosts, hash }) =>
@@ -165,7 +166,7 @@ export function measure(args: string[]): Figures {
   );
   let hit = -1;
   let whole = 0;
-  const repairS = secondsOf(() => {
+  const repairS = cpuSecondsOf(() => {
     for (let nowUs = SETTLED_US + SECOND_US; nowUs <= MOST_US && whole < kept.length; nowUs += SECOND_US) {
       world.run(nowUs);
       whole = kept.filter(isWhole).length;
@@ -180,8 +181,8 @@ export function measure(args: string[]): Figures {
     podsHit: hit,
     podsLost: pods - kept.length,
     podsLeft: kept.length - whole,
-    startingS: round(startingS),
-    repairS: round(repairS),
+    startingS: rounded(startingS, 3),
+    repairS: rounded(repairS, 3),
     simulatedS: (world.nowUs - SETTLED_US) / SECOND_US,
     events: world.events - before,
     rssMb: Math.round(process.memoryUsage().rss / 2 ** 20),
@@ -202,15 +203,4 @@ function inProcess(args: string[]): Figures {
   );
   if (status !== 0) throw new Error(stderr);
   return JSON.parse(stdout) as Figures;
-}
-
-function secondsOf(work: () => void): number {
-  const before = process.cpuUsage();
-  work();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1e6;
-}
-
-function round(value: number): number {
-  return Math.round(value * 1_000) / 1_000;
 }

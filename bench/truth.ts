@@ -23,6 +23,7 @@ import {
   type Measured,
   type Noticed,
 } from './truth/twin.ts';
+import { rounded } from './cpu-time.ts';
 
 const OPTIONS = {
   seconds: { type: 'string', default: '35' },
@@ -129,7 +130,7 @@ function measureDuring(
 function describe(name: string, played: Played, heard: Heard): Figures {
   const measured = Object.entries(measureDuring(played, heard)).map(([what, us]) => [
     what,
-    round(us as number),
+    rounded(us as number),
   ]);
   return {
     [`${name}: load after, and what was measured`]: { load: played.load, ...Object.fromEntries(measured) },
@@ -188,9 +189,9 @@ function compare(name: string, live: readonly Ended[], simulated: readonly Ended
     ] as const) {
       const [liveMs, simulatedMs] = [live, simulated].map((all) => quantile(timesOf(all), share));
       figures[`${name}: answered ${where}, ${called}, ms`] = {
-        live: round(liveMs),
-        simulated: round(simulatedMs),
-        ratio: round(liveMs / simulatedMs),
+        live: rounded(liveMs),
+        simulated: rounded(simulatedMs),
+        ratio: rounded(liveMs / simulatedMs),
       };
     }
   }
@@ -201,19 +202,15 @@ function compareNotices(live: Noticed, simulated: readonly Noticed[]): Figures {
   return Object.fromEntries(
     (Object.keys(NOTICES) as (keyof Noticed)[]).map((name) => {
       const times = simulated.map((noticed) => noticed[name]);
-      const [least, median, most] = [0, 0.5, 1].map((share) => round(quantile(times, share)));
+      const [least, median, most] = [0, 0.5, 1].map((share) => rounded(quantile(times, share)));
       return [
         `killed node ${name} after, s`,
-        { live: round(live[name]), simulated: { least, median, most } },
+        { live: rounded(live[name]), simulated: { least, median, most } },
       ];
     }),
   );
 }
 
 function load(): number {
-  return round(loadavg()[0]);
-}
-
-function round(value: number): number {
-  return Math.round(value * 100) / 100;
+  return rounded(loadavg()[0]);
 }
