@@ -10,6 +10,7 @@ import { serveUntilStopped } from './serve.ts';
 import { exportView } from './view-export.ts';
 import { findMisusedOption, hasResults } from './view-results.ts';
 import type { ViewRunOptions } from './view.ts';
+import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 
 /** `watershed view A B`: shows two runs side by side. Returns the exit code. */
 export async function viewPair(folders: Pair<string>, options: ViewRunOptions): Promise<number> {
@@ -33,14 +34,13 @@ export async function viewPair(folders: Pair<string>, options: ViewRunOptions): 
 /** Completes the comparison, and shows its progress on a terminal. */
 async function compare(folders: Pair<string>): Promise<Comparison> {
   const pair = await RunPair.open(folders);
-  const show = (text: string): void => void (process.stderr.isTTY && process.stderr.write(`\r${text}\x1b[K`));
   const timer = setInterval(() => {
     const { divergence } = pair.comparison;
     if (divergence.state === 'searching')
-      show(`Searching for the first difference: ${Math.floor(divergence.share * 100)} %`);
+      showProgressLine(`Searching for the first difference: ${Math.floor(divergence.share * 100)} %`);
   }, 200);
   await pair.search(VERSION);
   clearInterval(timer);
-  show('');
+  clearProgressLine();
   return pair.comparison;
 }

@@ -4,6 +4,7 @@ import { QueueFault, RunsDiffer } from '../../sim/queue/errors.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import { clearProgressLine } from '../terminal/progress-line.ts';
 
 /** Parses `--redis`. Returns null if it is absent. If it is invalid, prints the error and returns the exit code. */
 export function parseQueueOption({
@@ -24,7 +25,7 @@ export function parseQueueOption({
 }
 
 function printNotice(news: string): void {
-  if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+  clearProgressLine();
   printError(news);
 }
 

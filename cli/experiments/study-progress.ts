@@ -4,6 +4,7 @@ import type { Study } from '../../sim/study/study.ts';
 import { clip, COLUMNS, escapeControls } from '../terminal/lines.ts';
 import { formatValue } from './study-format.ts';
 import { formatWidth } from './study-warnings.ts';
+import { clearProgressLine } from '../terminal/progress-line.ts';
 
 /** Minimum time between two updates of the line. */
 const UPDATE_MS = 250;
@@ -21,7 +22,7 @@ export class StatusLine {
   }
 
   clear(): void {
-    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    clearProgressLine();
   }
 }
 

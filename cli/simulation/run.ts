@@ -22,6 +22,7 @@ import { finalStateOf } from './outcomes.ts';
 import { settingsOf } from './overrides.ts';
 import { isSystemError } from '../terminal/usage.ts';
 import { isExtensionError } from '../../sim/extensions/extension-error.ts';
+import { clearProgressLine, formatBar, showProgressLine } from '../terminal/progress-line.ts';
 
 export interface RunOptions {
   readonly seed?: number;
@@ -168,18 +169,16 @@ async function runToEnd(
     await nextTurn();
     turnMs = performance.now();
   }
-  if (showsProgress) process.stderr.write('\r\x1b[K');
+  if (showsProgress) clearProgressLine();
   if (!simulation.isDone) console.error('stopped; the results so far are saved');
   return performance.now() - startMs;
 }
 
 function showProgress({ world }: Simulation): void {
   const share = Math.min(1, world.nowUs / world.scenario.durationUs);
-  const filled = Math.round(share * 30);
-  const bar = '█'.repeat(filled) + '░'.repeat(30 - filled);
   const minutes = (world.nowUs / 60_000_000).toFixed(1);
   const percent = String(Math.floor(share * 100)).padStart(3);
-  process.stderr.write(
-    `\r${bar} ${percent} %  ${minutes} min, ${world.users.requests.length} requests, ${world.users.open} open\x1b[K`,
+  showProgressLine(
+    `${formatBar(share)} ${percent} %  ${minutes} min, ${world.users.requests.length} requests, ${world.users.open} open`,
   );
 }

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import type { ExtensionId } from '../../sim/extensions/definition.ts';
 import { repeatable } from './command.ts';
+import { quoteForShell } from './lines.ts';
 
 /** The commands that resolve or simulate scenarios. `view` simulates the runs of a study on demand. */
 const COMMANDS = [
@@ -51,9 +52,5 @@ export function cliExtensions(): readonly ExtensionId[] {
 
 /** Returns the flags that repeat this command's extensions, each with a leading space, for commands that we print. */
 export function extensionFlags(): string {
-  return named.paths.map((path) => ` --extension ${quote(path)}`).join('');
-}
-
-function quote(path: string): string {
-  return /^[\w./:@+=-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+  return named.paths.map((path) => ` --extension ${quoteForShell(path)}`).join('');
 }

@@ -39,6 +39,11 @@ export function guardConsole(): void {
   }
 }
 
+/** Quotes a word for a POSIX shell if necessary, for commands that we print. */
+export function quoteForShell(word: string): string {
+  return /^[\w./:@+=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
 export function clip(text: string, width: number): string {
   return text.length <= width ? text : `${text.slice(0, width - 1)}…`;
 }

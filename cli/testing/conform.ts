@@ -17,6 +17,7 @@ import { printError, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
 import { isSystemError } from '../terminal/usage.ts';
 import { refuseExtensions } from '../terminal/refuse-extensions.ts';
+import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 
 export interface ConformOptions {
   readonly node?: string;
@@ -53,7 +54,7 @@ export async function conform(subject: string | undefined, options: ConformOptio
   );
   const obstacle = findObstacle(report, options.host);
   if (obstacle !== null) {
-    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    clearProgressLine();
     for (const one of report.left) printError(`test data left on the node: ${one}`);
     return refuse(`no report was signed: ${obstacle}`);
   }
@@ -62,7 +63,7 @@ export async function conform(subject: string | undefined, options: ConformOptio
   if (options.out !== undefined) writeOutput(options.out, Buffer.from(`${text}\n`), true);
   if (options.json === true) console.log(text);
   else {
-    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    clearProgressLine();
     for (const line of formatReport(report)) printLine(line);
     printLine(`signed by ${signed.tester}, whose key is in ${join(options.key, 'key.pem')}`);
   }
@@ -119,7 +120,7 @@ async function openWire(subject: string, options: ConformOptions): Promise<Wire 
 }
 
 function showSuite(requirement: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r${requirement} …\x1b[K`);
+  showProgressLine(`${requirement} …`);
 }
 
 /** Adds a tester to a simulated scenario. It tests the named node, or else the node with the most roles. */

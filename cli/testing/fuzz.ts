@@ -17,6 +17,7 @@ import { parseSeeds } from '../experiments/seed-range.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from './baseline-file.ts';
 import { extensionFlags } from '../terminal/extensions.ts';
+import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 
 export interface FuzzOptions {
   /** A range such as `1..1000`. */
@@ -66,7 +67,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
       done = campaign.seeds;
       if (done === 0) break;
     }
-    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    clearProgressLine();
     const completed = done === 0 ? null : `${seeds.from}..${seeds.from + done - 1}`;
     isAnyUnrun ||= done === 0;
     const [told, usual] = compareWithBaseline(file, scenario!, campaign, options.keep === true);
@@ -176,7 +177,7 @@ function showProgress(
   if (!process.stderr.isTTY || options.json === true) return;
   const rate = (done * 1000) / Math.max(1, performance.now() - startMs);
   const found = findings.length === 0 ? 'nothing found' : `${findings.length} found`;
-  process.stderr.write(`\r${done} of ${to - from + 1} seeds, ${rate.toFixed(0)} per second, ${found}\x1b[K`);
+  showProgressLine(`${done} of ${to - from + 1} seeds, ${rate.toFixed(0)} per second, ${found}`);
 }
 
 function report(

@@ -16,6 +16,7 @@ import { loadToRun } from '../terminal/load-scenario.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { cliExtensions, extensionFlags } from '../terminal/extensions.ts';
+import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 
 export interface ShrinkFindingOptions {
   /** Use the random faults that `fuzz` generates for this seed. Without it, the scenario's own faults are used. */
@@ -52,7 +53,7 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
       keepFederation,
       load: { extensions: cliExtensions() },
     });
-    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    clearProgressLine();
     if (smallest !== null) {
       // Scripts written for the first release read the resolved JSON at the default path.
       if (options.out === undefined) writeResolved(smallest.scenario, `${usual}.json`);
@@ -173,7 +174,7 @@ function showProgress({ runs, scenario }: SmallestScenario): void {
   if (!process.stderr.isTTY) return;
   const { nodes, durationUs, faults } = scenario;
   const size = `${counted(nodes.length, 'node')}, ${durationUs / 1_000_000} s, ${counted(faults.length, 'fault')}`;
-  process.stderr.write(`\r${counted(runs, 'run')}; the smallest so far: ${size}\x1b[K`);
+  showProgressLine(`${counted(runs, 'run')}; the smallest so far: ${size}`);
 }
 
 /** Returns true if a seed exceeds the time or memory limit. It runs in a worker thread, because it may never finish. */

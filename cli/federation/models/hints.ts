@@ -1,5 +1,5 @@
 /** Prints a suggested command that can be pasted into a shell. */
-import { COLUMNS } from '../../terminal/lines.ts';
+import { COLUMNS, quoteForShell } from '../../terminal/lines.ts';
 import { gatewaysIn } from '../places.ts';
 
 /** Returns the flag that names this federation folder or gateway. */
@@ -13,7 +13,7 @@ export function sayCommand(
   flags: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): void {
   const options = Object.entries(flags).flatMap(([flag, value]) =>
-    value === undefined ? [] : `--${flag} ${[value].flat().map(quote).join(' ')}`,
+    value === undefined ? [] : `--${flag} ${[value].flat().map(quoteForShell).join(' ')}`,
   );
   const [first, ...rest] = [...words, ...options];
   let line = `  ${first}`;
@@ -25,8 +25,4 @@ export function sayCommand(
     }
   }
   console.log(line);
-}
-
-function quote(value: string): string {
-  return /^[\w./:@=-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
 }
