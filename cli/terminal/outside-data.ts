@@ -8,6 +8,7 @@ const COMMANDS = [
   'resolve',
   'tables',
   'topology',
+  'zoom',
   'compare',
   'sweep',
   'fuzz',

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -46,6 +46,14 @@ describe('aggregate mode on the command line', function () {
     write('town.json', watershed('resolve town.yaml'));
     rmSync(join(folder, 'outages.csv'));
     expect(watershed('run town.json --quiet')).to.equal(`pass ${digest}\n`);
+  });
+
+  it('zooms into a scenario whose data is outside its folder', () => {
+    mkdirSync(join(folder, 'inner'));
+    const text = readFileSync(join(folder, 'town.yaml'), 'utf8');
+    write('inner/town.yaml', text.replace('outages.csv', '../outages.csv'));
+    watershed('zoom inner/town.yaml --month 3 --at 5d --out hour.yaml --allow-outside-data');
+    expect(loadScenario(join(folder, 'hour.yaml')).faults.map(({ kind }) => kind)).to.include('crash');
   });
 
   itLong('gives the same results with --seeds as in single runs', () => {
