@@ -1,7 +1,7 @@
 /** The opening sentences of an aggregate run's page. */
 import { greatest, groups, least, sum } from 'd3-array';
 import { byQuintile, hasSubscribers, type AggregateRun } from './aggregate-charts.ts';
-import { formatNumber } from './chart.ts';
+import { counted, formatNumber } from './chart.ts';
 
 export interface Sentence {
   readonly text: string;
@@ -13,10 +13,6 @@ export interface Sentence {
 function percent(part: number, whole = 100): string {
   const value = (100 * part) / whole;
   return `${formatNumber(value >= 10 && value < 99.9 ? Number(value.toFixed(1)) : value)}\u00a0%`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** Returns three to five sentences. */

@@ -56,6 +56,10 @@ export function formatNumber(value: number): string {
   return (value + 0).toLocaleString('en', digits ?? { maximumSignificantDigits: 3 }).replace('-', '−');
 }
 
+export function counted(count: number, noun: string): string {
+  return `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
 export function formatSigned(value: number): string {
   return `${value > 0 ? '+' : ''}${formatNumber(value)}`;
 }

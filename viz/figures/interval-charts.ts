@@ -4,6 +4,7 @@ import {
   AXIS_HEIGHT,
   bottomAxis,
   clip,
+  counted,
   formatNumber,
   formatSigned,
   LINE_HEIGHT,
@@ -140,7 +141,7 @@ export function effectsChart(study: StudyData, metric: number): Chart | null {
     title: `${name}: difference from the baseline`,
     subtitle:
       `Baseline: ${baseline}. Runs are paired by seed. The p-values have Holm's correction for ` +
-      `${formatNumber(comparisons.count)} ${comparisons.count === 1 ? 'test' : 'tests'}; the intervals have none.${note}${caveatsOf(study, rows)}`,
+      `${counted(comparisons.count, 'test')}; the intervals have none.${note}${caveatsOf(study, rows)}`,
     draw: (width) => drawRows(study, rows, width, { axis, legend, dot: 'one pair of runs', hasZero: true }),
     columns: [...COLUMNS, 'baseline', 'p', 'p_adjusted', 'is_significant'],
     rows: rows.flatMap((row) => {

@@ -1,5 +1,6 @@
 import type { Frame } from '../../sim/record/frame.ts';
 import type { TimelineEvent, Store } from './store.ts';
+import { sumOf } from '../data/series/metric.ts';
 
 /** Event kinds to open on if the run has no faults or violations, most interesting first. */
 const NOTABLE_EVENTS: readonly TimelineEvent['kind'][] = [
@@ -52,8 +53,4 @@ function findMost(frames: readonly Frame[], measure: (frame: Frame) => number): 
     if (value > most) [most, best] = [value, frame];
   }
   return best;
-}
-
-function sumOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0);
 }

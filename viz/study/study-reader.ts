@@ -7,7 +7,7 @@ import type { Estimate } from '../../sim/study/statistics.ts';
 import { readStudy, type StudyFile } from '../../sim/study/study-folder.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
 import { ViewError } from '../data/view.ts';
-import { formatNumber } from '../figures/chart.ts';
+import { counted, formatNumber } from '../figures/chart.ts';
 import { MAX_ROWS, type Mean, type StudyData, type VariantData } from '../figures/study-data.ts';
 import { numberIn, readRows, textIn } from './csv-rows.ts';
 import { findFactors, labelVariant, valueOf, type Renames } from './labels.ts';
@@ -151,8 +151,6 @@ function describeScenario({
   durationUs,
   aggregate,
 }: ResolvedScenario): StudyData['scenarios'][number] {
-  const counted = (count: number, noun: string): string =>
-    `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
   const time =
     aggregate === undefined
       ? `${formatNumber(durationUs / 1_000_000)} s at the message level`

@@ -1,8 +1,8 @@
 /** The part of a study's page that says how its results were obtained. */
-import { formatNumber } from '../../figures/chart.ts';
+import { counted, formatNumber } from '../../figures/chart.ts';
 import type { Factor, StudyData } from '../../figures/study-data.ts';
 import { element } from '../elements.ts';
-import { counted, listOf, sectionOf, type Content } from './parts.ts';
+import { listOf, sectionOf, type Content } from './parts.ts';
 
 const MAX_LISTED = 12;
 

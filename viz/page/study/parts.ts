@@ -4,10 +4,6 @@ import { buttonOf, element } from '../elements.ts';
 
 export type Content = Node | string;
 
-export function counted(count: number, noun: string): string {
-  return `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 export function sectionOf(id: string, title: string, ...children: Content[]): HTMLElement {
   const section = element('section', '', element('h2', '', title), ...children);
   section.id = id;

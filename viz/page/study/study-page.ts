@@ -1,6 +1,6 @@
 /** The page of a study. */
 import { labelOf } from '../../../sim/study/metric.ts';
-import { formatNumber } from '../../figures/chart.ts';
+import { counted, formatNumber } from '../../figures/chart.ts';
 import { MAX_LINES, QUANTITIES } from '../../figures/months.ts';
 import type { Viewer } from '../../figures/rerun-state.ts';
 import { metricCharts, monthsChart } from '../../figures/study-charts.ts';
@@ -9,7 +9,7 @@ import type { Origin } from '../download/downloads.ts';
 import { buttonOf, element } from '../elements.ts';
 import { assumptionsOf } from './assumptions.ts';
 import { showCharts } from './chart-card.ts';
-import { counted, follow, listOf, pickerOf, sectionOf, tableOf } from './parts.ts';
+import { follow, listOf, pickerOf, sectionOf, tableOf } from './parts.ts';
 import { RunPanel } from './run-panel.ts';
 import { metricTable, overviewTable } from './study-tables.ts';
 
