@@ -50,7 +50,7 @@ import {
   modelName,
   regionPath,
   regionsField,
-  REQUEST_FIELDS,
+  requestFields,
   TRUST_LEVELS,
   trustLevel,
 } from './word-fields.ts';
@@ -307,7 +307,7 @@ export const usersSchema = mapField('A group of users who send inference request
   demandModel: useField(
     'A demand model from an extension, which changes the gaps between requests and their sizes.',
   ).optional(),
-  ...REQUEST_FIELDS,
+  ...requestFields(),
   cancelled: chanceField(
     'The share of requests that the user cancels if they have not ended by then. Default 0%.',
   ).optional(),

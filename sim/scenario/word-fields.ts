@@ -37,7 +37,7 @@ export const regionsField = (about: string) =>
     .meta({ description: about });
 
 /** The keys that `users` and `traces` have in common. */
-export const REQUEST_FIELDS = {
+export const requestFields = () => ({
   deadline: durationField(
     'The request deadline. Default 30s.',
     1,
@@ -45,7 +45,7 @@ export const REQUEST_FIELDS = {
     'a time of at most 60s',
   ).optional(),
   streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
-};
+});
 
 export const operatorField = (about: string) => countField(about, 1, MAX_VOTERS);
 export const operatorsField = (about: string) =>

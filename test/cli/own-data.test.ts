@@ -60,7 +60,7 @@ describe('your own data on the command line', function () {
       'batch_size;prompt_size;prompt_time (µs);token_time (µs)\n1;10;800;40\n2;10;900;50\n',
     );
     const profile = watershed('profile', 'times.csv');
-    expect(profile.stdout).to.contain('10: 800us');
+    expect(profile.stdout).to.contain('10: 0.8ms');
     expect(profile.stderr).to.match(/^note: times.csv: .*Windows-1252/);
 
     // The byte 0x80 is the euro sign.

@@ -15,7 +15,7 @@ import {
 } from '../fields.ts';
 import { placesField } from '../places/place-fields.ts';
 import { parseDuration } from '../units.ts';
-import { modelName, regionsField, REQUEST_FIELDS, trustLevel } from '../word-fields.ts';
+import { modelName, regionsField, requestFields, trustLevel } from '../word-fields.ts';
 import { TIME_UNITS } from './csv-times.ts';
 import { parseTimestamp, TimeZone } from './timestamps.ts';
 
@@ -98,7 +98,7 @@ export const traceSchema = mapField('A request trace, which is replayed in order
   regions: regionsField(
     'Where requests may be computed: home, anywhere, or a list of regions. Default home.',
   ).optional(),
-  ...REQUEST_FIELDS,
+  ...requestFields(),
 });
 
 const latencyUnit = choiceField('The unit of latencies that state none. Default ms.', [
