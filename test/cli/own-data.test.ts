@@ -64,7 +64,7 @@ describe('your own data on the command line', function () {
     expect(profile.stderr).to.match(/^note: times.csv: .*Windows-1252/);
 
     // The byte 0x80 is the euro sign.
-    writeAnsi('rows.csv', 'economy.fixed (\x80);users.0.people;duration\n2,5;10;1mo\n');
+    writeAnsi('rows.csv', 'economy.fixed (\x80);users.0.people\n2,5;10\n');
     const sweep = watershed(
       'sweep',
       TARIFFS,
