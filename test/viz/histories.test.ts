@@ -171,7 +171,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
     const asked = page.locator('[data-test="entry-pod-request"]').first();
     const id = await asked.getAttribute('data-name');
     await asked.click();
-    await page.waitForSelector(`[data-test="reasons"] h2:text-is("${id}")`);
+    await page.waitForSelector(`[data-test="reasons"] h2:text-is("Pod request ${id}")`);
     await page.waitForSelector('[data-test="reasons"]:has-text("france/front accepts the request.")');
     await page.click('[data-test="back"]');
     await page.waitForSelector('[data-test="reasons"]:has-text("It is under-replicated")');

@@ -189,10 +189,35 @@ describe('the opening screen of a run @browser', function () {
     const { pods } = await page.evaluate<{
       pods: { name: string; hosts: { node: string; has: boolean }[] }[];
     }>(`fetch('api/affairs').then((response) => response.json())`);
-    const holders = pods.find(({ name }) => name === pod)!.hosts.filter(({ has }) => has);
+    const holders = pods.find(({ name }) => `Pod ${name}` === pod)!.hosts.filter(({ has }) => has);
     expect(
       await marked.evaluateAll((all) => all.map((one) => one.getAttribute('data-node'))),
     ).to.have.members(holders.map(({ node }) => node));
+  });
+
+  it('names every node of a single cluster, and keeps the number of a name that it must clip', async () => {
+    const tiny = headerOf(tinyScenario());
+    const { name: cluster } = tiny.clusters[0];
+    const names = Array.from(
+      { length: 60 },
+      (_, i) => `${i === 0 ? 'w'.repeat(40) : 'coordinator'}-${i + 1}`,
+    );
+    const nodes = names.map((name) => ({ ...tiny.nodes[0], name: `${cluster}/${name}`, cluster }));
+    const source = new MemoryFrameSource({
+      ...{ ...tiny, nodes, clusters: tiny.clusters.slice(0, 1), peerings: [], faults: [] },
+      ...{ source: 'live', startedWallMs: Date.now() },
+    });
+    const live = await serveView({ source, port: 0, pageFolder });
+    try {
+      await visit(live.url);
+      await page.waitForSelector('.node-name');
+      const [first, ...others] = await page.locator('.node-name').allTextContents();
+      expect(first).to.match(/^w+…-1$/);
+      expect(others).to.deep.equal(names.slice(1));
+    } finally {
+      await page.close();
+      await live.close();
+    }
   });
 
   it('shows the size and load of large clusters, and zooms into a small one with a quarantined host', async () => {

@@ -93,14 +93,14 @@ describe('views of the page @browser', function () {
       .reduce((sum, count) => sum + count, 0);
     expect(ended).to.be.above(0);
     await page.locator('.fault .band').first().click();
-    await page.waitForSelector(`${at('reasons')} h2:has-text("${label}")`);
+    await page.waitForSelector(`${at('reasons')} p:has-text("${label}")`);
     await page.waitForSelector(`${at('reasons')}:has-text("of ${ended} requests")`);
     expect(await page.textContent(at('reasons'))).to.include('cluster unreachable');
     await page.keyboard.press('Escape');
     await page.click(at('tab-events'));
     await page.click(`${at('event-row')}[data-kind="fault"]`);
     await page.waitForSelector(`${at('clock')}[data-us="${atUs}"]`);
-    expect(await page.textContent(`${at('reasons')} h2`)).to.equal(label);
+    expect(await page.textContent(`${at('reasons')} h2`)).to.match(/^partition separates /);
   });
 
   it('is switched by keyboard, and a row gets the focus back when its story is closed', async () => {

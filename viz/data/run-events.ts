@@ -6,7 +6,8 @@ import { formatMoney } from '../words/money.ts';
 import type { FailureGroup } from './failures.ts';
 import { Histories } from './histories.ts';
 import { labelOfCluster } from '../words/sentences.ts';
-import { describeViolation } from '../words/violations.ts';
+import { describeViolation, reword } from '../words/reword.ts';
+import { TRUST_LEVELS } from '../words/trust.ts';
 
 export type EventKind =
   | 'violation'
@@ -34,8 +35,6 @@ export interface RunEvent {
   /** For `trust` events, the new level (1 to 4). */
   readonly level?: number;
 }
-
-const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
 
 /** Returns a run's invariant violations and notable state changes, in time order. */
 export function findEvents(
@@ -99,7 +98,7 @@ export function findDebts(
 }
 
 export function trustEvent(atUs: number, name: string, level: number, why: string): RunEvent {
-  const text = `${name} now has trust level ${LEVELS[level]}${why === '' ? '' : `: ${why}`}`;
+  const text = `${name} now has trust level ${TRUST_LEVELS[level]}${why === '' ? '' : `: ${reword(why)}`}`;
   return { atUs, kind: 'trust', text, subject: { kind: 'node', name }, level };
 }
 
@@ -127,9 +126,10 @@ class EventFinder {
     if (what === 'model-back') return tell('rollback', `${name} rolled back on ${node}: ${why}`);
     if (what === 'pod-deleted')
       return this.histories.pods.get(name)?.deletedUs === atUs
-        ? tell('certificate', `${name} was deleted, and the deletion is certified`)
+        ? tell('certificate', `pod ${name} was deleted, and the deletion is certified`)
         : null;
-    if (what === 'pod-pending' && !isAsked) return tell('deletion', `${name} is pending deletion: ${why}`);
+    if (what === 'pod-pending' && !isAsked)
+      return tell('deletion', `pod ${name} is pending deletion: ${reword(why)}`);
     return null;
   }
 

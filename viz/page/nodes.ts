@@ -1,12 +1,12 @@
 import type { Frame, FrameHeader, NodeState, MembershipView, Standings } from '../../sim/record/frame.ts';
 import { modelsOfNode } from '../data/standings.ts';
 import { countOf, shortOf } from '../words/sentences.ts';
+import { reword } from '../words/reword.ts';
+import { TRUST_LEVELS } from '../words/trust.ts';
 import type { Subject } from './store.ts';
 
 /** A node with several types is drawn as the first matching type in this list. */
 export const MAIN_TYPES = ['gateway', 'compute', 'bridge', 'index', 'pod-host'] as const;
-
-export const TRUST_LABELS = ['', 'experimental', 'peer', 'community', 'verified'];
 
 export const STATE_LABELS: Readonly<Record<NodeState, string>> = {
   up: 'up',
@@ -59,10 +59,8 @@ export function describeNode(
   const { name, types, isTrustUnknown } = header.nodes[node];
   const lines = [shortOf(name), types.join(', ').replaceAll('-', ' ')];
   const why = standings?.nodes[node]?.why ?? '';
-  lines.push(
-    isTrustUnknown === true ? 'trust unknown' : `trust ${trust}, ${TRUST_LABELS[trust] ?? 'unknown'}`,
-  );
-  if (why !== '') lines.push(why);
+  lines.push(isTrustUnknown === true ? 'trust unknown' : `trust level ${TRUST_LEVELS[trust] ?? 'unknown'}`);
+  if (why !== '') lines.push(reword(why));
   if (frame !== null) {
     const load = frame.loads[node];
     const jobs = load === 0 ? '' : `, ${countOf(load, 'job')}`;

@@ -1,6 +1,6 @@
 import type { Fact } from '../../sim/record/frame.ts';
 import { reword } from '../words/reword.ts';
-import { at, groupByReason, listOf } from './format.ts';
+import { at } from './format.ts';
 
 export function explainAgent(facts: readonly Fact[]): string[] {
   if (facts.length === 0) return ['The agent had not been requested by then.'];
@@ -25,12 +25,5 @@ function describeStep({ what, about, why: reason }: Fact): string {
 }
 
 function describeOwners({ others }: Fact): string[] {
-  return groupByReason(
-    others,
-    ({ reason }) => reason,
-    ({ node }) => node,
-  ).map(
-    ({ names, reason }) =>
-      `  The owner of ${names.length === 1 ? 'pod' : 'each of the pods'} ${listOf(names)} ${reason}.`,
-  );
+  return others.map(({ node, reason }) => `  The owner of pod ${node} ${reason}.`);
 }

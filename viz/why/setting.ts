@@ -21,5 +21,25 @@ export function explainSetting(node: string, setting: string, changes: readonly 
 /** Lists the latest value of each setting that decisions have changed at a node. */
 export function describeSettings(changes: readonly Fact[]): string[] {
   const last = new Map(changes.map((change) => [change.subject, change]));
-  return [...last.values()].map(({ subject, timeUs, why }) => `${subject} since ${at(timeUs)}: ${why}.`);
+  return [...last.values()].map(
+    ({ subject, timeUs, why }) => `${nameSetting(subject)} since ${at(timeUs)}: ${why}.`,
+  );
+}
+
+/** A parameter is recorded by its name, and any other setting as its kind followed by its target. */
+const KINDS: Readonly<Record<string, string>> = {
+  join: 'following the decisions of',
+  ready: 'readiness for the protocol capability',
+  protocol: 'the protocol capability',
+  export: 'the export of',
+  peering: 'the peering with',
+  limit: 'the limit',
+  track: 'the voting rule',
+};
+
+function nameSetting(subject: string): string {
+  const [, kind = '', target] = /^(\w+) (.+)$/.exec(subject) ?? [];
+  if (!Object.hasOwn(KINDS, kind)) return subject;
+  // The target of `join` ends with the hash of a charter.
+  return `${KINDS[kind]} ${kind === 'join' ? target.split('@')[0] : target}`;
 }

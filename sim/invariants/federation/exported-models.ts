@@ -9,7 +9,7 @@ import { KnownPeerings } from './peering-history.ts';
 export class ExportedModelsCheck extends Guarantee {
   readonly name = 'exports-honoured';
   readonly promise =
-    'another cluster computes a request only if a peering in force exports the model to the user’s cluster';
+    'another cluster computes a request only if a peering in force exports the model to the user’s home cluster';
   readonly watches = { handled: [RUN, PEERING] };
   private readonly known = new KnownPeerings();
 

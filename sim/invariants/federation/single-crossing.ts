@@ -7,7 +7,7 @@ import { Guarantee, labelOf } from '../invariant.ts';
 export class SingleCrossingCheck extends Guarantee {
   readonly name = 'one-crossing';
   readonly promise =
-    'a request crosses at most one border, from a bridge of the user’s cluster to another bridge';
+    'a request crosses at most one border, from a bridge of the user’s home cluster to another bridge';
   readonly watches = { handled: [CROSS], sent: [ANSWER, FIND, RUN, WORKING] };
   /** The last event in which a bridge received a request that had already crossed another border. */
   private circledIn = -1;

@@ -16,7 +16,7 @@ const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
 export class PromptResidencyCheck extends Guarantee {
   readonly name = 'regions-honoured';
   readonly promise =
-    'a prompt and data derived from it reach only allowed regions and the user’s own cluster, and are computed on only in allowed regions';
+    'a prompt and data derived from it reach only allowed regions and the user’s home cluster, and are computed on only in allowed regions';
   readonly watches = { handled: CARRIERS };
 
   override onHandled(world: World, envelope: Envelope): void {

@@ -19,7 +19,7 @@ export function drawFault(store: Store, name: string): HTMLElement[] {
   return [
     // An unnamed fault already has its label as the panel title, so skip that line.
     ...describeFault(fault, store.startUs)
-      .slice(fault.name === undefined ? 1 : 0)
+      .slice(fault.name === fault.label ? 1 : 0)
       .map((line) => paragraphOf(line)),
     ...describeEffect(fault).map((line) => paragraphOf(line)),
     ...describeOutcomes(store, 'Before', store.startUs, fault.atUs),

@@ -11,10 +11,10 @@ import {
   MEMBERSHIP_LABELS,
   membershipIn,
   STATE_LABELS,
-  TRUST_LABELS,
 } from '../nodes.ts';
 import { countOf, labelOfCluster, shortOf } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
+import { TRUST_LEVELS } from '../../words/trust.ts';
 
 const MAX_LISTED = 30;
 
@@ -94,7 +94,10 @@ function listNodes({ header, index, frames, trusts }: Store, nodes: readonly num
     button.append(
       textOf('entry-name', shortOf(nodeName)),
       textOf('entry-note', told.join(', ')),
-      textOf('entry-detail', `${types.join(', ').replaceAll('-', ' ')} · trust ${trusts[node]}`),
+      textOf(
+        'entry-detail',
+        `${types.join(', ').replaceAll('-', ' ')} · trust level ${TRUST_LEVELS[trusts[node]]}`,
+      ),
     );
     return item;
   });
@@ -113,7 +116,7 @@ export function drawLiveNode(store: Store, name: string): HTMLElement[] {
     ...lines.map((line) => paragraphOf(line)),
     ...explainShortage(store, node).map((line) => paragraphOf(line)),
     ...past.map(({ atUs, kind, level }) => {
-      const text = level === undefined ? EVENT_LABELS[kind] : `trust changed to ${TRUST_LABELS[level]}`;
+      const text = level === undefined ? EVENT_LABELS[kind] : `trust changed to ${TRUST_LEVELS[level]}`;
       return paragraphOf(`${formatClock(atUs, true)}  ${text}`, 'under');
     }),
   ];

@@ -32,10 +32,8 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
     tell: (store, name) => (store.isLive ? drawLiveNode(store, name) : drawExplanation(store, 'node', name)),
   },
   fault: {
-    titleOf: ({ header }, name) => {
-      const fault = header.faults[Number(name) - 1];
-      return fault?.name ?? fault?.label;
-    },
+    titleOf: ({ header, faults }, name) =>
+      faults.find(({ number }) => String(number) === name)?.name ?? header.faults[Number(name) - 1]?.label,
     tell: drawFault,
   },
   verdict: { titleOf: titleOfVerdict, tell: drawVerdict },
@@ -47,13 +45,22 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
     },
   },
   proposal: { titleOf: titleOfProposal, tell: drawProposal },
-  pod: { tell: (store, name) => drawExplanation(store, 'pod', name) },
+  pod: {
+    titleOf: (_store, name) => `Pod ${name}`,
+    tell: (store, name) => drawExplanation(store, 'pod', name),
+  },
   model: {
     tell: (store, name) =>
       store.isLive ? drawLiveModel(store, name) : drawExplanation(store, 'model', name),
   },
-  agent: { tell: (store, name) => drawExplanation(store, 'agent', name) },
-  'pod-request': { tell: (store, name) => drawExplanation(store, 'request', name) },
+  agent: {
+    titleOf: (_store, name) => `Agent ${name}`,
+    tell: (store, name) => drawExplanation(store, 'agent', name),
+  },
+  'pod-request': {
+    titleOf: (_store, name) => `Pod request ${name}`,
+    tell: (store, name) => drawExplanation(store, 'request', name),
+  },
 };
 
 async function drawExplanation(store: Store, subject: string, name: string): Promise<HTMLElement[]> {

@@ -41,7 +41,7 @@ export function describeByzantine(header: FrameHeader, byzantine: ByzantineNode,
 export function byzantineTopic({ header, summary, happenings }: Evidence): Topic | null {
   const [first, ...others] = header.byzantine ?? [];
   if (first === undefined || (summary?.breaches ?? []).length > 0) return null;
-  const acts = (summary?.malice ?? []).reduce((sum, { fired }) => sum + fired, 0);
+  const acts = (summary?.malice ?? []).reduce((sum, { affected }) => sum + affected, 0);
   const rejected = Object.entries(summary?.refused ?? {}).sort((left, right) => right[1] - left[1]);
   const atUs = happenings.find(({ kind, atUs: at }) => kind === 'trust' && at >= first.fromUs)?.atUs;
   const who = others.length === 0 ? 'It' : `It and ${amountOf(others.length, 'other Byzantine node')}`;
@@ -60,10 +60,10 @@ export function faultsTopic({ header, faults, endUs }: Evidence): Topic {
   const size = `${amountOf(header.nodes.length, 'node')} in ${amountOf(header.clusters.length, 'cluster')}`;
   const ran = say`${size} ran until ${formatClock(endUs)}`;
   const [first] = faults.toSorted((left, right) => left.atUs - right.atUs);
-  const count = faults.length === 1 ? 'one fault:' : `${faults.length} faults, starting with`;
+  const count = faults.length === 1 ? '' : `${faults.length} faults, starting with `;
   const what =
     first === undefined
       ? say`${ran} without injected faults.`
-      : say`${ran} with ${count} ${nameFault(header, first)}.`;
+      : say`${ran} with ${count}${nameFault(header, first)}.`;
   return { weight: 0, what, why: [], opening: { view: 'map' } };
 }

@@ -72,11 +72,11 @@ function describeSequel(evidence: Evidence, debt: DebtReport, { outcome, lastUs 
       ? say`and the refusals stopped until ${timeLink(nextUs - header.periodUs)}`
       : say`but there were further refusals`;
   const bills = summary!.debts!.filter((one) => one.debtor === debtor && one.creditor === creditor);
-  const isFinal = bills.every((one) => one.paidUs === null || one.paidUs < lastUs);
+  const later = bills.find((one) => one.paidUs !== null && one.paidUs >= lastUs);
+  if (later !== undefined)
+    return say`${paid}, ${pause}. They ended with the payment at ${timeLink(later.paidUs!)}.`;
   const why = bills.some((one) => one.paidUs === null) ? 'A later bill was never paid, so the' : 'The';
-  return isFinal
-    ? say`${paid}, ${pause}. ${why} limit then lasted until the run ended.`
-    : say`${paid}, ${pause}.`;
+  return say`${paid}, ${pause}. ${why} limit then lasted until the run ended.`;
 }
 
 /** Describes the finances of the cluster that charged the most, and what its users could afford. */

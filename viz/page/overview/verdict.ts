@@ -23,6 +23,7 @@ export function verdictTopic(evidence: Evidence): Topic | null {
     const verdict = { text: summary.verdict, subject: VERDICT };
     const text = summary.reasons?.[0]
       ?.replace(/\.$/, '')
+      .replace(/, stage (?:local|cluster|federation)\b/g, '')
       .replace(/\bat (\d+) µs/g, (_, us) => `at ${formatClock(Number(us))}`);
     const reason =
       text === undefined

@@ -1,6 +1,7 @@
 import { CONDITION_LABELS, type Condition } from '../../node-conditions.ts';
-import { MAIN_TYPES, mainTypeRank, TRUST_LABELS } from '../../nodes.ts';
+import { MAIN_TYPES, mainTypeRank } from '../../nodes.ts';
 import type { Store } from '../../store.ts';
+import { TRUST_LEVELS } from '../../../words/trust.ts';
 import { MAX_LINKS } from './links.ts';
 import { nameOfType, shapeOf } from './node-marks.ts';
 
@@ -41,7 +42,7 @@ function nodeRows({ header, totals, isLive }: Store, mode: MapMode): (readonly [
   if (header.nodes.some((node) => node.types.length > 1))
     types.push(item('trust-3', '<circle class="many" r="6.2"/>', 'several roles'));
   const trusts = [1, 2, 3, 4].map((trust) =>
-    item(`trust-${trust}`, '<circle class="shape" r="5"/>', TRUST_LABELS[trust]),
+    item(`trust-${trust}`, '<circle class="shape" r="5"/>', TRUST_LEVELS[trust]),
   );
   const load = [item('', '<circle class="load" r="7"/>', 'node with jobs')];
   if (mode === 'markers')

@@ -20,12 +20,13 @@ import {
 import { drawLivePods } from '../../inspector/live-pods.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
-import { countOf, labelOfCluster, shortOf } from '../../../words/sentences.ts';
+import { countOf, labelOfCluster, nameHosts, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
+import { reword } from '../../../words/reword.ts';
+import { TRUST_LEVELS } from '../../../words/trust.ts';
 import { drawEvents } from './events-list.ts';
 import { RequestList } from './request-list.ts';
-import { TRUST_LABELS } from '../../nodes.ts';
 
 type Tab = 'requests' | 'events' | 'pods' | 'models' | 'trust';
 
@@ -161,7 +162,7 @@ export class Lists {
   private drawPod(pod: PodRow): HTMLElement {
     const row = rowOf('pod', pod.name);
     row.button.dataset['state'] = pod.state;
-    row.button.append(textOf('entry-name', shortOf(pod.name)), textOf('entry-note', noteOf(pod)));
+    row.button.append(textOf('entry-name', `pod ${shortOf(pod.name)}`), textOf('entry-note', noteOf(pod)));
     const hosts = element('span', 'hosts');
     const told = pod.hosts.filter(({ has, isWanted }) => has || isWanted);
     for (const { node, region, has, isWanted, isAllowed } of told) {
@@ -169,7 +170,7 @@ export class Lists {
         `host${has ? ' has' : ''}${isWanted ? ' wanted' : ''}${isAllowed ? '' : ' forbidden'}`,
         shortOf(node),
       );
-      host.title = `${node} in ${region}: ${describeHost(has, isWanted, isAllowed)}`;
+      host.title = `host ${node} in ${region}: ${describeHost(has, isWanted, isAllowed)}`;
       hosts.append(host);
     }
     const forbidden = new Set(pod.hosts.filter(({ isAllowed }) => !isAllowed).map(({ region }) => region));
@@ -217,7 +218,7 @@ export class Lists {
       // List a node individually only if its trust level has an explanation or differs from the level that it claims.
       const told = those.filter(({ why, claimed }) => why !== '' || claimed !== level);
       return [
-        headingOf(TRUST_LABELS[level], those.length, 'node'),
+        headingOf(TRUST_LEVELS[level], those.length, 'node'),
         ...told.map((one) => this.drawNode(one)),
         ...this.drawRest(those, told),
       ];
@@ -226,12 +227,12 @@ export class Lists {
 
   private drawNode({ node, cluster, claimed, level, why }: TrustRow): HTMLElement {
     const { button, item } = rowOf('node', node);
-    const claim = claimed === level ? '' : `claims ${TRUST_LABELS[claimed]}`;
+    const claim = claimed === level ? '' : `claims ${TRUST_LEVELS[claimed]}`;
     button.append(textOf('entry-name', shortOf(node)), textOf('entry-note', claim));
     const detail =
       why === '' || why.startsWith('claims')
         ? labelOfCluster(this.store.header, cluster)
-        : `${labelOfCluster(this.store.header, cluster)} · ${why}`;
+        : `${labelOfCluster(this.store.header, cluster)} · ${reword(why)}`;
     button.append(textOf('entry-detail', detail));
     return item;
   }
@@ -243,7 +244,7 @@ export class Lists {
     if (rest.size === 0) return [];
     const item = messageOf(
       [...rest]
-        .map(([cluster, count]) => `${labelOfCluster(this.store.header, cluster)} ${count}`)
+        .map(([cluster, count]) => `${count} in ${labelOfCluster(this.store.header, cluster)}`)
         .join(' · '),
     );
     return [item];
@@ -282,7 +283,7 @@ function drawHostLegend(): HTMLElement {
 
 function noteOf({ state, hosts, copies: [there, wanted], missing }: PodRow): string {
   if (state === 'short' || state === 'lost') return `${there} of ${wanted} replicas`;
-  if (state === 'deleting') return `waiting for ${missing.map(shortOf).join(', ')}`;
+  if (state === 'deleting') return `waiting for ${nameHosts(missing.map(shortOf))}`;
   return state === 'kept' ? `${hosts.filter(({ has }) => has).length} replicas` : '';
 }
 

@@ -1,8 +1,9 @@
 import { formatClock } from '../../../words/clock.ts';
 import { drawDownloads, originOf, type ChartData } from '../../download/downloads.ts';
 import type { LegendEntry } from '../../download/standalone-svg.ts';
-import { membershipIn, TRUST_LABELS } from '../../nodes.ts';
+import { membershipIn } from '../../nodes.ts';
 import type { Store } from '../../store.ts';
+import { TRUST_LEVELS } from '../../../words/trust.ts';
 
 /** Creates the buttons that download the map, and the state of its nodes, at the playback position. */
 export function drawMapDownloads(store: Store, section: HTMLElement): HTMLElement {
@@ -39,7 +40,7 @@ function dataOf(store: Store): ChartData {
       cluster,
       region,
       types.join(' '),
-      TRUST_LABELS[trusts[i]],
+      TRUST_LEVELS[trusts[i]],
       frame?.states[i] ?? 'starting',
       membershipIn(frame, i) ?? 'alive',
       frame?.loads[i] ?? 0,

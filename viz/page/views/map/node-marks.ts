@@ -53,6 +53,8 @@ export interface NodeStates {
 /** The space between the cells of a panel, in px. */
 const CELL_GAP = 8;
 const TEXT_SIZE = 12;
+/** The font sizes to try for a node's name, in px. */
+const NAME_SIZES = [13, 12, 11, 10];
 const MEMBERSHIP_WORDS = { suspect: 'suspected', dead: 'declared dead', left: 'left' };
 
 /** Draws a marker for each node, in map coordinates. In panels, a marker is a button with the node's name and status. */
@@ -123,7 +125,10 @@ export function drawMarks(
     .append('text')
     .attr('class', 'node-name')
     .attr('y', 0.39 * cell.height)
-    .text(({ node }) => clipText(shortOf(header.nodes[node].name), width - 4, TEXT_SIZE + 1, 600));
+    .each(function ({ node }) {
+      const { text, size } = fitName(shortOf(header.nodes[node].name), width - 4);
+      select(this).text(text).style('font-size', `${size}px`);
+    });
   groups
     .append('text')
     .attr('class', 'node-status')
@@ -168,6 +173,16 @@ export function updateMarks(
     const all = words.length === 0 ? header.nodes[node].types.map((type) => type.replace('-', ' ')) : words;
     group.select('.node-status').text(fitWords(all, cell.width - CELL_GAP - 4));
   });
+}
+
+/** Shrinks a name to fit a width. If that is not enough, it clips the name but keeps the number at its end. */
+function fitName(name: string, width: number): { text: string; size: number } {
+  const size = NAME_SIZES.find((one) => widthOf(name, one, 600) <= width);
+  if (size !== undefined) return { text: name, size };
+  const least = NAME_SIZES.at(-1)!;
+  const number = /-\d+$/.exec(name)?.[0] ?? '';
+  const stem = name.slice(0, name.length - number.length);
+  return { text: clipText(stem, width - widthOf(number, least, 600), least, 600) + number, size: least };
 }
 
 /** Joins as many of the words as fit a width, and at least one. */
