@@ -61,9 +61,9 @@ describe('the opening screen of a run @browser', function () {
       summaries.set(name, recordRun(path, { ...scenario, about: '', ...changes }));
     }
     await visit(served.url + (await served.addRun(name, path)) + hash);
-    const sentences = await page.locator('.overview .sentence').allTextContents();
-    expect(sentences.length).to.be.within(3, 5);
-    return sentences.join(' ');
+    const text = (await page.locator('.overview .sentence').allTextContents()).join(' ');
+    expect(text.match(/(?<!e\.g)\.( |$)/g)!.length, text).to.be.within(3, 5);
+    return text;
   }
 
   const follow = (text: string): Promise<void> =>
@@ -110,15 +110,11 @@ describe('the opening screen of a run @browser', function () {
     expect(text).to.include(
       `City refused ${refused} requests from users in ${MARKUP} because of unpaid bills`,
     );
-    expect(text).to.match(/City serves .* City agreed .* levy held only \d.* bill of 8\.09 EUR .* limited/);
-    expect(text).to.match(
-      /paid at 4:40, and the refusals stopped until 4:5\d\. .* lasted until the run ended/,
-    );
-    const deficit = /cash deficit of ([\d.]+) EUR/.exec(text)![1];
-    await page.waitForSelector(
-      `${at('month')} tr:has-text("Cash at the end of the run"):has-text("-${deficit}")`,
-    );
-    expect(text).to.include('a month lasts 100 s here');
+    expect(text).to.match(/City bills .* levy held only \d.* bill of 8\.09 EUR/);
+    expect(text).to.match(/paid at 4:40, and the refusals stopped until 4:5\d; .* until the run ended/);
+    expect(text).to.include('In City, the poorest fifth of subscribers paid');
+    await page.waitForSelector(`${at('month')} tr:has-text("Cash at the end of the run"):has-text("-84.98")`);
+    await page.waitForSelector('main:has-text("a month lasts 100 s here")');
     await expectView('money');
     await page.waitForSelector(`${at('debts')}:has-text("the solidarity levy of City is too small")`);
     expect(await page.textContent(at('debts'))).to.include('Status at 3:13');

@@ -29,8 +29,8 @@ export function debtTopic(evidence: Evidence): Topic | null {
   return {
     weight: 70,
     guarantees: ['debtors-warned', 'settlements-true', 'bills-true'],
-    what: say`Between ${timeLink(firstUs)} and ${timeLink(lastUs)}, ${creditor} refused ${refused} from users in ${debtors} because of unpaid bills (e.g. ${exampleLink(refusals)}).`,
-    why: debt === undefined ? [] : [explainDebt(evidence, debt, refusals)],
+    what: say`Between ${timeLink(firstUs)} and ${timeLink(lastUs)}, ${creditor} refused ${refused} from users in ${debtors} because of unpaid bills (e.g. ${exampleLink(refusals)}), and served only their free daily requests.`,
+    why: debt === undefined ? [] : [explainDebt(evidence, debt), describeSequel(evidence, debt, refusals)],
     opening: {
       view: 'money',
       atUs: firstUs,
@@ -39,19 +39,16 @@ export function debtTopic(evidence: Evidence): Topic | null {
   };
 }
 
-/** Explains, in the order of events, how a bill arose and why it stopped the service. */
-function explainDebt(evidence: Evidence, debt: DebtReport, refusals: FailureGroup): Phrase {
-  const { header } = evidence;
+/** Explains how a bill arose and why it stayed open. */
+function explainDebt({ header }: Evidence, debt: DebtReport): Phrase {
   const { currency, micros, issuedUs, levyMicros } = debt;
   const [creditor, debtor] = [debt.creditor, debt.debtor].map((name) => labelOfCluster(header, name));
   const amount = (some: number): string => `${formatMoney(some)} ${currency}`;
   const bill = say`the bill of ${amount(micros)} issued at ${timeLink(issuedUs)}`;
-  const limited = 'limited those users to their free daily requests';
-  const cause =
-    levyMicros === null
-      ? say`${debtor} did not settle ${bill} in time, so ${creditor} ${limited}.`
-      : say`${creditor} agreed to cover these bills from a solidarity levy on its own subscribers. The levy held only ${amount(levyMicros)}, too little for ${bill}. The bill stayed open, so ${creditor} ${limited}.`;
-  return say`${creditor} serves the users of ${debtor} and bills ${debtor} for it. ${cause} ${describeSequel(evidence, debt, refusals)}`;
+  const billing = `${creditor} bills ${debtor} for serving its users`;
+  return levyMicros === null
+    ? say`${billing}, and ${debtor} did not settle ${bill} in time.`
+    : say`${billing} and had agreed to cover these bills from a solidarity levy on its own subscribers, but the levy held only ${amount(levyMicros)}, too little for ${bill}.`;
 }
 
 /** Says whether the bill was paid, and whether full service resumed. Only a payment lifts the limit. */
@@ -73,10 +70,9 @@ function describeSequel(evidence: Evidence, debt: DebtReport, { outcome, lastUs 
       : say`but there were further refusals`;
   const bills = summary!.debts!.filter((one) => one.debtor === debtor && one.creditor === creditor);
   const later = bills.find((one) => one.paidUs !== null && one.paidUs >= lastUs);
-  if (later !== undefined)
-    return say`${paid}, ${pause}. They ended with the payment at ${timeLink(later.paidUs!)}.`;
-  const why = bills.some((one) => one.paidUs === null) ? 'A later bill was never paid, so the' : 'The';
-  return say`${paid}, ${pause}. ${why} limit then lasted until the run ended.`;
+  if (later !== undefined) return say`${paid}, ${pause}; a payment at ${timeLink(later.paidUs!)} ended them.`;
+  const why = bills.some((one) => one.paidUs === null) ? 'a later bill was never paid, so ' : '';
+  return say`${paid}, ${pause}; ${why}they then continued until the run ended.`;
 }
 
 /** Describes the finances of the cluster that charged the most, and what its users could afford. */
@@ -109,16 +105,14 @@ export function moneyTopic({ header, summary, endUs }: Evidence): Topic | null {
       ? []
       : say`${(one.sharePpm / 10_000).toFixed(1)} % of their income${isSkipping ? ` and skipped ${amountOf(one.forgone, 'request')}` : ''}`,
   );
+  const burden = say`poorest fifth of subscribers paid ${poorest}${isSkipping ? ' because of the price' : ''}; the richest fifth paid ${richest}.`;
   return {
     weight: 55,
     guarantees: ['bills-true', 'books-balanced', 'lifelines-first'],
     what: say`In ${amountOf(months.length, 'billing month')}${length === null ? '' : ` (${length})`}, ${name} charged its subscribers ${amount(charged(cluster))}${cash}${excess}.`,
-    why:
-      quintiles.length < 2
-        ? []
-        : [
-            say`Its poorest fifth of subscribers paid ${poorest}${isSkipping ? ' because of the price' : ''}; the richest fifth paid ${richest}.`,
-          ],
+    ...(quintiles.length < 2
+      ? { why: [] }
+      : { why: [say`Its ${burden}`], brief: say`In ${name}, the ${burden}` }),
     opening: { view: 'money', atUs: Math.max(0, months.at(-2)?.fromUs ?? endUs), options: { cluster } },
   };
 }

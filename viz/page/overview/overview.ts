@@ -41,7 +41,7 @@ export function composeOverview(evidence: Evidence): Overview {
   const isRepeat = findDebtRefusals(evidence.failures) !== undefined && second?.opening.view !== 'money';
   const also = notable
     .flatMap((topic) =>
-      topic === second && isWhole && !isRepeat ? [topic.what, ...topic.why] : [topic.what],
+      topic === second && isWhole && !isRepeat ? [topic.what, ...topic.why] : [topic.brief ?? topic.what],
     )
     .slice(0, MAX_MIDDLE - why.length);
   if (why.length + also.length === 0) also.push(say`No requests were sent, and no proposals were made.`);

@@ -24,6 +24,8 @@ export interface Topic {
   readonly weight: number;
   readonly what: Phrase;
   readonly why: readonly Phrase[];
+  /** Replaces `what` if another topic comes first and this one gets a single sentence. */
+  readonly brief?: Phrase;
   /** The guarantees to name if this topic comes first and the scenario expects none in particular. */
   readonly guarantees?: readonly string[];
   /** Where the dashboard opens if this topic comes first. */

@@ -54,10 +54,11 @@ export function verdictTopic(evidence: Evidence): Topic | null {
   const user = home === undefined ? '' : `, for a user in ${labelOfCluster(header, home)}`;
   return {
     weight: 100,
-    what: say`The ${kind} ${invariantLink(invariant)} was violated ${times}${isExpected ? ', as expected in a scenario that makes a node lie about its region' : ''}.${statement === undefined ? '' : ` The ${kind} says that ${statement}.`}`,
+    what: say`The ${kind} ${invariantLink(invariant)} was violated ${times}${isExpected ? ', as expected in a scenario that makes a node lie about its region' : ''}.`,
     why: [
-      say`The first violation was at ${timeLink(atUs)}${user}. ${linkNames(evidence, describeViolation(what).replace(/^request /, 'Request '), first.request, atUs)}.`,
+      say`The first violation was at ${timeLink(atUs)}${user}: ${linkNames(evidence, describeViolation(what), first.request, atUs)}.`,
       ...context,
+      ...(statement === undefined ? [] : [say`The ${kind} says that ${statement}.`]),
     ],
     opening,
   };
