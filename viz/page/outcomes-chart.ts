@@ -1,5 +1,5 @@
 import { area, curveStepAfter, max, scaleLinear, type ScaleLinear, type Selection } from 'd3';
-import { isDebtRefusal } from '../data/failures.ts';
+import { isDebtRefusal, type FailureGroup } from '../data/failures.ts';
 import { formatClock, formatCount } from '../words/clock.ts';
 import { colourOf, endOfSeries, isOfPods, labelOf, PLACE_LABELS, type Place } from '../words/outcomes.ts';
 import type { Store } from './store.ts';
@@ -114,14 +114,15 @@ export function describeBin(store: Store, bin: Bin): string[] {
 }
 
 /** Requests for a deleted pod get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
-export function labelOfPodOutcome({ failures }: Store, outcome: string): string {
+export function labelOfPodOutcome({ failures }: Pick<Store, 'failures'>, outcome: string): string {
   const groups = failures?.pods.filter((group) => group.outcome === outcome) ?? [];
-  if (!groups.some(({ reason }) => reason === 'the pod has been deleted')) return labelOf(outcome);
-  return groups.length === 1 ? 'refused, pod deleted' : 'refused, deleted or by policy';
+  const isDeleted = ({ reason }: FailureGroup): boolean => reason === 'the pod has been deleted';
+  if (!groups.some(isDeleted)) return labelOf(outcome);
+  return groups.every(isDeleted) ? 'refused, pod deleted' : 'refused, deleted or by policy';
 }
 
 /** Requests that were refused for debt get the code NO_ELIGIBLE_NODE too. */
-export function labelOfOutcome({ failures }: Store, outcome: string): string {
+export function labelOfOutcome({ failures }: Pick<Store, 'failures'>, outcome: string): string {
   const groups = failures?.requests.filter((group) => group.outcome === outcome) ?? [];
   if (!groups.some(isDebtRefusal)) return labelOf(outcome);
   return groups.every(isDebtRefusal) ? 'refused for debt' : 'debt or no eligible node';

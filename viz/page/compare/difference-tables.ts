@@ -2,8 +2,10 @@
 import type { Pair } from '../../../sim/explore/divergence.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import type { SettingDifference } from '../../../sim/scenario/differences.ts';
+import type { Failures } from '../../data/failures.ts';
 import { labelOf, PLACE_LABELS, PLACES } from '../../words/outcomes.ts';
 import { element } from '../elements.ts';
+import { labelOfOutcome, labelOfPodOutcome } from '../outcomes-chart.ts';
 import type { Store } from '../store.ts';
 import { tableOf, type Cell, type Column } from '../table.ts';
 import type { Fate } from '../../../sim/world/watcher.ts';
@@ -42,7 +44,14 @@ interface Result {
 }
 
 export function drawResults(stores: Pair<Store>): HTMLElement {
-  const [a, b] = stores.map(({ summary }) => (summary === null ? null : resultsOf(summary as Summary)));
+  // Both runs need the same label for an error code, so that its counts share a row.
+  const failures = {
+    requests: stores.flatMap((store) => store.failures?.requests ?? []),
+    pods: stores.flatMap((store) => store.failures?.pods ?? []),
+  };
+  const [a, b] = stores.map(({ summary }) =>
+    summary === null ? null : resultsOf(summary as Summary, failures),
+  );
   if (a === null || b === null)
     return panelOf(
       'results',
@@ -80,7 +89,10 @@ export function drawResults(stores: Pair<Store>): HTMLElement {
 }
 
 /** Lists a run's results by their label. Summaries of earlier releases lack some fields. */
-function resultsOf(summary: Partial<Summary> & Pick<Summary, 'verdict' | 'requests'>): Map<string, Result> {
+function resultsOf(
+  summary: Partial<Summary> & Pick<Summary, 'verdict' | 'requests'>,
+  failures: Failures,
+): Map<string, Result> {
   const results = new Map<string, Result>([['Verdict', { value: summary.verdict }]]);
   const measure = (name: string, value: Result['value'] | undefined, unit = ''): void =>
     void results.set(name, { value: value ?? null, unit });
@@ -93,13 +105,13 @@ function resultsOf(summary: Partial<Summary> & Pick<Summary, 'verdict' | 'reques
   measure('Simulated time', (summary.simulatedUs ?? 0) / 1_000_000, 's');
   count('Requests', requests.total);
   measure('Answered', requests.total === 0 ? null : (100 * requests.ok) / requests.total, '%');
-  countAll((code) => `Failed: ${labelOf(code)}`, requests.errors);
+  countAll((code) => `Failed: ${labelOfOutcome({ failures }, code)}`, requests.errors);
   for (const rank of ['p50', 'p95', 'p99'] as const)
     measure(`Latency, ${rank === 'p50' ? 'median' : rank}`, summary.latencyMs?.[rank], 'ms');
   for (const rank of ['p50', 'p95'] as const)
     measure(`Time to first token, ${rank === 'p50' ? 'median' : rank}`, summary.firstTokenMs?.[rank], 'ms');
   for (const place of PLACES) count(`Served ${PLACE_LABELS[place]}`, requests.servedBy[place]);
-  countAll((how) => `Pod requests: ${labelOf(how)}`, summary.pods?.ended);
+  countAll((how) => `Pod requests: ${labelOfPodOutcome({ failures }, how)}`, summary.pods?.ended);
   countAll((how) => `Agents: ${labelOf(how)}`, summary.agents?.ended);
   for (const { proposal, cluster, fate } of summary.proposals ?? [])
     measure(`Proposal ${proposal} in ${cluster}`, fate);
