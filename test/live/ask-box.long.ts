@@ -94,13 +94,21 @@ describe('the prompt box @browser', function () {
       const status = send(page);
       await page.getByText(MARKUP).waitFor();
       finish();
-      expect(await status).to.contain('germany/all in eu/de generated');
+      expect(await status).to.match(/^germany\/all in eu\/de generated .* Nobody is billed\.$/);
       expect(await page.textContent(field('answer'))).to.equal(`${MARKUP} and the rest`);
       expect(await page.locator(`img, ${field('answer')} *`).count()).to.equal(0);
       await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
       expect(await page.textContent('[data-test="story"]')).to.contain('germany');
       await expectAccessible(page);
       await expectNotStored(page, folder, 'firstTokenUs', ['diagnosis', 'onerror']);
+    });
+
+    it('keeps the fields while the user looks at the map', async () => {
+      await page.click(field('map'));
+      await page.waitForSelector('[data-test="node"]');
+      await page.click('[data-test="view-ask"]');
+      await page.waitForSelector(field('prompt'));
+      expect(await page.inputValue(field('prompt'))).to.equal(PROMPT);
     });
 
     it('cancels the request when the user stops it', async () => {
@@ -160,6 +168,7 @@ describe('the prompt box @browser', function () {
       const { keys } = await hosts.form('france', [gate]);
       const asOperator = ['--key', keys[0], ...gate.gateway];
       gate.trust();
+      await eventually('a tariff', () => must('ledger', 'tariff', '--block', '0.004EUR', ...asOperator));
       await eventually('an account', () =>
         must('ledger', 'subscribe', readIdentity(hosts.key('user')).id, ...asOperator),
       );
@@ -180,8 +189,9 @@ describe('the prompt box @browser', function () {
       expect(await send(page)).to.contain('Refused with NOT_SIGNED');
     });
 
-    it('answers with an API key, and shows the route', async () => {
-      expect(await send(page, { key: token })).to.contain('generated');
+    it('answers with an API key, says who is billed, and shows the route', async () => {
+      const account = readIdentity(hosts.key('user')).id.slice(0, 8);
+      expect(await send(page, { key: token })).to.contain(`Account ${account} is billed`);
       await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
       await expectNotStored(page, gate.folder, '"OK"', ['diagnosis', token]);
     });

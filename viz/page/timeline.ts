@@ -228,6 +228,9 @@ function faultUnder({ target }: PointerEvent): ShownFault | null {
   return band.classed('band') ? band.datum().fault : null;
 }
 
+/** A label with the time of day is wider than the chart's margin, so its centre stays this far from the end, in px. */
+const WIDE_LABEL_REACH = 20;
+
 /** Draws a time axis. With `startedWallMs`, the labels also give the local time of day. */
 export function drawAxis(
   parent: Layer,
@@ -250,6 +253,9 @@ export function drawAxis(
   tick
     .append('text')
     .attr('y', 15)
+    .attr('dx', (timeUs) =>
+      startedWallMs === undefined ? null : Math.min(0, right - WIDE_LABEL_REACH - x(timeUs)),
+    )
     .text((timeUs) => {
       if (startedWallMs === undefined) return formatClock(timeUs);
       return `${formatClock(timeUs)} (${new Date(startedWallMs + timeUs / 1_000).toTimeString().slice(0, 5)})`;

@@ -4,6 +4,7 @@ import { formatSpan } from '../../../words/clock.ts';
 import { countOf } from '../../../words/sentences.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
 import { reword } from '../../../words/reword.ts';
+import type { Store } from '../../store.ts';
 import { ask, findTraceId, readTargets, type Outcome, type Question } from './gateway-client.ts';
 import './ask.css';
 
@@ -14,7 +15,7 @@ const MAIN = `
     <form autocomplete="off" hidden>
       <label>Prompt <textarea rows="3" required spellcheck="false" data-test="ask-prompt"></textarea></label>
       <div class="ask-fields">
-        <label>Model <input required data-test="ask-model"><datalist></datalist></label>
+        <label class="ask-model">Model <input data-test="ask-model"><datalist></datalist></label>
         <label>Gateway <select data-test="ask-gateway"></select></label>
         <label>Allowed regions <input data-test="ask-regions"></label>
         <label>Maximum tokens <input type="number" min="1" value="256" required data-test="ask-tokens"></label>
@@ -35,11 +36,15 @@ const PRIVACY = 'The dashboard does not store prompts, answers or keys.';
 const NEEDS_KEY =
   'Your login does not allow inference. Enter an API key from “watershed key create”. Its limits apply, and its owner is billed.';
 const ANONYMOUS =
-  'Without an API key, the request is anonymous. With one, its limits apply and its owner is billed.';
+  'Without an API key, the request is anonymous and nobody is billed. With one, its limits apply and its owner is billed.';
 const NO_GATEWAY =
   'This dashboard has no gateway to send prompts to. Open the dashboard of a node with the gateway role.';
 /** A trace is complete a moment after its request has ended. */
 const [TRACE_TRIES, TRACE_PAUSE_MS] = [40, 250];
+
+const FIELDS = ['prompt', 'model', 'gateway', 'regions', 'tokens', 'key'];
+/** Each dashboard's field values while another view is open. They stay in memory until the page closes. */
+const drafts = new WeakMap<Store, readonly (readonly [field: string, value: string])[]>();
 
 /** The Ask view: sends a prompt through a gateway, and shows the streamed answer and its route. */
 export const askView: PageView = {
@@ -75,12 +80,21 @@ class AskPage {
     list.id = `${store.idPrefix}ask-models`;
     list.append(...models.map((name) => new Option(name)));
     this.field('model').setAttribute('list', list.id);
-    this.field('model').value = models[0] ?? '';
+    // The default is a placeholder, because the browser suggests only the models that match the field's value.
+    Object.assign(this.field('model'), { placeholder: models[0] ?? '', required: models.length === 0 });
     this.field('gateway').append(...targets.gateways.map(({ name, url }) => new Option(name, url)));
     const continents = [...new Set(regions.map(({ path }) => path.split('/')[0]))];
     // Only the prompts of a local pilot may go anywhere by default.
-    this.field('regions').value = targets.needsKey ? '' : continents.join(', ');
-    this.field('regions').placeholder = targets.needsKey ? 'those of the key' : 'the gateway’s region';
+    this.field('regions').defaultValue = targets.needsKey ? '' : continents.join(', ');
+    for (const [name, value] of drafts.get(store) ?? []) this.field(name).value = value;
+    this.place.signal.addEventListener('abort', () =>
+      drafts.set(
+        store,
+        FIELDS.map((name) => [name, this.field(name).value]),
+      ),
+    );
+    this.followKey(targets);
+    this.field('key').addEventListener('input', () => this.followKey(targets));
     this.field('key').required = targets.needsKey;
     form.querySelector('.ask-help')!.textContent = `${targets.needsKey ? NEEDS_KEY : ANONYMOUS} ${PRIVACY}`;
     form.hidden = false;
@@ -93,6 +107,14 @@ class AskPage {
     });
     this.field('stop').addEventListener('click', () => this.asking.abort());
     this.field('map').addEventListener('click', () => store.showView('map'));
+  }
+
+  /** An API key has its own regions, which replace the default. */
+  private followKey({ needsKey }: AskTargets): void {
+    const regions = this.field('regions');
+    const hasKey = needsKey || this.field('key').value !== '';
+    if (hasKey && regions.value === regions.defaultValue) regions.value = '';
+    regions.placeholder = hasKey ? 'those of the key' : 'the gateway’s region';
   }
 
   private field(name: string): HTMLInputElement {
@@ -109,7 +131,7 @@ class AskPage {
       .split(/[\s,]+/)
       .filter((one) => one !== '');
     return {
-      model: this.field('model').value.trim(),
+      model: this.field('model').value.trim() || this.field('model').placeholder,
       text: this.field('prompt').value,
       maxTokens: this.field('tokens').valueAsNumber,
       ...(regions.length === 0 ? {} : { regions }),
@@ -188,6 +210,11 @@ function describeOutcome({
   if (answer === undefined) return `Refused with ${code}${detail ? `: ${reword(detail)}` : ''}.`;
   const time = formatSpan(timings!.totalMs * 1_000);
   const limit = answer.finishReason === 'length' ? ' The token limit cut the answer short.' : '';
-  const billed = receipt === undefined ? '' : ' The gateway issued a receipt.';
-  return `${servedBy} in ${region} generated ${countOf(tokens!.generated, 'token')} in ${time}.${limit}${billed}`;
+  const work =
+    answer.text === undefined ? 'computed an embedding' : `generated ${countOf(tokens!.generated, 'token')}`;
+  const billed =
+    receipt === undefined
+      ? 'Nobody is billed.'
+      : `Account ${receipt.subscriber.slice(0, 8)} is billed for it, unless the free daily allowance covers it.`;
+  return `${servedBy} in ${region} ${work} in ${time}.${limit} ${billed}`;
 }

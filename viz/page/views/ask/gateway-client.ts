@@ -23,7 +23,8 @@ export interface Outcome {
   readonly region?: string;
   readonly tokens?: { readonly context: number; readonly generated: number };
   readonly timings?: { readonly totalMs: number };
-  readonly receipt?: unknown;
+  /** Present if the request is billed. */
+  readonly receipt?: { readonly subscriber: string };
 }
 
 /** Returns null if this server relays no prompts. */
