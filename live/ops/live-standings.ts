@@ -59,20 +59,21 @@ export class LiveStandings {
     const ceiling = ceilings.length === 0 ? null : Math.min(...ceilings);
     if (trust !== undefined) {
       const level = Math.min(trust.level, ceiling ?? trust.level);
-      return { level, claimed: trust.claimed, why: this.explain(ceiling, trust.vouchers), models };
+      return { level, claimed: trust.claimed, why: this.explain(level, ceiling, trust.vouchers), models };
     }
     // A node that is down keeps its last level, unless an attestor lowers it.
     if (before === null || ceiling === null || ceiling >= before.level) return before;
-    return { ...before, level: ceiling, why: this.explain(ceiling, []) };
+    return { ...before, level: ceiling, why: this.explain(ceiling, ceiling, []) };
   }
 
-  private explain(ceiling: number | null, vouchers: readonly string[]): string {
+  private explain(level: number, ceiling: number | null, vouchers: readonly string[]): string {
     if (ceiling === EXPERIMENTAL) return 'revoked by an attestor';
     const names = vouchers.map((id) =>
       shortOf(this.header.nodes[this.ids.indexOf(id)]?.name ?? 'another node'),
     );
     return [
-      ...(ceiling === null ? [] : [`an attestor allows it up to ${TRUST_LEVELS[ceiling]}`]),
+      ...(ceiling === level ? ['set by an attestor'] : []),
+      ...(ceiling !== null && ceiling > level ? [`limited to ${TRUST_LEVELS[ceiling]} by an attestor`] : []),
       ...(names.length === 0 ? [] : [`vouched for by ${names.sort().join(', ')}`]),
     ].join('; ');
   }

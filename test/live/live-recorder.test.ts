@@ -1,5 +1,8 @@
 import { expect } from 'chai';
 import { LiveRecorder } from '../../live/ops/live-recorder.ts';
+import { LiveStandings } from '../../live/ops/live-standings.ts';
+import type { StandingReport } from '../../live/ops/standing-report.ts';
+import { findChanges } from '../../viz/data/standings.ts';
 import type { NodeReport } from '../../live/ops/report-messages.ts';
 import type { NodeView, MemberStatus } from '../../live/node/node-view.ts';
 import type { FrameHeader } from '../../sim/record/frame.ts';
@@ -120,5 +123,57 @@ describe('what a live federation shows of its nodes', function () {
     expect(source.decisions.proposals.map(({ proposedUs }) => proposedUs)).to.deep.equal([11]);
     expect(source.decisions.rules).to.have.length(1);
     recorder.close();
+  });
+});
+
+describe('the models and trust levels of a live federation', () => {
+  const header = {
+    ...HEADER,
+    clusters: ['france', 'japan'].map((name) => ({ name, label: name, region: '' })),
+  };
+  const trustOf = (node: number, level: number) => ({ id: NAMES[node]!, level, claimed: 4, vouchers: [] });
+  const standingOf = (node: number, more: Partial<StandingReport> = {}): StandingReport => ({
+    ...{ own: trustOf(node, 3), listed: [], ceilings: [], models: [], releases: null },
+    ...more,
+  });
+  const ALL = [true, true, true, true];
+
+  it('sends only changes, and lets only a running index node of the same cluster override a level', () => {
+    const standings = new LiveStandings(header, NAMES);
+    standings.take(0, standingOf(0, { listed: [trustOf(1, 2), trustOf(3, 1)] }));
+    for (const node of [1, 3]) standings.take(node, standingOf(node));
+    const levels = (isReporting: boolean[]) =>
+      standings.takeNews(isReporting)?.nodes.map((one) => one?.level);
+    expect(levels(ALL)).to.deep.equal([3, 2, undefined, 3]);
+    standings.take(1, standingOf(1));
+    expect(levels(ALL)).to.equal(undefined);
+    expect(levels([false, true, true, true])).to.deep.equal([3, 3, undefined, 3]);
+  });
+
+  it('shows the revocation of a node that is down', () => {
+    const standings = new LiveStandings(header, NAMES);
+    for (const node of [0, 1]) standings.take(node, standingOf(node));
+    standings.takeNews(ALL);
+    standings.take(0, standingOf(0, { ceilings: [[NAMES[1]!, 1]] }));
+    const { nodes } = standings.takeNews([true, false, true, true])!;
+    expect(nodes[1]).to.include({ level: 1, why: 'revoked by an attestor' });
+  });
+
+  it('does not take what a node already had for a release', () => {
+    const standings = new LiveStandings(header, NAMES);
+    const release = (version: number) => ({
+      ...{ model: 'm', version, stableAt: version, hasFailed: false, withdrawnWallMs: null },
+    });
+    standings.take(0, standingOf(0));
+    const first = standings.takeNews(ALL)!;
+    standings.take(1, standingOf(1, { models: [['m', 9]], releases: [release(9)] }));
+    const second = standings.takeNews(ALL)!;
+    expect(findChanges(header, first, second, 1)).to.deep.equal([]);
+    standings.take(0, standingOf(0, { releases: [release(10)] }));
+    const third = standings.takeNews(ALL)!;
+    expect(third.registries[0]!.map(({ isStable }) => isStable)).to.deep.equal([true, false]);
+    expect(findChanges(header, second, third, 2).map(({ text }) => text)).to.deep.equal([
+      'm version 10 was published',
+    ]);
   });
 });

@@ -2,9 +2,14 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { LEAVE, REFUSED } from '../../core/schema/kinds.ts';
+import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { openIdentity, readIdentity } from '../../live/base/identity.ts';
 import { Caller } from '../../live/client/caller.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
+import { viewStandings } from '../../viz/data/standings.ts';
+import { mergeFrames } from '../../viz/data/frame-merge.ts';
+import { startBrowser } from '../viz/browser.ts';
+import { writeModel, writeWrongModel } from './model-town.ts';
 import { ask, askUntil, makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import { runLine } from './terminal.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
@@ -21,7 +26,7 @@ describe('trust in a live cluster', function () {
   ]);
   const scenario = {
     ...pilot,
-    parameters: { ...pilot.parameters, risePeerUs: 1_000_000 },
+    parameters: { ...pilot.parameters, risePeerUs: 1_000_000, modelRoundUs: 300_000, trialUs: 3_000_000 },
     clusters: pilot.clusters.map((one) => ({ ...one, operators: { count: 3, threshold: 2 } })),
   };
   let folder: string;
@@ -42,6 +47,15 @@ describe('trust in a live cluster', function () {
     return ran.said;
   }
 
+  /** Waits until the dashboard's Models or Trust list has a row with these fields. */
+  async function expectListed(list: 'models' | 'trust', row: object): Promise<void> {
+    const { source } = federation;
+    const rows = () => viewStandings(source.header, mergeFrames(source.frames).standings ?? null)[list];
+    const matches = (one: object) => JSON.stringify({ ...one, ...row }) === JSON.stringify(one);
+    const isListed = await until(() => source.frames.length > 0 && rows().some(matches), 20_000);
+    expect(isListed, JSON.stringify(rows())).to.equal(true);
+  }
+
   async function expectLevel(level: string): Promise<void> {
     let nodes: { name: string; level: string }[] = [];
     const isReached = await until(async () => {
@@ -49,6 +63,7 @@ describe('trust in a live cluster', function () {
       return nodes.find(({ name }) => name === 'france/gpu')?.level === level;
     }, 30_000);
     expect(isReached, JSON.stringify(nodes)).to.equal(true);
+    await expectListed('trust', { node: 'france/gpu', level: TRUST_LEVELS.indexOf(level as 'peer') });
   }
 
   async function expectAnswer(code: string | undefined): Promise<void> {
@@ -79,6 +94,7 @@ describe('trust in a live cluster', function () {
     await type(`trust vouch ${door!.folder} gpu`);
     await expectLevel('peer');
     expect(await type('trust show')).to.contain('france/gpu: vouched for by france/door');
+    await expectListed('trust', { node: 'france/gpu', why: 'vouched for by door' });
     await type(`trust vouch ${door!.folder} gpu --withdraw`);
     await expectLevel('experimental');
   });
@@ -94,6 +110,7 @@ describe('trust in a live cluster', function () {
     await type('trust revoke france/gpu --key 2');
     await type('trust revoke index --key 2');
     expect((await ask(federation.nodes[0]!.url, PERSONAL)).body['code']).to.equal('TRUST_TOO_LOW');
+    await expectListed('trust', { node: 'france/gpu', level: 1, why: 'revoked by an attestor' });
     await federation.stop();
     // The scenario still attests the index node, which must not undo its revocation.
     federation = await startFederation(scenario, { folder });
@@ -131,11 +148,60 @@ describe('trust in a live cluster', function () {
     await expectAnswer(undefined);
   });
 
+  it('lists a model as it is published, rolled out, rolled back and withdrawn', async () => {
+    const model = 'my/model-v1';
+    const publish = (file: string) => type(`model publish ~/${file} --name ${model} --regions eu`);
+    writeModel(join(folder, 'good.onnx'), 1e6);
+    writeWrongModel(join(folder, 'wrong.onnx'));
+    await publish('good.onnx');
+    await expectListed('models', { model, version: '1', nodes: [], note: 'stable version' });
+    await type(`model pull ${model} --key ~/operators/france/2`);
+    await expectListed('models', { model, version: '1', nodes: ['france/gpu'] });
+    await publish('wrong.onnx');
+    await expectListed('models', { model, version: '2', nodes: ['france/gpu'] });
+    for (let i = 0; i < 30; i++) await ask(federation.nodes[0]!.url, { ...PERSONAL, model });
+    await expectListed('models', {
+      model,
+      version: '2',
+      nodes: [],
+      note: 'failed its canary trial in france',
+    });
+    await expectListed('models', { model, version: '1', nodes: ['france/gpu'] });
+    await type(`model revoke ${model} 1 --after 0`);
+    await expectListed('models', { model, version: '1', nodes: [] });
+  });
+
   it('runs no model without a vote once the cluster requires one', async () => {
     expect(await decide('Votes', '--set modelApproval=1')).to.contain(`including ${MODEL}`);
     await expectAnswer('NO_CAPABLE_NODE');
     await decide('Ngrams', `--model-version ${MODEL}@local=on`);
     await expectAnswer(undefined);
+  });
+
+  it('exports the history of both lists, without the ids of keys @browser', async function () {
+    const chromium = await startBrowser(this);
+    try {
+      await expectListed('models', { model: MODEL, nodes: ['france/gpu'] });
+      const { frames } = federation.source;
+      expect(frames.filter(({ standings }) => standings !== undefined).length).to.be.below(frames.length - 3);
+      expect(JSON.stringify(frames)).not.to.match(/(?=\d*[a-f])[0-9a-f]{8}/);
+      await federation.stop();
+      expect((await runLine('view ~ --export ~/pilot.html', folder)).code).to.equal(0);
+      const page = await chromium.browser.newPage({ offline: true });
+      const entries = page.locator('[data-test="entries"]');
+      await page.goto(`file://${folder}/pilot.html#t=9999&tab=models`);
+      await entries.getByText('failed its canary trial in france').waitFor();
+      await entries.getByText('revoked from').click();
+      await page.getByText('was rolled back on france/gpu from version 2 to 1').waitFor();
+      await page.click('[data-test="back"]');
+      await page.click('[data-test="tab-trust"]');
+      await entries.getByText('set by an attestor').first().waitFor();
+      const revoked = frames.find(({ standings }) => standings?.nodes[2]?.why.startsWith('revoked'))!;
+      await page.goto(`file://${folder}/pilot.html#t=${revoked.timeUs / 1e6 + 0.1}&tab=trust`);
+      await entries.getByText('revoked by an attestor').first().waitFor();
+    } finally {
+      await chromium.close();
+    }
   });
 });
 

@@ -1,9 +1,13 @@
 /** Derives the Models and Trust lists, and their events, from the standings in a live federation's frames. */
 import type { FrameHeader, ModelRelease, Standings } from '../../sim/record/frame.ts';
-import { labelOfCluster } from '../words/sentences.ts';
 import { trustEvent, type EventKind, type RunEvent } from './run-events.ts';
 import { groupModels, viewStatus, type ModelRow, type StatusView } from './status-view.ts';
 import { Histories } from './histories.ts';
+
+interface Release extends Omit<ModelRelease, 'hasFailed'> {
+  /** The labels of the clusters in which the version failed its canary trial. */
+  readonly failedIn: readonly string[];
+}
 
 /** Returns the models that a node serves, with their versions. The header applies until the node has reported. */
 export function modelsOfNode(
@@ -21,30 +25,52 @@ export function viewStandings(header: FrameHeader, standings: Standings | null):
       version: version === null ? null : String(version),
     })),
   );
-  const published = header.clusters.flatMap(({ name: cluster }, i) =>
-    (standings?.registries[i] ?? []).map((release): ModelRow => ({
-      ...{ model: release.model, cluster, version: String(release.version), nodes: [] },
-      note: describeRelease(release),
-    })),
-  );
+  const releases = listReleases(header, standings);
+  const noteOf = (model: string, version: string | null): { note?: string } => {
+    const release = releases.find((one) => one.model === model && String(one.version) === version);
+    return release === undefined ? {} : { note: describeRelease(release) };
+  };
+  const unused = releases
+    .map(({ model, version }): ModelRow => ({ model, cluster: '', version: String(version), nodes: [] }))
+    .filter(({ model, version }) => !running.some((one) => one.model === model && one.version === version));
+  // The sort is stable, so a model's unused versions follow those that run.
+  const models = [...groupModels(running, header), ...unused]
+    .sort((left, right) => left.model.localeCompare(right.model))
+    .map((row) => ({ ...row, ...noteOf(row.model, row.version) }));
   const trust = viewStatus(new Histories(), header).trust.flatMap((row, i) => {
     if (header.nodes[i].isTrustUnknown === true) return [];
     const { level, claimed, why } = standings?.nodes[i] ?? row;
     return { ...row, level, claimed, why };
   });
-  return { pods: [], models: groupModels(running, header, published), trust };
+  return { pods: [], models, trust };
 }
 
-function describeRelease({ isStable, hasFailed, withdrawnWallMs }: ModelRelease): string {
+/** Merges the clusters' registries, which replicate each other except for the results of canary trials. */
+function listReleases(header: FrameHeader, standings: Standings | null): Release[] {
+  const merged = new Map<string, Release>();
+  standings?.registries.forEach((registry, i) => {
+    for (const { model, version, isStable, hasFailed, withdrawnWallMs } of registry ?? []) {
+      const known = merged.get(`${version} ${model}`);
+      merged.set(`${version} ${model}`, {
+        ...{ model, version, isStable: isStable || known?.isStable === true },
+        withdrawnWallMs: known?.withdrawnWallMs ?? withdrawnWallMs,
+        failedIn: [...(known?.failedIn ?? []), ...(hasFailed ? [header.clusters[i].label] : [])],
+      });
+    }
+  });
+  return [...merged.values()].sort((left, right) => right.version - left.version);
+}
+
+function describeRelease({ isStable, failedIn, withdrawnWallMs }: Release): string {
   const problems = [
-    ...(hasFailed ? ['failed its canary trial'] : []),
+    ...(failedIn.length === 0 ? [] : [`failed its canary trial in ${failedIn.join(', ')}`]),
     ...(withdrawnWallMs === null ? [] : [describeWithdrawal(withdrawnWallMs)]),
   ];
-  return problems.length > 0 ? problems.join('; ') : isStable ? 'stable version' : 'published';
+  return problems.length > 0 ? problems.join('; ') : isStable ? 'stable version' : 'not the stable version';
 }
 
 function describeWithdrawal(wallMs: number): string {
-  return `withdrawn with effect from ${new Date(wallMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+  return `revoked from ${new Date(wallMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
 /** Returns the events between two standings. The first report of a node or registry is not an event. */
@@ -57,19 +83,19 @@ export function findChanges(
   const events: RunEvent[] = [];
   const add = (kind: EventKind, model: string, text: string): void =>
     void events.push({ atUs, kind, text: `${model} ${text}`, subject: { kind: 'model', name: model } });
-  header.clusters.forEach(({ name }, i) => {
-    const known = before.registries[i];
-    if (known === null) return;
-    const where = `in ${labelOfCluster(header, name)}`;
-    for (const { model, version, hasFailed, withdrawnWallMs } of after.registries[i] ?? []) {
-      const old = known.find((one) => one.model === model && one.version === version);
-      if (old === undefined) add('release', model, `version ${version} was published ${where}`);
-      if (hasFailed && old?.hasFailed !== true)
-        add('rollback', model, `version ${version} failed its canary trial ${where}`);
-      if (withdrawnWallMs !== null && (old?.withdrawnWallMs ?? null) === null)
-        add('withdrawal', model, `version ${version} is ${describeWithdrawal(withdrawnWallMs)} ${where}`);
-    }
-  });
+  const known = listReleases(header, before);
+  const registries = after.registries.map((one, i) => (before.registries[i] === null ? null : one));
+  for (const { model, version, failedIn, withdrawnWallMs } of listReleases(header, {
+    ...after,
+    registries,
+  })) {
+    const old = known.find((one) => one.model === model && one.version === version);
+    if (old === undefined) add('release', model, `version ${version} was published`);
+    for (const cluster of failedIn.filter((one) => old?.failedIn.includes(one) !== true))
+      add('rollback', model, `version ${version} failed its canary trial in ${cluster}`);
+    if (withdrawnWallMs !== null && (old?.withdrawnWallMs ?? null) === null)
+      add('withdrawal', model, `version ${version} is ${describeWithdrawal(withdrawnWallMs)}`);
+  }
   header.nodes.forEach(({ name }, i) => {
     const [old, now] = [before.nodes[i], after.nodes[i]];
     if (old === null || now === null) return;

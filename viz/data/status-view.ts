@@ -31,11 +31,12 @@ export interface PodRow {
 
 export interface ModelRow {
   readonly model: string;
+  /** Empty for a published version that no node of a live federation runs. */
   readonly cluster: string;
   /** Null for a preinstalled, unversioned model. */
   readonly version: string | null;
   readonly nodes: readonly string[];
-  /** The version's state in the cluster's registry, e.g. `stable version`. Live mode only. */
+  /** The version's state in the registry, e.g. `stable version`. Live mode only. */
   readonly note?: string;
 }
 
@@ -109,18 +110,12 @@ function modelRows({ models: moving }: Histories, header: FrameHeader): ModelRow
   return groupModels(running, header);
 }
 
-/** Groups nodes by model, cluster and version. The `published` versions are listed even if no node runs them. */
-export function groupModels(
-  running: readonly RunningModel[],
-  { clusters, nodes }: FrameHeader,
-  published: readonly ModelRow[] = [],
-): ModelRow[] {
-  const keyOf = ({ model, cluster, version }: Omit<ModelRow, 'nodes'>): string =>
-    `${model}\n${cluster}\n${version ?? ''}`;
-  const rows = new Map(published.map((row) => [keyOf(row), { ...row, nodes: [...row.nodes] }]));
+/** Groups nodes by model, cluster and version. */
+export function groupModels(running: readonly RunningModel[], { clusters, nodes }: FrameHeader): ModelRow[] {
+  const rows = new Map<string, ModelRow & { nodes: string[] }>();
   for (const { model, node, version } of running) {
     const cluster = nodes.find(({ name }) => name === node)?.cluster ?? '';
-    const key = keyOf({ model, cluster, version });
+    const key = `${model}\n${cluster}\n${version ?? ''}`;
     const row = rows.get(key);
     if (row === undefined) rows.set(key, { model, cluster, version, nodes: [node] });
     else row.nodes.push(node);

@@ -11,6 +11,7 @@ import { GRANT_HEADER, signGrant } from '../../../live/ops/grant.ts';
 import { openRun } from '../../../viz/data/run-folder.ts';
 import { startBrowser, type TestBrowser } from '../../viz/browser.ts';
 import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
+import { writeModel } from '../model-town.ts';
 
 const [NEAR, FAR] = ['pilot/near-v1', 'pilot/far-v1'];
 const PROMPT = 'my secret diagnosis';
@@ -254,6 +255,29 @@ describe('operating a cluster on separate hosts', function () {
         .to.contain('"frame"')
         .and.not.to.contain('diagnosis')
         .and.not.to.contain(readIdentity(user).id.slice(0, 8));
+    });
+
+    it('follows trust levels and models without reloading or losing its history', async () => {
+      const entries = page.locator('[data-test="entries"]');
+      await page.click('[data-test="back"]');
+      await page.click('[data-test="tab-trust"]');
+      // Selecting a request moved the playhead back to it.
+      await entries.getByText('Choose Now').waitFor();
+      await page.click('[data-test="newest"]');
+      await must('trust', 'revoke', 'nice', ...as(ann));
+      await entries.getByRole('button', { name: /nice.*revoked by an attestor/ }).waitFor();
+      // The peered cluster does not disclose its trust levels.
+      expect(await entries.textContent()).not.to.contain('germany');
+      await must('trust', 'attest', 'nice', '--level', 'community', ...as(ann));
+      await entries.getByRole('button', { name: /nice.*set by an attestor/ }).waitFor();
+      await page.click('[data-test="tab-models"]');
+      const file = join(hosts.root, 'own.onnx');
+      writeModel(file, 1e6);
+      await must('model', 'publish', file, '--name', 'my/own-v1', '--node', 'lyon', ...as(ann));
+      await entries.getByText('stable version').waitFor();
+      await must('model', 'pull', 'my/own-v1', '--node', lyon.folder);
+      await entries.getByText('version 1 on 1 node').waitFor();
+      expect(await read('api/requests')).to.have.length(2);
     });
 
     it("ends a removed operator's open dashboard, and another's at logout", async () => {

@@ -128,10 +128,9 @@ export function drawLiveModel(store: Store, name: string): HTMLElement[] {
   const rows = viewStandings(header, standings).models.filter(({ model }) => model === name);
   const past = store.happenings.filter(({ atUs, subject }) => atUs <= positionUs && subject?.name === name);
   const lines = rows.map(({ cluster, version, nodes, note }) => {
-    const what =
-      version === null ? 'preinstalled' : `version ${version}${note === undefined ? '' : ` (${note})`}`;
-    const where = nodes.length === 0 ? 'no node' : nodes.map(shortOf).join(', ');
-    return `${labelOfCluster(header, cluster)}: ${what}, on ${where}.`;
+    const where = `on ${nodes.map(shortOf).join(', ')} in ${labelOfCluster(header, cluster)}`;
+    if (version === null) return `It is preinstalled ${where}.`;
+    return `Version ${version} ${nodes.length === 0 ? 'is not running' : `runs ${where}`}${note === undefined ? '' : ` (${note})`}.`;
   });
   return [
     paragraphOf(`as of ${formatClock(positionUs, true)}`, 'as-of'),

@@ -20,6 +20,7 @@ import {
 import { drawLivePods } from '../../inspector/live-pods.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
+import { formatClock } from '../../../words/clock.ts';
 import { countOf, labelOfCluster, nameHosts, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
@@ -145,6 +146,9 @@ export class Lists {
         : this.tab === 'models'
           ? this.drawModels(view.models)
           : this.drawTrust(view.trust);
+    const { isRunning, clock, positionUs } = this.store;
+    if (isRunning && !clock.isFollowing && rows.length > 0)
+      rows.unshift(messageOf(`As of ${formatClock(positionUs, true)}. Choose Now to see the current state.`));
     const empty = this.store.isLive ? 'No model is installed or published.' : 'Nothing to list for this run.';
     this.fill(rows.length === 0 ? [messageOf(empty)] : rows);
   }
@@ -197,11 +201,15 @@ export class Lists {
         items.push(headingOf(shortOf(model), nodes, 'node'));
       }
       const { button, item } = rowOf('model', row.model);
-      const count = row.nodes.length === 0 ? 'no node' : countOf(row.nodes.length, 'node');
-      button.append(
-        textOf('entry-name', labelOfCluster(this.store.header, row.cluster)),
-        textOf('entry-note', row.version === null ? count : `version ${row.version} on ${count}`),
-      );
+      const count = countOf(row.nodes.length, 'node');
+      const [name, note] =
+        row.nodes.length === 0
+          ? ['Not running', `version ${row.version}`]
+          : [
+              labelOfCluster(this.store.header, row.cluster),
+              row.version === null ? count : `version ${row.version} on ${count}`,
+            ];
+      button.append(textOf('entry-name', name), textOf('entry-note', note));
       if (row.note !== undefined) button.append(textOf('entry-detail', row.note));
       // This tells the model's rows apart when a redraw restores the focus.
       button.dataset['id'] = `${row.cluster} ${row.version}`;
