@@ -320,7 +320,7 @@ function describeCheck({ own, told, differences }: CheckedBill, currency: string
       `  ${formatTime(difference.wallUs)}  ${DIFFERENCE_TEXTS[difference.what](difference, currency)}`,
     );
   if (differences.some(({ what }) => what === 'no receipt'))
-    printLine('To fetch receipts from agents, pods and your other devices: watershed receipts --fetch');
+    printLine('To fetch the receipts of API keys, agents, pods and other devices: watershed receipts --fetch');
   return REFUSED;
 }
 
