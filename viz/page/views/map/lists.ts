@@ -166,7 +166,7 @@ export class Lists {
   private drawPod(pod: PodRow): HTMLElement {
     const row = rowOf('pod', pod.name);
     row.button.dataset['state'] = pod.state;
-    row.button.append(textOf('entry-name', `pod ${shortOf(pod.name)}`), textOf('entry-note', noteOf(pod)));
+    row.button.append(textOf('entry-name', shortOf(pod.name)), textOf('entry-note', noteOf(pod)));
     const hosts = element('span', 'hosts');
     const told = pod.hosts.filter(({ has, isWanted }) => has || isWanted);
     for (const { node, region, has, isWanted, isAllowed } of told) {
