@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:http';
 import { isIPv6, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { connect as connectTls } from 'node:tls';
 import { Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
@@ -11,7 +12,7 @@ import type { ReceivedMessage, Endpoint, Operator, Wire } from '../../sim/confor
 import { Contents } from '../devices/contents.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../devices/embedding-model.ts';
 import { LiveIds, openIdentity, readIdentity, signHash, type Identity } from '../base/identity.ts';
-import { dial } from '../net/link.ts';
+import { dial, hrefOf } from '../net/link.ts';
 import { encodeModel } from '../devices/onnx-writer.ts';
 import { Transport } from '../net/transport.ts';
 import { exchange, ExchangeError } from '../base/exchange.ts';
@@ -34,6 +35,7 @@ const LOOK_US = 10_000;
 /** Time allowed for delivery. It can be short because a connection delivers messages in order. */
 const HEARD_US = 100_000;
 const SILENT_MS = 30_000;
+const HANDSHAKE_MS = 3_000;
 
 /** The tester cannot communicate with the node. */
 export class ConformError extends Error {
@@ -54,11 +56,12 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const publisher = target.publisher === null ? null : readIdentity(target.publisher);
   const ids = new LiveIds([]);
   const found = await dial(address, null, ids);
-  if (found.url === null && address.startsWith('https:'))
+  if (found.url === null)
     throw new ConformError(
-      `${found.detail}. The test joins the cluster as a node without TLS, so it cannot test a node made by \`node init\`; test the same release under \`watershed live\``,
+      (await speaksTls(address))
+        ? `${address} uses TLS. The test joins the cluster as a node without TLS, so it cannot test a node made by \`node init\`; test the same release under \`watershed live\``
+        : found.detail,
     );
-  if (found.url === null) throw new ConformError(found.detail);
   const { id, url } = found;
   const known = await readOperators(url);
   const isOperator = (key: Identity): boolean => known?.includes(key.id) ?? true;
@@ -107,6 +110,23 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
       rmSync(folder, { recursive: true });
     },
   };
+}
+
+/** Returns true if a TLS handshake with the address succeeds. No data is sent, so the certificate is not checked. */
+function speaksTls(address: string): Promise<boolean> {
+  const href = hrefOf(address);
+  if (href === null) return Promise.resolve(false);
+  const { hostname, port, protocol } = new URL(href);
+  const socket = connectTls({
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port || (protocol === 'https:' ? 443 : 80)),
+    rejectUnauthorized: false,
+    timeout: HANDSHAKE_MS,
+  });
+  return new Promise<boolean>((resolve) => {
+    socket.once('secureConnect', () => resolve(true));
+    for (const event of ['error', 'timeout', 'close']) socket.on(event, () => resolve(false));
+  }).finally(() => socket.destroy());
 }
 
 /** Returns the metrics, or the error text on failure, so that the test continues and can remove its test node. */
