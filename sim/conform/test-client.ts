@@ -5,6 +5,7 @@ import type { ReceivedMessage, Endpoint, Wire } from './wire.ts';
 
 /** Maximum number of stored messages. The oldest are dropped first. */
 const MAX_HEARD = 4_096;
+const MAX_LATE_POLLS = 10;
 
 export class TestClient {
   readonly heard: ReceivedMessage[] = [];
@@ -68,13 +69,8 @@ export class TestClient {
 
   /** Waits for a matching message, including one received before this call. Returns null on timeout. */
   async listen(isIt: (heard: ReceivedMessage) => boolean, withinUs: number): Promise<ReceivedMessage | null> {
-    const untilUs = this.wire.wallUs() + withinUs;
-    for (;;) {
-      const found = this.heard.find(isIt);
-      if (found !== undefined) return found;
-      if (this.wire.wallUs() >= untilUs) return null;
-      await this.wire.pass(this.wire.lookUs);
-    }
+    await until(this.wire, () => this.heard.some(isIt), withinUs);
+    return this.heard.find(isIt) ?? null;
   }
 
   protected hear(heard: ReceivedMessage): void {
@@ -83,12 +79,16 @@ export class TestClient {
   }
 }
 
-/** Polls until a condition holds. Returns false on timeout. */
+/**
+ * Polls until a condition holds. Returns false on timeout. A pause of the tester's own process counts only up to
+ * `MAX_LATE_POLLS` intervals, because a reply that arrived in time may not have been read yet.
+ */
 export async function until(wire: Wire, isSo: () => boolean, withinUs: number): Promise<boolean> {
-  const untilUs = wire.wallUs() + withinUs;
-  while (!isSo()) {
-    if (wire.wallUs() >= untilUs) return false;
+  for (let waitedUs = 0; !isSo();) {
+    if (waitedUs >= withinUs) return false;
+    const beganUs = wire.wallUs();
     await wire.pass(wire.lookUs);
+    waitedUs += Math.min(wire.wallUs() - beganUs, MAX_LATE_POLLS * wire.lookUs);
   }
   return true;
 }

@@ -60,15 +60,13 @@ async function openTown(names: readonly string[], create: Disguise | null): Prom
     nodes.every(
       ({ driver: { node } }) => node.phase === READY && node.membership?.table.liveCount === names.length,
     );
-  expect(await until(knowEachOther, 20_000)).to.equal(true);
-  return {
-    target: nodes[0]!,
-    folder,
-    close: async () => {
-      await Promise.all(nodes.map((node) => node.stop()));
-      removeFolder(folder);
-    },
+  const close = async (): Promise<void> => {
+    await Promise.all(nodes.map((node) => node.stop()));
+    removeFolder(folder);
   };
+  if (await until(knowEachOther, 60_000)) return { target: nodes[0]!, folder, close };
+  await close();
+  return expect.fail('the nodes did not form a cluster');
 }
 
 /** Puts somebody between a node and its sockets. */
@@ -125,35 +123,31 @@ async function examineAt({ target, folder, close }: Town, hands: Hands): Promise
 }
 
 describe('R9-1: five suites run against any node, live', function () {
-  this.timeout(90_000);
+  this.timeout(600_000);
   const exams = new Map<string, Promise<ConformanceReport>>();
+  /** The exams mostly wait, so several run at once. More would starve the nodes, which share this process. */
+  const lanes: Promise<unknown>[] = Array.from({ length: 4 }, () => Promise.resolve());
 
-  /** They wait for answers most of the time: so all are begun at once, and a test takes the report of its own. */
-  async function begin(
+  function begin(
     name: string,
     hands: Hands,
     names: string[],
     create: Disguise | null,
     put = examineAt,
-  ): Promise<void> {
-    const exam = put(await openTown(names, create), hands);
-    // Whoever waits for it is told.
-    exam.catch(() => undefined);
+  ): void {
+    const exam = lanes.shift()!.then(async () => put(await openTown(names, create), hands));
+    // The test that awaits the exam reports its failure.
+    lanes.push(exam.catch(() => undefined));
     exams.set(name, exam);
   }
 
-  before(async () => {
-    for (const [, what, create] of ADVERSARIES) await begin(what, ALL, ['france/one'], create);
-    await begin('honest', ALL, ['france/one', 'france/other'], null, examineTwice);
-    await begin('no publisher', { ...ALL, publisher: null }, ['france/one'], null);
-    await begin(
-      'unknown publisher',
-      { ...ALL, publisher: join('attestors', 'france') },
-      ['france/one'],
-      null,
-    );
-    await begin('unknown operator', { ...ALL, operators: [PUBLISHER_FOLDER] }, ['france/one'], null);
-    await begin('no operator', { ...ALL, operators: [] }, ['france/one'], null);
+  before(() => {
+    begin('honest', ALL, ['france/one', 'france/other'], null, examineTwice);
+    begin('no publisher', { ...ALL, publisher: null }, ['france/one'], null);
+    begin('unknown publisher', { ...ALL, publisher: join('attestors', 'france') }, ['france/one'], null);
+    begin('no operator', { ...ALL, operators: [] }, ['france/one'], null);
+    begin('unknown operator', { ...ALL, operators: [PUBLISHER_FOLDER] }, ['france/one'], null);
+    for (const [, what, create] of ADVERSARIES) begin(what, ALL, ['france/one'], create);
   });
 
   after(() => Promise.allSettled(exams.values()));
@@ -218,7 +212,7 @@ describe('R9-1: five suites run against any node, live', function () {
 });
 
 describe('watershed conform, where the test itself meets an obstacle', function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
 
   function conform({ target, folder, close }: Town, ...words: string[]) {
     const args = [CLI, 'conform', `127.0.0.1:${target.port}`, '--json', ...words];
