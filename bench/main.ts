@@ -110,6 +110,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'kills and power cuts under load: lost writes, double billing  [--kills N] [--minutes M] [--seed N] [--control]',
     load: () => import('./crashes.ts'),
   },
+  'idle-cluster': {
+    summary: 'CPU time and memory of live nodes that receive no requests  [--seconds S]',
+    load: () => import('./idle-cluster.ts'),
+  },
   prediction: {
     summary:
       'an exported scenario against its live cluster, with network delay  [--delay MS] [--seconds S] [--seed N]',

@@ -94,7 +94,7 @@ export function readChat(body: string): ChatAnswer {
 export const CAN_MEASURE_CPU = existsSync('/proc/self/stat');
 
 /** Returns the user and system time of the processes and their descendants, or NaN on systems without /proc. */
-function cpuMsOf(pids: readonly number[]): number {
+export function cpuMsOf(pids: readonly number[]): number {
   if (!CAN_MEASURE_CPU) return NaN;
   const processes = readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
