@@ -155,6 +155,7 @@ describe('API keys in a live cluster', function () {
       .and.not.contain(token);
     held.end(JSON.stringify(QUESTION));
     expect(await status).to.equal(401);
+    expect(await until(() => isRefused(token, two, 401), 30_000), 'at the other gateway').to.equal(true);
   });
 
   it('does not revive a revoked key at a gateway that is restored from a backup', async () => {

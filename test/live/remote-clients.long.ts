@@ -165,6 +165,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     await eventually('a write', () => asAnn('pod', 'write', 'diary', path('diary.txt')));
     await asAnn('pod', 'read', 'diary', '--out', path('read.txt'));
     expect(readFileSync(path('read.txt'), 'utf8')).to.equal(DIARY);
+    await asAnn('pod', 'export', 'diary', path('diary.zip'));
     const { said } = await asAnn('pod', 'where', 'diary');
     expect(said)
       .to.match(/spare\s+eu\/fr/)
@@ -188,6 +189,9 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     await asOperator('charter', path('charter.json'));
     await asOperator('charter', path('charter.json'), '--sign');
     await asOperator('propose', 'More retries', '--set', 'retries=5');
+    await eventually('a comment', () => asOperator('discuss', 'More retries', 'This adds load.'));
+    await asOperator('appoint', 'front');
+    await asBo('apply', path('bo.json'), '--name', 'Bo');
     await eventually('a vote', () => asOperator('vote', 'More retries', 'yes'));
     await eventually('store knows the proposal', async () =>
       expect((await asOperator('decisions', '--node', 'store')).said).to.include('More retries'),

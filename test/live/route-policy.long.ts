@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readIdentity } from '../../live/base/identity.ts';
@@ -16,7 +17,7 @@ describe('the route policy in a cluster of three nodes', function () {
   before(async () => {
     gate = await hosts.init('gate', 'gateway,index,bridge,pod-host');
     const third = await hosts.init('third', 'index');
-    doomed = await hosts.init('doomed', 'index');
+    doomed = await hosts.init('doomed', 'index,bridge');
     ({ keys } = await hosts.form('france', [gate, third, doomed], { operators: 3, threshold: 2 }));
   });
   after(async () => {
@@ -51,5 +52,16 @@ describe('the route policy in a cluster of three nodes', function () {
       await expectRefused({ signer: identity }, 403);
       await expectRefused({ tlsKey: identity }, 403);
     }
+  });
+
+  it('drops the removed bridge from the cluster record with a renewal', async () => {
+    const isListed = () => {
+      const { record } = JSON.parse(readFileSync(join(gate.folder, 'documents.json'), 'utf8'));
+      return JSON.stringify(record).includes(doomed.id);
+    };
+    expect(isListed()).to.equal(true);
+    for (const i of [0, 1])
+      await eventually('signing', () => must('cluster', 'sign', '--approve', 'renewal', ...asOperator(i)));
+    await eventually('the new record', () => !isListed());
   });
 });

@@ -1,12 +1,26 @@
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { io } from 'socket.io-client';
 import { clientFetch } from '../../../live/base/client-fetch.ts';
+import { readIdentity } from '../../../live/base/identity.ts';
+import { DAY_MS } from '../../../live/host/expiry.ts';
 import type { NodeStatus } from '../../../live/host/status.ts';
+import { PeerAgent } from '../../../live/net/peer-tls.ts';
 import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
 import { answer, ScriptedServer } from '../upstream/scripted-server.ts';
+
+const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
+
+/** Returns a launcher for a process whose clock is ahead. */
+function aheadBy(ms: number): string[] {
+  const source = `const now = Date.now; Date.now = () => now() + ${ms};`;
+  return ['env', `NODE_OPTIONS=--import=data:text/javascript,${encodeURIComponent(source)}`];
+}
 
 describe('nodes that run from their own folders', function () {
   this.timeout(180_000);
@@ -39,6 +53,12 @@ describe('nodes that run from their own folders', function () {
     return { ...found, code, areas };
   }
 
+  /** Runs `node status` for paris with a clock that is ahead, and returns its output on one line. */
+  function statusAhead(ms: number): string {
+    const [program, ...words] = [...aheadBy(ms), process.execPath, CLI, 'node', 'status', paris.folder];
+    return spawnSync(program!, words, { encoding: 'utf8' }).stdout.replaceAll(/\s+/g, ' ');
+  }
+
   it('report an occupied port, and wait for a cluster', async () => {
     const squatter = createServer().listen(paris.ports.peers, '127.0.0.1');
     await once(squatter, 'listening');
@@ -48,7 +68,9 @@ describe('nodes that run from their own folders', function () {
       areas: ['process', 'membership', 'port'],
     });
     squatter.close();
-    await logs(paris.start(), 'belongs to no cluster yet');
+    let stdout = '';
+    paris.start().process!.stdout!.on('data', (data) => (stdout += data));
+    await eventually('the log on stdout', () => stdout.includes('belongs to no cluster yet'));
     expect(await status(paris)).to.deep.include({ code: 2, state: 'waiting', areas: ['membership'] });
   });
 
@@ -125,8 +147,26 @@ describe('nodes that run from their own folders', function () {
     const found = await status(paris);
     expect(found).to.deep.include({ code: 2, state: 'isolated', areas: ['membership', 'reachability'] });
     expect(found.problems[0]!.message).to.contain(reason);
+  });
+
+  it('become ready when the member returns, and report a difference between the clocks', async () => {
     lyon.start();
     await eventually('paris is ready', async () => (await health()).status === 200);
+    expect(statusAhead(12_000)).to.match(/warning: The clock of \S+ is 1\d s behind this machine's\. .*NTP/);
+  });
+
+  it('report a member whose release has no wire version in common', async () => {
+    const socket = io(`https://127.0.0.1:${paris.ports.peers}`, {
+      ...{ transports: ['websocket'], reconnection: false, forceNew: true },
+      agent: new PeerAgent(readIdentity(lyon.folder), paris.id) as never,
+      auth: { greeting: { release: '9.0.0', wire: [8, 9] } },
+    });
+    const [{ message }] = await once(socket as never, 'connect_error');
+    expect(message).to.contain('cannot talk to release 9.0.0');
+    socket.disconnect();
+    const problem = (await status(paris)).problems.find(({ area }) => area === 'release');
+    expect(problem?.message).to.contain('cannot talk to release 9.0.0');
+    expect(problem?.remedy).to.contain('Upgrade');
   });
 
   it('stay ready after all the others have left, also after a restart', async () => {
@@ -137,5 +177,37 @@ describe('nodes that run from their own folders', function () {
     await paris.start().until(true);
     expect(await status(paris)).to.deep.include({ state: 'ready', areas: [], members: [] });
     expect((await health()).status).to.equal(200);
+  });
+
+  it('report a full disk, and recover without a restart', async function () {
+    // A limit on file sizes makes every write fail, as on a full disk.
+    const limit = (bytes: string) =>
+      spawnSync('prlimit', ['--pid', `${paris.process!.pid}`, `--fsize=${bytes}:`]).status;
+    if (limit('1000') !== 0) this.skip();
+    const findFull = async () =>
+      (await status(paris)).problems.find(({ message }) => /disk is full/.test(message));
+    const subscribe = (name: string) =>
+      cli('ledger', 'subscribe', readIdentity(hosts.key(name)).id, ...paris.gateway, '--key', operator);
+    expect((await subscribe('ann')).code).not.to.equal(0);
+    await eventually('the diagnosis', async () =>
+      expect((await findFull())?.remedy).to.contain('Free some space'),
+    );
+    limit('unlimited');
+    await eventually('the recovery', async () => (await findFull()) === undefined);
+    expect(await subscribe('bo')).to.include({ code: 0 });
+  });
+
+  it('keep their documents, and warn months before they expire', async () => {
+    const documents = () => readFileSync(join(paris.folder, 'documents.json'), 'utf8');
+    const before = documents();
+    await paris.stop();
+    expect(paris.log).not.to.contain('expires in');
+    paris.launcher = aheadBy(200 * DAY_MS);
+    await paris.start().until(true);
+    await logs(paris, 'the admission expires in 16');
+    expect(statusAhead(200 * DAY_MS)).to.match(
+      /warning: The admission expires on \S+, in 16\d days\. The operators renew it with `watershed cluster sign`/,
+    );
+    expect(documents()).to.equal(before);
   });
 });
