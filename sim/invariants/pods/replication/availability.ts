@@ -8,7 +8,14 @@ import { Guarantee, OK } from '../../invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { findStableHosts, type StableHosts } from './stable-hosts.ts';
-import { DEADLINE_EXCEEDED, DISPLACED_DETAIL, OVERLOADED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
+import {
+  DEADLINE_EXCEEDED,
+  DISPLACED_DETAIL,
+  OVERLOADED,
+  TRUST_TOO_LOW,
+  UNKNOWN_OUTCOME,
+} from '../../support/constants.ts';
+import { wasDemoted } from '../../trust/attested-trust.ts';
 
 /** Time for earlier messages to arrive or be lost. */
 const SETTLED_US = 3 * SECOND_US;
@@ -32,7 +39,7 @@ export class PodAvailabilityCheck extends Guarantee {
   readonly name = 'pods-served';
   override readonly subject = 'pods';
   readonly promise =
-    'while a majority of pod hosts are up and connected, every pod request that policy, consent and capacity allow succeeds, and promptly if all nodes are up';
+    'while a majority of pod hosts are up and connected, every pod request that policy, consent, trust levels and capacity allow succeeds, and promptly if all nodes are up';
   readonly watches = {
     handled: [kinds.POD_WRITE, kinds.POD_READ, kinds.POD_DELETE, kinds.POD_RULE, kinds.POD_CONSENT],
     sent: [
@@ -136,11 +143,12 @@ function causeOf({ code, detail }: kinds.Refused): number {
   return detail === DISPLACED_DETAIL ? OVERLOADED : code;
 }
 
-/** Returns true if the run's parameters or network explain the failure or delay. */
+/** Returns true if the run's parameters, network or demotions explain the failure or delay. */
 function isExcused(world: World, errand: PodOperation, steady: StableHosts, code: number): boolean {
   const { network, pods } = world.scenario;
   const [{ maxPodRequests }, { podLeaseUs, podSilenceUs }] = parameterRangesOf(world);
   if (maxPodRequests <= FEW_REQUESTS && (code === OVERLOADED || code === OK)) return true;
+  if (code === TRUST_TOO_LOW) return [errand.gateway, ...steady.up].some((one) => wasDemoted(world, one));
   const isSlow = network.lossPpm > 0 || pods![errand.pod.group].sizeBytes > SMALL_BYTES;
   if (code === OK) return isSlow || !steady.isWhole || mayWaitForLeases(world, errand, steady);
   if (code !== UNKNOWN_OUTCOME && code !== DEADLINE_EXCEEDED) return false;
