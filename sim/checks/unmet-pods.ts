@@ -47,6 +47,11 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     const isLost = hosts.every((host) => copyOn(host, pod.id) === null);
     if (isLost && document.terms.policy.encryptionRequired && hosts.some(({ diskLostUs }) => diskLostUs >= 0))
       return [];
+    // A legal hold preserves plaintext versions, so a policy cannot have both. The refusal's code may be UNKNOWN_OUTCOME.
+    const { encryptionRequired, retention } = document.terms.policy;
+    const versions = hosts.flatMap((host) => copyOn(host, pod.id)?.versions ?? []);
+    if (encryptionRequired && retention.legalHold && versions.some(({ content }) => content.keyId === 0))
+      return [];
     const there = hosts.filter((host) => isAvailable(world, host, machines));
     if (2 * there.length <= hosts.length || !hosts.some((host) => mayHold(host, pod))) return [];
     // A host that lost its disk may still be waiting for the policies from an unavailable host.
