@@ -132,7 +132,7 @@ class Subscriber {
       cluster === first.cluster ? null : `without --region, only gateways of ${first.cluster} are used`;
   }
 
-  /** All retries share one idempotency key and deadline, so the request is billed once, whichever gateway answers (R2-7). */
+  /** Retries after an unknown outcome share one idempotency key and deadline, so the request is billed once, whichever gateway answers (R2-7). */
   ask(
     question: object,
     findFault: GatewayFault,
@@ -320,7 +320,9 @@ function describeCheck({ own, told, differences }: CheckedBill, currency: string
       `  ${formatTime(difference.wallUs)}  ${DIFFERENCE_TEXTS[difference.what](difference, currency)}`,
     );
   if (differences.some(({ what }) => what === 'no receipt'))
-    printLine('To fetch the receipts of API keys, agents, pods and other devices: watershed receipts --fetch');
+    printLine(
+      'To fetch the receipts of API keys, agents, pods and other devices: watershed receipts --fetch',
+    );
   return REFUSED;
 }
 

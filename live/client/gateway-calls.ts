@@ -1,4 +1,5 @@
 /** Sends a signed HTTP request to each gateway in turn, until one succeeds or refuses definitively. */
+import { randomUUID } from 'node:crypto';
 import { ALLOWS_NOTHING } from '../../core/schema/location-policy.ts';
 import { exchange, ExchangeError, type Answer, type ExchangeOptions } from '../base/exchange.ts';
 import { authorize, authorizeAt, nextExpiryMs } from '../base/signed-request.ts';
@@ -57,7 +58,10 @@ export interface Call {
   readonly patienceMs: number;
   /** How long a gateway may wait for the result. Default 10,000. */
   readonly waitMs?: number;
-  /** True if a gateway caches OVERLOADED under the idempotency key, so that retrying there cannot succeed. */
+  /**
+   * True if gateways cache refusals under `key`, and the key may be replaced. While every attempt was definitely
+   * refused, OVERLOADED is then final, and other transient errors are retried under a new key.
+   */
   readonly isRefusalCached?: boolean;
   /** Receives the response's body as it arrives. After the first data, the call is never retried. */
   readonly onData?: (data: Uint8Array) => void;
@@ -97,6 +101,7 @@ export class GatewayCalls {
     const absentMs = performance.now() + ABSENT_MS;
     let isDoubtful = false;
     let hasData = false;
+    let attempt = call;
     const onData = (data: Uint8Array): void => {
       hasData ||= call.onData !== undefined;
       call.onData?.(data);
@@ -106,7 +111,7 @@ export class GatewayCalls {
       let isAnybodyThere = false;
       for (const url of this.urls) {
         try {
-          return { answer: await this.askOne(url, { ...call, onData }, endMs), url };
+          return { answer: await this.askOne(url, { ...attempt, onData }, endMs), url };
         } catch (error) {
           if (!(error instanceof GatewayRefused) || hasData) throw error;
           if (error.definite && !error.retryable && !isGatewaySpecific(error)) throw error;
@@ -118,9 +123,11 @@ export class GatewayCalls {
       const lastMs = isAnybodyThere ? endMs : Math.min(endMs, absentMs);
       // Do not retry if the gateway's retry delay, e.g. for a full disk, ends after our deadline.
       const soonestMs = performance.now() + Math.max(PAUSE_MS, last.retryAfterMs);
-      const isInVain = call.isRefusalCached === true && last.code === 'OVERLOADED' && !isDoubtful;
+      const isCached = call.isRefusalCached === true && !isDoubtful;
+      const isInVain = isCached && last.code === 'OVERLOADED';
       if (isInVain || !TRANSIENT_CODES.includes(last.code) || soonestMs > lastMs)
         throw new GatewayRefused({ ...last, detail: last.message, definite: !isDoubtful });
+      if (isCached) attempt = { ...call, key: randomUUID() };
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }

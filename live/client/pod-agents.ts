@@ -65,7 +65,7 @@ export class PodAgents {
   }
 
   /** Signs and starts an agent. `order` is a body for `POST /v1/agents`, whose steps may name pods by number. */
-  async begin(order: unknown, key: string = randomUUID()): Promise<StartedAgent> {
+  async begin(order: unknown, key?: string): Promise<StartedAgent> {
     const plan = await this.sign(order);
     return this.send(plan, key);
   }
@@ -87,11 +87,11 @@ export class PodAgents {
   }
 
   /** Submits a signed plan. After an unknown outcome no other gateway is tried, because the agent could start twice. */
-  async send({ plan, texts, salt }: SignedPlan, key: string = randomUUID()): Promise<StartedAgent> {
+  async send({ plan, texts, salt }: SignedPlan, key?: string): Promise<StartedAgent> {
     const body = Buffer.from(JSON.stringify({ plan: this.owner.toJson(planShape, plan), texts, salt }));
-    const call = { method: 'POST', path: '/v1/agents', body, key } as const;
+    const call = { method: 'POST', path: '/v1/agents', body, key: key ?? randomUUID() } as const;
     const told = await this.askUntil(
-      { ...call, waitMs: PATIENCE_MS, patienceMs: PATIENCE_MS },
+      { ...call, waitMs: PATIENCE_MS, patienceMs: PATIENCE_MS, isRefusalCached: key === undefined },
       ({ definite, retryable }) => definite && retryable,
     );
     const terms = plan.permissions[0]?.permission.proposal.terms;

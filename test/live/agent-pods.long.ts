@@ -373,6 +373,23 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     );
   });
 
+  it('start right after a restart of the only index node', async () => {
+    const plan = await agents.sign(orderOf([]));
+    await federation.kill('france/front');
+    const restarted = federation.restart('france/front');
+    // The first attempts reach a gateway whose directory is still empty.
+    await until(
+      () =>
+        fetch(`${nodeOf('france/front').url}/v1/node`).then(
+          ({ ok }) => ok,
+          () => false,
+        ),
+      30_000,
+    );
+    const begun = await agents.send(plan).finally(() => restarted);
+    expect(begun.agent).to.be.a('string');
+  });
+
   function signal(name: NodeJS.Signals): void {
     process.kill(nodeOf(WORKER).pid, name);
   }
