@@ -133,7 +133,7 @@ describe('the opening screen of a run @browser', function () {
     const text = await open('canary');
     expect(text).to.include('regions-honoured was violated');
     expect(text).to.include('as expected').and.include('for a user in US East');
-    expect(text).to.include('had to stay in eu').and.not.include('REQUEST/run');
+    expect(text).to.include('had to be computed in eu').and.not.include('REQUEST/run');
     expect(text).to.include('claims to be in eu/fr but is really in americas/us-east');
     await page.waitForSelector('[data-node="us-east/compute-1"][data-condition="byzantine"]');
     await follow('r1');

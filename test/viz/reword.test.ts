@@ -85,7 +85,7 @@ describe('reword', () => {
     );
     for (const how of ['came with REQUEST/run', 'but a REQUEST/run message carried its content'])
       expect(describeViolation(`request r1: allowed in eu, ${how} to us/compute-1 in us`)).to.equal(
-        'request r1 had to stay in eu, but its content was sent to us/compute-1 in us',
+        'request r1 had to be computed in eu, but was given to us/compute-1 in us',
       );
   });
 });

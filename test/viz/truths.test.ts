@@ -96,7 +96,7 @@ describe('the page says only what is so @browser', function () {
     await rows.nth(breaches.length - 1).waitFor();
     expect(await rows.count()).to.equal(breaches.length);
     expect(await rows.first().textContent()).to.match(
-      new RegExp(`request ${breaches[0].request} .* had to stay in eu, .* us-east/compute-1`),
+      new RegExp(`request ${breaches[0].request} .* had to be computed in eu, .* us-east/compute-1`),
     );
     await rows.first().click();
     await page.waitForSelector(`${at('clock')}[data-us="${breaches[0].atUs}"]`);

@@ -110,7 +110,7 @@ function explainExtension({ decisions }: Context, proposal: ProposalHistory, atU
       : say`${late}, which turned ${scoreAt(closesUs - swingUs)} into ${scoreAt(closesUs)}`;
   const response = ballotsIn(closesUs, Math.min(atUs, untilUs));
   return [
-    say`In the last ${formatSpan(Math.ceil(swingUs / 1e6) * 1e6)} before voting closed at ${timeLink(closesUs)}, ${swing}; such a late change of lead extends the vote, here until ${timeLink(untilUs)}.`,
+    say`In the last ${formatSpan(Math.ceil(swingUs / 1e6) * 1e6)} before voting closed at ${timeLink(closesUs)}, ${swing}; a late change of the expected result extends the vote, here until ${timeLink(untilUs)}.`,
     ...(response.length === 0
       ? []
       : [say`During the extension, ${response}, which made it ${scoreAt(Math.min(atUs, untilUs))}.`]),

@@ -48,7 +48,7 @@ function explainDebt({ header }: Evidence, debt: DebtReport): Phrase {
   const billing = `${creditor} bills ${debtor} for serving its users`;
   return levyMicros === null
     ? say`${billing}, and ${debtor} did not settle ${bill} in time.`
-    : say`${billing} and had agreed to cover these bills from a solidarity levy on its own subscribers, but the levy held only ${amount(levyMicros)}, too little for ${bill}.`;
+    : say`${billing} and had agreed to cover these bills from a solidarity levy on its own subscribers, but the levy held only ${amount(levyMicros)}, too little for ${bill}, so ${debtor} remained in debt.`;
 }
 
 /** Says whether the bill was paid, and whether full service resumed. Only a payment lifts the limit. */
@@ -71,8 +71,8 @@ function describeSequel(evidence: Evidence, debt: DebtReport, { outcome, lastUs 
   const bills = summary!.debts!.filter((one) => one.debtor === debtor && one.creditor === creditor);
   const later = bills.find((one) => one.paidUs !== null && one.paidUs >= lastUs);
   if (later !== undefined) return say`${paid}, ${pause}; a payment at ${timeLink(later.paidUs!)} ended them.`;
-  const why = bills.some((one) => one.paidUs === null) ? 'a later bill was never paid, so ' : '';
-  return say`${paid}, ${pause}; ${why}they then continued until the run ended.`;
+  const isOwed = bills.some((one) => one.paidUs === null);
+  return say`${paid}, ${pause}; ${isOwed ? 'a later bill was never paid, so service' : 'service then'} stayed limited until the run ended.`;
 }
 
 /** Describes the finances of the cluster that charged the most, and what its users could afford. */
