@@ -7,6 +7,7 @@ import { BYTE_ORDER_MARK, forExcel } from '../../sim/tables/table.ts';
 import { linearScale } from '../../viz/figures/chart.ts';
 import { rankCorrelation } from '../../viz/figures/factors-chart.ts';
 import { metricCharts } from '../../viz/figures/study-charts.ts';
+import { headlineMetric } from '../../viz/figures/study-data.ts';
 import { findFactors } from '../../viz/study/labels.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../viz/study/study-reader.ts';
 import { runLine } from '../live/terminal.ts';
@@ -55,6 +56,19 @@ describe('the figures of a study', function () {
         1e-4,
       );
     }
+  });
+
+  it('open on a metric that differs between variants, and not only between seeds', async () => {
+    const study = await read(grid);
+    const [same, different] = [0, study.metrics.findIndex(({ column }) => column === 'monthly_bill_eur')];
+    const variants = study.variants.map((variant) => ({
+      ...variant,
+      effects: [],
+      means: variant.means.map((mean, i) => (i === different ? mean : study.variants[0].means[i])),
+      runs: variant.runs.map((run) => ({ ...run, values: run.values.with(same, run.seed) })),
+    }));
+    expect(different).to.be.above(same);
+    expect(headlineMetric({ ...study, variants })).to.equal(different);
   });
 
   it('put each mean into the cell of its settings', () => {

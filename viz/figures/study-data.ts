@@ -96,14 +96,20 @@ export function captionOf(study: StudyData): string {
   return `${nameOf(study)}, seeds ${seeds.from} to ${seeds.to}${state}, build ${build}`;
 }
 
-/** Returns the first tested metric with a significant difference, or else the first metric that varies. */
+/**
+ * Returns the metric on which a study opens: the one that set its precision, or else the first with a significant
+ * difference, with means that differ between variants, or with values that differ between seeds.
+ */
 export function headlineMetric({ metrics, variants, comparisons, precision }: StudyData): number {
   const tested = [...metrics.keys()].filter((i) => comparisons.metrics.includes(metrics[i].name));
+  const differs = (i: number): boolean =>
+    new Set(variants.flatMap(({ means }) => means[i]?.mean ?? [])).size > 1;
   const varies = (i: number): boolean =>
     new Set(variants.flatMap(({ runs }) => runs.map(({ values }) => values[i]))).size > 1;
   return (
     tested.find((i) => metrics[i].name === precision?.metric) ??
     tested.find((i) => variants.some(({ effects }) => effects[i]?.isSignificant === true)) ??
+    [...tested, ...metrics.keys()].find(differs) ??
     tested.find(varies) ??
     tested[0] ??
     0
