@@ -156,6 +156,9 @@ describe('two runs side by side', function () {
         expect(await page.textContent(at('event-b'))).to.contain(
           `${kind} from ${from} to ${to} is dropped, because the link is cut`,
         );
+        expect(await page.textContent(`${at('divergence')} .note`)).to.match(
+          /^The runs are identical before \D+$/,
+        );
         await page.click(at('divergence-time'));
         for (const side of ['a', 'b'])
           await page.waitForSelector(`[data-run="${side}"] ${at('clock')}[data-us="${timeUs}"]`);

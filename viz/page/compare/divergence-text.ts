@@ -3,7 +3,7 @@ import type { ComparedEvent, FirstDifference, Pair } from '../../../sim/explore/
 import type { Frame } from '../../../sim/record/frame.ts';
 import type { Fate } from '../../../sim/world/watcher.ts';
 import type { Divergence } from '../../pair/comparison.ts';
-import { formatClock, formatCount } from '../../words/clock.ts';
+import { formatClock } from '../../words/clock.ts';
 import { element } from '../elements.ts';
 import type { Store } from '../store.ts';
 
@@ -57,9 +57,8 @@ function describeDifference(
     return row;
   });
   const notes = [
-    equalEvents === 0
-      ? 'This is the first event.'
-      : `The ${formatCount(equalEvents)} events before it are identical.`,
+    // Event numbers also count timers, so `equalEvents` would seem to contradict them.
+    equalEvents === 0 ? 'This is the first event.' : 'The runs are identical before this event.',
     method === 'replay'
       ? 'Both scenarios were replayed to compare every message, and every start and stop of a node.'
       : 'The runs cannot be replayed here, so the messages in their traces were compared.',

@@ -94,7 +94,12 @@ export class SideBySide {
     column.dataset['run'] = side;
     column.setAttribute('aria-label', `Run ${side.toUpperCase()}`);
     this.runs.append(column);
-    return await mountDashboard(root, source, { clock: this.clock, idPrefix: `${side}-` });
+    const dashboard = await mountDashboard(root, source, { clock: this.clock, idPrefix: `${side}-` });
+    nameLandmarks(root, side);
+    dashboard.store.onChange((changed) => {
+      if (changed.has('view')) nameLandmarks(root, side);
+    });
+    return dashboard;
   }
 
   private remove(side: Side): void {
@@ -104,6 +109,15 @@ export class SideBySide {
     this.runs.querySelector(`[data-run="${side}"]`)?.remove();
     this.runs.classList.remove('pair');
     this.differences.hidden = true;
+  }
+}
+
+/** Adds the run to each landmark's name, e.g. "Timeline, run A", so that screen readers can distinguish the two. */
+function nameLandmarks(root: HTMLElement, side: Side): void {
+  const suffix = `, run ${side.toUpperCase()}`;
+  for (const landmark of root.querySelectorAll(':is(section, nav, aside)[aria-label]')) {
+    const name = landmark.getAttribute('aria-label')!;
+    if (!name.endsWith(suffix)) landmark.setAttribute('aria-label', name + suffix);
   }
 }
 
