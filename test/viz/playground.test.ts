@@ -97,6 +97,10 @@ describe('the playground @browser', function () {
     await page.keyboard.press('Home');
     for (let i = 0; i < 4; i++) await page.keyboard.press('Shift+ArrowRight');
     await page.click('[data-node="us-east/compute-1"]');
+    const node = (await page.locator('[data-node="us-east/compute-1"]').boundingBox())!;
+    const bar = (await page.locator('.fault-bar').boundingBox())!;
+    expect(bar.y - node.y).to.be.within(node.height, 100);
+    expect(node.x).to.be.within(bar.x, bar.x + bar.width);
     await page.click(`${at('add-fault')}:text-is("Crash us-east/compute-1 at 0:40.0")`);
     await stateIs('done');
     expect(await page.textContent(at('event-b'))).to.contain('us-east/compute-1 goes down');
@@ -131,6 +135,11 @@ faults:
     await page.click(at('run'));
     await stateIs('failed');
     await expectAccessible(page);
+    await replaceText(changed('    people: 10', '    people: many'));
+    await page.waitForSelector(`${at('status')}:has-text("has an error")`);
+    await replaceText(SMALL);
+    await stateIs('idle');
+    expect(await page.textContent(at('status'))).to.contain('The scenario is valid');
   });
 
   it('stops a long run, keeps the earlier result, and runs again', async () => {

@@ -1,8 +1,10 @@
 /** The bar that offers to crash the selected node or cluster, or to cut the selected link, at the current time. */
 import { writeDuration } from '../../../sim/scenario/write-quantities.ts';
 import { formatClock } from '../../words/clock.ts';
+import type { Dashboard } from '../dashboard.ts';
 import { buttonOf, element } from '../elements.ts';
-import type { Store, Subject } from '../store.ts';
+import type { Subject } from '../store.ts';
+import { placeNear } from './place-near.ts';
 
 type Fault = Readonly<Record<string, unknown>>;
 
@@ -15,7 +17,7 @@ export class FaultBar {
   private readonly button = buttonOf('primary', { test: 'add-fault' });
   private readonly duration = element('select', '');
   /** The dashboard in which the user last selected something. */
-  private store: Store | null = null;
+  private dashboard: Dashboard | null = null;
 
   constructor(onFault: (fault: Fault) => void) {
     const { root, button, duration } = this;
@@ -30,7 +32,7 @@ export class FaultBar {
     const dismiss = buttonOf('', {}, 'Cancel');
     dismiss.addEventListener('click', () => this.deselect());
     button.addEventListener('click', () => {
-      const { effect } = actionOn(this.store!.selection)!;
+      const { effect } = actionOn(this.dashboard!.store.selection)!;
       const fault = {
         at: writeDuration(this.atUs),
         ...(duration.value === '' ? {} : { for: duration.value }),
@@ -40,36 +42,42 @@ export class FaultBar {
       onFault(fault);
     });
     root.append(button, duration, dismiss);
+    // The map is redrawn after the resize event, so wait for the next frame.
+    window.addEventListener('resize', () => requestAnimationFrame(() => setTimeout(() => this.render())));
   }
 
-  follow(store: Store): void {
+  follow(dashboard: Dashboard): void {
+    const { store } = dashboard;
     store.onChange((changed) => {
-      if (changed.has('selection') && store.selection !== null) this.store = store;
-      if (store === this.store) this.render();
+      if (changed.has('selection') && store.selection !== null) this.dashboard = dashboard;
+      if (dashboard === this.dashboard) this.render();
     });
   }
 
   /** Hides the bar until the next selection. */
   forget(): void {
-    this.store = null;
+    this.dashboard = null;
     this.render();
   }
 
   /** The current time. A fault must start before the run ends. */
   private get atUs(): number {
-    const { positionUs, header } = this.store!;
+    const { positionUs, header } = this.dashboard!.store;
     return Math.floor(Math.min(positionUs, header.durationUs - 1) / GRAIN_US) * GRAIN_US;
   }
 
   private deselect(): void {
-    this.store?.select(null);
+    this.dashboard?.store.select(null);
     this.forget();
   }
 
   private render(): void {
-    const action = actionOn(this.store?.selection ?? null);
+    const subject = this.dashboard?.store.selection ?? null;
+    const action = actionOn(subject);
     this.root.hidden = action === null;
-    if (action !== null) this.button.textContent = `${action.label} at ${formatClock(this.atUs, true)}`;
+    if (action === null) return;
+    this.button.textContent = `${action.label} at ${formatClock(this.atUs, true)}`;
+    placeNear(this.root, this.dashboard!.root, subject!);
   }
 }
 

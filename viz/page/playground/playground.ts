@@ -54,6 +54,8 @@ export class Playground {
   private savedText = '';
   /** The scenario of run A. It is null until a valid scenario is known. */
   private original: Draft | null = null;
+  /** True while the status line shows the result of a check. Later checks then update it. */
+  private isReportingErrors = false;
   private task = new AbortController();
   /** Resolves when the current task has ended. */
   private idle = Promise.resolve();
@@ -180,8 +182,18 @@ export class Playground {
   /** Marks the draft's errors in the editor, and returns their number. */
   private async check(draft: Draft): Promise<number> {
     const checked = await this.checker.run('check', draft);
-    if (draft.text === this.editor.text) this.editor.showProblems(draft.name, checked);
-    return checked.problems.length;
+    const errors = checked.problems.length;
+    if (draft.text !== this.editor.text) return errors;
+    this.editor.showProblems(draft.name, checked);
+    if (this.isReportingErrors) this.reportErrors(errors);
+    return errors;
+  }
+
+  private reportErrors(count: number): void {
+    const errors = count === 1 ? 'an error' : `${count} errors`;
+    if (count === 0) this.say('The scenario is valid. Choose Run to simulate it.', 'idle');
+    else this.say(`The scenario has ${errors}, listed below the editor.`, 'failed');
+    this.isReportingErrors = true;
   }
 
   private run(): void {
@@ -214,11 +226,7 @@ export class Playground {
     const { draft, pair } = this;
     const errors = await this.check(draft);
     signal.throwIfAborted();
-    if (errors > 0)
-      return this.say(
-        `The scenario has ${errors === 1 ? 'an error' : `${errors} errors`}, listed below the editor.`,
-        'failed',
-      );
+    if (errors > 0) return this.reportErrors(errors);
     const startMs = performance.now();
     // If the first run was stopped or failed, the edited scenario becomes the original.
     if (pair.a === null) this.original = this.recorded ?? draft;
@@ -226,7 +234,7 @@ export class Playground {
     if (pair.a === null) {
       const { files } = await this.simulate(original, null, signal);
       const label = original === draft ? `${draft.name}, original` : 'the recorded run';
-      this.faultBar.follow((await pair.showFirst(label, memorySource(files))).store);
+      this.faultBar.follow(await pair.showFirst(label, memorySource(files)));
     }
     if (original !== draft) await this.runEdited(draft, original, signal);
     signal.throwIfAborted();
@@ -247,7 +255,7 @@ export class Playground {
       settings,
       divergence: { state: 'searching', share: 0 },
     });
-    this.faultBar.follow(b.store);
+    this.faultBar.follow(b);
     this.root.querySelector('.outcome')!.scrollIntoView({ block: 'start' });
     const untilUs = Math.min(pair.a!.store.endUs, b.store.endUs);
     if (settings.length === 0) return void pair.showDivergence({ state: 'equal', untilUs });
@@ -291,5 +299,6 @@ export class Playground {
     const status = this.find('status');
     status.textContent = text;
     status.dataset['state'] = state;
+    this.isReportingErrors = false;
   }
 }
