@@ -159,6 +159,9 @@ describe('the page, on any screen and by keyboard @browser', function () {
     const before = Number(await page.getAttribute(at('clock'), 'data-us'));
     await page.keyboard.press('PageUp');
     await page.waitForSelector(`${at('clock')}[data-us="${before + 10_000_000}"]`);
+    // The statistics can scroll, so they need a stop.
+    await page.keyboard.press('Tab');
+    await page.waitForSelector('.counters:focus');
     await page.keyboard.press('Tab');
     expect(await focused()).to.equal('tab-requests');
     await page.keyboard.press('ArrowRight');

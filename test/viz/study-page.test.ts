@@ -152,6 +152,7 @@ describe('the page of a study @browser', function () {
       ({ run }) => run === highest['run'],
     )!;
     expect(await page.textContent('#metrics')).to.contain(digest);
+    expect(await page.textContent('header')).to.match(/Study variant: .*1EUR.*40%/);
     await page.goBack();
     expect(await page.inputValue(at('metric'))).to.equal('monthly_bill_eur');
   });
@@ -179,6 +180,16 @@ describe('the page of a study @browser', function () {
     await page.waitForSelector('html[data-ready] .dashboard');
     const summary = await page.request.get(new URL('api/summary', page.url()).href);
     expect((await summary.json()).digest).to.equal(digest);
+    await page.reload();
+    await page.waitForSelector('html[data-ready] .dashboard');
+    expect(await page.textContent('.bar .about')).to.match(/^Study variant: .*90\/min$/);
+    // The statistics alone are taller than the side panel of this window.
+    await page.setViewportSize({ width: 1280, height: 520 });
+    await page.click(at('view-map'));
+    const [tabs, side] = await Promise.all(['.tabs', '.side'].map((one) => page.locator(one).boundingBox()));
+    expect(await page.evaluate(`document.querySelector('.counters').scrollHeight`)).to.be.above(side!.height);
+    expect(tabs!.y + tabs!.height).to.be.below(side!.y + side!.height);
+    await page.setViewportSize({ width: 1280, height: 720 });
   });
 
   it('warns instead of opening a run whose digest differs, and can stop a long run', async () => {

@@ -1,4 +1,5 @@
 import { mountDashboard } from './dashboard.ts';
+import { showVariant } from './header.ts';
 import type { Source } from './source/source.ts';
 import { syncWithUrl } from './url-state.ts';
 
@@ -7,7 +8,10 @@ export async function showFullPage(source: Source | Promise<Source>): Promise<vo
   // The dashboard shows the error itself.
   const dashboard = await mountDashboard(document.body, source).catch(() => null);
   if (dashboard === null) return;
-  document.title = `${dashboard.store.header.name} – Watershed`;
+  const { name } = dashboard.store.header;
+  const variant = new URLSearchParams(location.search).get('variant');
+  if (variant !== null) showVariant(dashboard.root, variant);
+  document.title = `${variant === null ? name : `${name}, ${variant}`} – Watershed`;
   await syncWithUrl(dashboard);
   document.documentElement.dataset['ready'] = 'true';
 }

@@ -38,6 +38,13 @@ export function drawHeader(store: Store, root: HTMLElement): void {
   facts.append(fact);
 }
 
+/** Names the variant of a run that was opened from a study. The scenario's description becomes its tooltip. */
+export function showVariant(root: HTMLElement, variant: string): void {
+  const about = root.querySelector<HTMLElement>('.bar .about')!;
+  about.title = about.textContent;
+  about.replaceChildren('Study variant: ', element('b', '', variant));
+}
+
 /** Says whether the data is simulated or live, because both look the same on the map. */
 function describeSource({ header, isRunning }: Store): string {
   const { source, startedWallMs, nodes } = header;

@@ -32,12 +32,14 @@ export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy
   );
   sentences.dataset['test'] = 'opening';
   const back = Object.assign(element('a', '', '← Back to the study'), { href: './' });
+  const variant = new URLSearchParams(location.search).get('variant');
   root.append(
     element(
       'header',
       '',
       ...(isOfStudy ? [back] : []),
       element('h1', '', document.title),
+      ...(variant === null ? [] : [element('p', '', 'Study variant: ', element('b', '', variant))]),
       element('p', 'muted', about),
       sentences,
     ),

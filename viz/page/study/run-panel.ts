@@ -55,7 +55,7 @@ export class RunPanel {
         '.',
       );
     else if (this.viewer.obstacle !== null) this.say(this.viewer.obstacle);
-    else this.rerun(shown).catch((error: Error) => this.shown === shown && this.say(error.message));
+    else this.rerun(shown, variant).catch((error: Error) => this.shown === shown && this.say(error.message));
     this.button.focus({ preventScroll: true });
   }
 
@@ -75,7 +75,7 @@ export class RunPanel {
     (shown.opener as HTMLElement | null)?.focus({ preventScroll: true });
   }
 
-  private async rerun(shown: NonNullable<RunPanel['shown']>): Promise<void> {
+  private async rerun(shown: NonNullable<RunPanel['shown']>, variant: string): Promise<void> {
     const progress = element('progress', '');
     progress.setAttribute('aria-label', 'Simulated time');
     this.say('Repeating the run to record it …', progress);
@@ -91,10 +91,13 @@ export class RunPanel {
     if (state.status !== 'done')
       return this.say(state.status === 'failed' ? `The run failed: ${state.reason}` : 'The run was stopped.');
     const link = element('a', '', state.isSame ? 'Open the run' : 'Open the different run anyway');
-    link.href = state.url;
+    // A recording does not contain the name of its variant, so the URL carries it.
+    const url = new URL(state.url, location.href);
+    url.searchParams.set('variant', variant);
+    link.href = url.href;
     if (state.isSame) {
       this.say("The digest equals the study's. ", link);
-      return location.assign(state.url);
+      return location.assign(url);
     }
     const [before, now] = [this.study.build, this.viewer!.build];
     const cause =

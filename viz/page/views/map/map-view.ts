@@ -13,7 +13,7 @@ const MAP = `
     <p class="spoken" aria-live="polite" data-test="map-text"></p>
   </section>`;
 const SIDE = `
-  <section class="counters" aria-label="Statistics"></section>
+  <section class="counters" aria-label="Statistics" tabindex="0"></section>
   <div class="tabs" role="tablist" aria-label="Lists"></div>
   <section class="entries" role="tabpanel" hidden></section>
   <section class="requests" role="tabpanel">
