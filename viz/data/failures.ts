@@ -1,5 +1,5 @@
 import type { PodStory, RequestStory } from '../../sim/record/frame.ts';
-import { OPEN } from '../words/outcomes.ts';
+import { labelOf, OPEN } from '../words/outcomes.ts';
 import { parseLine, readLines } from './line-file.ts';
 import { pathOf } from './run-files.ts';
 import type { RunView } from './run-view.ts';
@@ -53,6 +53,11 @@ export function findDebtRefusals({ requests }: Failures): FailureGroup | undefin
 
 export function isDebtRefusal({ reason }: Pick<FailureGroup, 'reason'>): boolean {
   return reason.includes('unpaid bills');
+}
+
+/** Names a request's outcome. Refusals for debt get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
+export function labelOfRequest({ outcome, detail }: RequestStory): string {
+  return isDebtRefusal({ reason: detail }) ? 'refused for debt' : labelOf(outcome);
 }
 
 /** The error codes whose cause is only clear from the reasons for rejecting candidates. */

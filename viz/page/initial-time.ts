@@ -15,7 +15,10 @@ const NOTABLE_EVENTS: readonly TimelineEvent['kind'][] = [
 /** Delay after a fault starts, so that its effects are visible. */
 const LATER_US = 1_000_000;
 
-/** Chooses the opening time: the first violation, else the worst moment of a fault, else a notable event, else peak load. */
+/**
+ * Chooses the opening time: the first violation, else the worst moment of a fault, else a notable event, else
+ * peak load, else the end. It avoids the start, when the nodes are not running yet.
+ */
 export function chooseInitialTime(store: Store): number {
   const { happenings, frames, faults } = store;
   const violation = happenings.find(({ kind }) => kind === 'violation');
@@ -31,10 +34,11 @@ export function chooseInitialTime(store: Store): number {
     const turn = happenings.findLast((one) => one.kind === kind);
     if (turn !== undefined) return turn.atUs;
   }
-  // At the start of a live recording, the nodes are not running yet.
-  return (
-    findMost(frames, ({ loads }) => sumOf(loads))?.timeUs ?? (store.isLive ? store.endUs : store.startUs)
-  );
+  // Short jobs can start and finish between two frames, so a busy run may never record any load.
+  const busiest =
+    findMost(frames, ({ loads }) => sumOf(loads)) ??
+    findMost(frames, ({ outcomes }) => sumOf(Object.values(outcomes)));
+  return busiest?.timeUs ?? store.endUs;
 }
 
 /** Scores a frame by its partitioned links, nodes that are not up, and failure rate. */

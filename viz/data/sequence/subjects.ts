@@ -1,9 +1,10 @@
 /** Finds the subjects of sequence charts in a run, with their times and outcomes. */
 import type { Fact } from '../../../sim/record/frame.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
-import { labelOf, labelOfPodFailure } from '../../words/outcomes.ts';
+import { labelOfPodFailure } from '../../words/outcomes.ts';
 import { describeViolation } from '../../words/reword.ts';
 import { readFacts } from '../facts-file.ts';
+import { labelOfRequest } from '../failures.ts';
 import type { RunView } from '../run-view.ts';
 import { NotFound, ViewError } from '../view.ts';
 import type { Mark, SequencePlan, SequenceSubject } from './sequence.ts';
@@ -64,7 +65,7 @@ async function planRequest(run: RunView, id: string): Promise<Draft | null> {
   const story = await run.story(id);
   if (story === null) return null;
   return {
-    title: `Request ${id} for ${story.model}: ${labelOf(story.outcome)}`,
+    title: `Request ${id} for ${story.model}: ${labelOfRequest(story)}`,
     topics: [`request:${id}`],
     account: `request ${id}`,
     fromUs: story.askedUs,

@@ -1,7 +1,7 @@
 import type { RequestStory } from '../../../sim/record/frame.ts';
 import { formatClock, formatSpan } from '../../words/clock.ts';
 import { MEMBERSHIP_LABELS, membershipIn } from '../nodes.ts';
-import { colourOf, labelOf, seriesOf } from '../../words/outcomes.ts';
+import { colourOf, seriesOf } from '../../words/outcomes.ts';
 import {
   describeOutcome,
   describeRequest,
@@ -15,7 +15,7 @@ import { describeByzantine } from '../overview/faults.ts';
 import { drawPhrase } from '../overview/panel.ts';
 import type { Store } from '../store.ts';
 import { element, swatchOf, textOf } from '../elements.ts';
-import { isDebtRefusal } from '../../data/failures.ts';
+import { labelOfRequest } from '../../data/failures.ts';
 
 const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
   local: 'At the gateway',
@@ -75,8 +75,7 @@ export class TracePanel {
     const { startUs, summary, header } = this.store;
     const swatch = swatchOf(colourOf(seriesOf(story.outcome, story.servedBy)));
     const violations = (summary?.breaches ?? []).filter(({ request }) => request === story.id);
-    const outcome = isDebtRefusal({ reason: story.detail }) ? 'refused for debt' : labelOf(story.outcome);
-    const label = `${outcome}${violations.length === 0 ? '' : ', with a violation'}`;
+    const label = `${labelOfRequest(story)}${violations.length === 0 ? '' : ', with a violation'}`;
     const title = element(
       'h2',
       violations.length === 0 ? '' : 'violated',

@@ -6,7 +6,7 @@ import type { Evidence } from './evidence.ts';
 import { byzantineTopic, faultsTopic } from './faults.ts';
 import { debtTopic, moneyTopic } from './money.ts';
 import { podsTopic } from './pods.ts';
-import { requestsTopic } from './requests.ts';
+import { hasNotableFailures, requestsTopic } from './requests.ts';
 import { say, type Phrase, type Target, type Topic } from './sentence.ts';
 import { describeChecks, verdictTopic } from './verdict.ts';
 
@@ -29,21 +29,30 @@ const TOPICS: readonly ((evidence: Evidence) => Topic | null)[] = [
 const MAX_MIDDLE = 3;
 
 export function composeOverview(evidence: Evidence): Overview {
-  const [main, ...others] = TOPICS.flatMap((topicOf) => topicOf(evidence) ?? []).sort(
-    (left, right) => right.weight - left.weight,
-  );
-  const why = main.why.slice(0, MAX_MIDDLE);
+  const topics = new Map(TOPICS.map((topicOf) => [topicOf, topicOf(evidence)]));
+  const [main, ...others] = [...topics.values()]
+    .filter((topic) => topic !== null)
+    .sort((left, right) => right.weight - left.weight);
+  const refusals = findDebtRefusals(evidence.failures);
+  // If many requests failed and the main topic does not say so, one sentence is reserved for them.
+  const reported = main === topics.get(debtTopic) ? (refusals?.count ?? 0) : 0;
+  const reserved = hasNotableFailures(evidence, reported)
+    ? others.find((topic) => topic === topics.get(requestsTopic))
+    : undefined;
+  const why = main.why.slice(0, reserved === undefined ? MAX_MIDDLE : MAX_MIDDLE - 1);
   // The weight 0 marks the setup, which only fills an overview that would otherwise be too short.
   const notable = others.filter(({ weight }) => weight > 0 || why.length < 2);
   // A second topic gets its explanation only if it fits whole, and not if that would repeat the main topic.
   const [second] = notable;
   const isWhole = second !== undefined && why.length + 1 + second.why.length <= MAX_MIDDLE;
-  const isRepeat = findDebtRefusals(evidence.failures) !== undefined && second?.opening.view !== 'money';
+  const isRepeat = refusals !== undefined && second?.opening.view !== 'money';
   const also = notable
     .flatMap((topic) =>
       topic === second && isWhole && !isRepeat ? [topic.what, ...topic.why] : [topic.brief ?? topic.what],
     )
     .slice(0, MAX_MIDDLE - why.length);
+  if (reserved !== undefined && !also.some((one) => one === reserved.what || one === reserved.brief))
+    also[also.length - 1] = reserved.brief ?? reserved.what;
   if (why.length + also.length === 0) also.push(say`No requests were sent, and no proposals were made.`);
   return {
     what: main.what,

@@ -22,14 +22,15 @@ const RECOVERY_US = 10_000_000;
 /** A fault is named if the failure rate during it is at least this many times the rate at other times. */
 const MIN_RATE_RATIO = 3;
 
+/** The overview always mentions failures if at least this share of all requests failed. */
+const NOTABLE_SHARE = 0.05;
+
 const GUARANTEES = ['one-outcome', 'deadlines-kept', 'regions-honoured'];
 
 /** Describes how many inference requests were answered, and the most common failure. */
 export function requestsTopic(evidence: Evidence): Topic | null {
-  const { header, summary, frames, failures, faults } = evidence;
-  const ok = frames.reduce((sum, { outcomes }) => sum + (outcomes['OK'] ?? 0), 0);
-  const failed = failures.requests.reduce((sum, { count }) => sum + count, 0);
-  const { total, ok: answered, servedBy } = summary?.requests ?? { total: ok + failed, ok, servedBy: null };
+  const { header, summary, failures, faults } = evidence;
+  const { total, answered, failed } = countRequests(evidence);
   if (total === 0) return null;
   const share = Math.floor((1_000 * answered) / total) / 10;
   const count = { text: amountOf(total, 'request'), view: 'requests' };
@@ -44,7 +45,7 @@ export function requestsTopic(evidence: Evidence): Topic | null {
       : say`Of ${count}, ${answered} were answered (${String(share)} %)${latency}.`;
   const [group] = failures.requests;
   if (group === undefined) {
-    const abroad = servedBy?.['federation'] ?? 0;
+    const abroad = summary?.requests?.servedBy?.['federation'] ?? 0;
     const why =
       abroad === 0
         ? []
@@ -69,8 +70,26 @@ export function requestsTopic(evidence: Evidence): Topic | null {
     guarantees: GUARANTEES,
     what,
     why,
+    brief: say`Of ${count}, ${failed} failed (${String(Math.ceil((1_000 * failed) / total) / 10)} %).`,
     opening: { view: isAboutLoad ? 'requests' : 'map' },
   };
+}
+
+/** Returns true if a notable share of all requests failed, apart from the `reported` failures. */
+export function hasNotableFailures(evidence: Evidence, reported: number): boolean {
+  const { total, failed } = countRequests(evidence);
+  return total > 0 && (failed - reported) / total >= NOTABLE_SHARE;
+}
+
+function countRequests({
+  summary,
+  frames,
+  failures,
+}: Evidence): Record<'total' | 'answered' | 'failed', number> {
+  const ok = frames.reduce((sum, { outcomes }) => sum + (outcomes['OK'] ?? 0), 0);
+  const failed = failures.requests.reduce((sum, { count }) => sum + count, 0);
+  const { total, ok: answered } = summary?.requests ?? { total: ok + failed, ok };
+  return { total, answered, failed };
 }
 
 export function exampleLink({ example, firstUs }: FailureGroup, kind = 'request'): Link {

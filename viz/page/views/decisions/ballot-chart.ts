@@ -10,7 +10,9 @@ import { TIME_AXIS } from '../../timeline.ts';
 const LEFT = 30;
 const RIGHT = 20;
 /** Line height of the labels above the chart, in px. */
-const LINE = 13;
+const LINE = 15;
+/** Length of the horizontal stroke that joins a marker to its label, in px. */
+const LEADER = 6;
 const BOTTOM = 20;
 /** Minimum distance between ticks, in px. */
 const TICK_PITCH = 80;
@@ -139,15 +141,18 @@ function describeEntry({ outcome }: EntryRecord): string {
   return outcome === 'extended' ? 'vote extended' : `result: ${outcome}`;
 }
 
-/** Labels are to the left of their markers, with the latest on top, so that no marker crosses a label. */
+/**
+ * Labels are to the left of their markers, with the latest on top. Each marker turns towards its label at
+ * half the label's height, so that it stays clear of the label above.
+ */
 function drawMilestones(svg: SVGSVGElement, turns: readonly Milestone[], x: Scale, height: number): void {
   const group = select(svg).append('g').attr('class', 'turns');
   turns.forEach(({ atUs, text }, i) => {
     const base = LINE * (turns.length - i);
-    group.append('path').attr('d', `M${x(atUs)},${base - 9}V${height - BOTTOM}`);
+    group.append('path').attr('d', `M${x(atUs) - LEADER},${base - 4}h${LEADER}V${height - BOTTOM}`);
     group
       .append('text')
-      .attr('x', x(atUs) - 4)
+      .attr('x', x(atUs) - LEADER - 3)
       .attr('y', base)
       .text(`${formatClock(atUs)} ${text}`);
   });

@@ -55,12 +55,16 @@ function nodeRows({ header, totals, isLive }: Store, mode: MapMode): (readonly [
 }
 
 function stateItems(
-  { frames, isLive, header }: Store,
+  { frames, isLive, header, startUs }: Store,
   mode: MapMode,
   conditions: readonly Condition[],
 ): string[] {
+  // Until the first frame, the map draws every node as starting.
+  const startsEmpty = frames.length === 0 || frames[0].timeUs > startUs;
   const hasState = (state: string): boolean =>
-    isLive || frames.some(({ states }) => states.some((one) => one === state));
+    isLive ||
+    (state === 'starting' && startsEmpty) ||
+    frames.some(({ states }) => states.some((one) => one === state));
   const hasRegard = (view: string): boolean =>
     isLive || frames.some(({ regards = [] }) => regards.some(([, one]) => one === view));
   const symbols = {

@@ -10,7 +10,7 @@ import {
 } from 'd3';
 import type { LatencyBucket } from '../../../data/latencies.ts';
 import { drawDownloads, originOf, type ChartData } from '../../download/downloads.ts';
-import { offscreenSvg, type Figure } from '../../download/standalone-svg.ts';
+import type { Figure } from '../../download/standalone-svg.ts';
 import { throttleFetch } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
@@ -23,7 +23,7 @@ import { ServerUnreachable } from '../../source/source.ts';
 /** The side margins match the timeline's, so that the two time axes line up. */
 const LEFT = 44;
 const RIGHT = 28;
-const BOTTOM = 8;
+const AXIS_HEIGHT = 22;
 const TOP = 8;
 /** Minimum bucket width and minimum distance between ticks, in px. */
 const PART_WIDTH = 12;
@@ -80,13 +80,10 @@ export class LatencyChart {
     const filters = ['from', 'model'].flatMap((name) =>
       name in options ? ` Only requests ${name === 'from' ? 'from' : 'for'} ${options[name]}.` : [],
     );
-    // On the page, the timeline below the chart provides the time axis.
-    const axis = offscreenSvg(this.svg.node()!.getBoundingClientRect().width, 20).attr('class', 'chart');
-    drawAxis(select(axis.append('g').attr('class', 'axis').node()!), this.x, 0);
     return {
       title: 'Latency of answered requests',
       subtitle: `Vertical axis: latency, logarithmic. Horizontal axis: ${TIME_AXIS}.${filters.join('')}`,
-      svg: [this.svg.node()!, axis.node()!],
+      svg: this.svg.node()!,
       legend: [
         { label: 'median', colour: 'var(--series-local)', shape: 'line' },
         { label: 'p95', colour: 'var(--series-cluster)', shape: 'line' },
@@ -132,12 +129,14 @@ export class LatencyChart {
     const { width, height } = svg.node()!.getBoundingClientRect();
     svg.attr('viewBox', `0 0 ${width} ${height}`).selectAll('*').remove();
     this.x = scaleLinear(shown, [LEFT, width - RIGHT]).clamp(true);
+    const bottom = height - AXIS_HEIGHT;
+    drawAxis(select(svg.append('g').attr('class', 'axis').node()!), this.x, bottom);
     const answered = this.parts.filter(({ count }) => count > 0);
     svg.attr('aria-label', describeAll(answered));
     if (answered.length === 0) return;
     const leastUs = Math.min(...answered.map(({ p50Us }) => p50Us!));
     const mostUs = Math.max(...answered.map(({ slowest }) => slowest!.spanUs));
-    const y = scaleLog([Math.max(leastUs / 1.3, 100), mostUs * 1.1], [height - BOTTOM, TOP]);
+    const y = scaleLog([Math.max(leastUs / 1.3, 100), mostUs * 1.1], [bottom, TOP]);
     for (const { atUs, untilUs } of store.faults)
       svg
         .append('rect')
@@ -145,7 +144,7 @@ export class LatencyChart {
         .attr('x', this.x(atUs))
         .attr('width', Math.max(0, this.x(untilUs ?? Infinity) - this.x(atUs)))
         .attr('y', 0)
-        .attr('height', height);
+        .attr('height', bottom);
     const grid = svg.selectAll('g.grid').data(ticksOf(y)).join('g').attr('class', 'grid');
     grid.append('path').attr('d', (us) => `M${LEFT},${y(us)}H${width - RIGHT}`);
     grid
@@ -184,7 +183,7 @@ export class LatencyChart {
       .attr('cx', middle)
       .attr('cy', ({ slowest }) => y(slowest!.spanUs))
       .attr('r', 2);
-    svg.append('path').attr('class', 'now').attr('data-screen-only', '').attr('d', `M0,0V${height}`);
+    svg.append('path').attr('class', 'now').attr('data-screen-only', '').attr('d', `M0,0V${bottom}`);
     this.placeHead();
   }
 

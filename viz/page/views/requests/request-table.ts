@@ -158,8 +158,9 @@ function nameShares(): HTMLElement {
 /** Draws an answered request's latency breakdown, scaled to the slowest request in the table. */
 function drawShares(row: RequestRow, _store: Store, longestUs: number): HTMLElement {
   const { askedUs, endedUs, waitedUs = null, computedUs = null } = row;
+  if (waitedUs === null || computedUs === null)
+    return textOf('no-shares', row.outcome === 'OK' ? 'not recorded' : 'no breakdown without an answer');
   const bar = textOf('time-shares', '');
-  if (waitedUs === null || computedUs === null) return bar;
   const shares = [
     ['in transit', endedUs - askedUs - waitedUs - computedUs],
     ['waiting', waitedUs],

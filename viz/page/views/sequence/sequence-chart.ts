@@ -1,11 +1,11 @@
-import { select, type Selection } from 'd3';
+import { select, sum, type Selection } from 'd3';
 import type { Sequence, SequenceRow } from '../../../data/sequence/sequence.ts';
 import { formatClock, formatSpan } from '../../../words/clock.ts';
 import { labelOfCluster, shortOf } from '../../../words/sentences.ts';
 import type { ChartData } from '../../download/downloads.ts';
 import type { LegendEntry } from '../../download/standalone-svg.ts';
 import type { Store } from '../../store.ts';
-import { clipText, widthOf } from '../../text-width.ts';
+import { clipText, widthOf, wrapText } from '../../text-width.ts';
 import { reword } from '../../../words/reword.ts';
 import { LOSS_REASONS } from '../../../words/faults.ts';
 
@@ -22,6 +22,9 @@ const GUTTER = 84;
 const LEAST_LANE = 96;
 const HEAD_HEIGHT = 42;
 const ROW_HEIGHT = 30;
+/** Each further line of a label makes its row this much higher. */
+const LINE_HEIGHT = 15;
+const MAX_LABEL_LENGTH = 300;
 const PAUSE_HEIGHT = 20;
 /** Longer pauses between two rows are marked. */
 const PAUSE_US = 1_000_000;
@@ -44,7 +47,10 @@ export function drawSequence(
   top.append('text').attr('class', 'time').attr('x', 10).attr('y', 32).text(TIME_AXIS);
   for (const lane of lanes) drawHead(top, store, lane, xOf(lane), laneWidth - 6);
   const pauses = rows.map(({ timeUs }, i) => (i === 0 ? 0 : timeUs - rows[i - 1].timeUs));
-  const height = rows.length * ROW_HEIGHT + pauses.filter((us) => us >= PAUSE_US).length * PAUSE_HEIGHT + 12;
+  // Labels fit the visible width, even if the lanes scroll sideways.
+  const labelWidth = Math.min(width, availableWidth) - GUTTER - 12;
+  const labels = rows.map((row) => wrapText(shorten(describeRow(row)), labelWidth, FONT_SIZE));
+  const height = sum(labels, heightOf) + pauses.filter((us) => us >= PAUSE_US).length * PAUSE_HEIGHT + 12;
   const chart = resize(body, width, height);
   const lines = lanes.map((lane) => `M${xOf(lane)},0V${height}`);
   chart.append('path').attr('class', 'lifeline').attr('d', lines.join(''));
@@ -61,10 +67,18 @@ export function drawSequence(
       y += PAUSE_HEIGHT;
     }
     const group = chart.append('g').attr('transform', `translate(0,${y})`);
-    drawRow(group, row, xOf, width);
+    drawRow(group, row, labels[i], xOf, width);
     group.on('click', () => store.moveTo(row.timeUs));
-    y += ROW_HEIGHT;
+    y += heightOf(labels[i]);
   });
+}
+
+function shorten(text: string): string {
+  return text.length > MAX_LABEL_LENGTH ? `${text.slice(0, MAX_LABEL_LENGTH)}…` : text;
+}
+
+function heightOf(label: readonly string[]): number {
+  return ROW_HEIGHT + LINE_HEIGHT * (label.length - 1);
 }
 
 function resize(svg: SVGSVGElement, width: number, height: number): Group {
@@ -94,7 +108,13 @@ function drawHead(top: Group, { header }: Store, lane: string, x: number, width:
     .text(clipText(labelOfCluster(header, home), width, FONT_SIZE));
 }
 
-function drawRow(group: Group, row: SequenceRow, xOf: (lane: string) => number, width: number): void {
+function drawRow(
+  group: Group,
+  row: SequenceRow,
+  label: readonly string[],
+  xOf: (lane: string) => number,
+  width: number,
+): void {
   const { from, to, dropped, isCausal, isFault, timeUs } = row;
   const text = describeRow(row);
   const spoken = `${formatTime(timeUs)}, ${from}${to === null ? '' : ` to ${to}`}: ${text}`;
@@ -105,9 +125,9 @@ function drawRow(group: Group, row: SequenceRow, xOf: (lane: string) => number, 
   group.attr('role', 'listitem').attr('data-test', 'message');
   group.attr('aria-label', `${spoken}${isCausal ? ' (causal chain)' : ''}`);
   group.append('title').text(spoken);
-  group.append('rect').attr('width', width).attr('height', ROW_HEIGHT);
+  group.append('rect').attr('width', width).attr('height', heightOf(label));
   group.append('text').attr('class', 'time').attr('x', 10).attr('y', 23).text(formatTime(timeUs));
-  const y = ROW_HEIGHT - 7;
+  const y = heightOf(label) - 7;
   const start = xOf(from);
   const receiver = to === null ? start : xOf(to);
   if (to === null) group.append('circle').attr('cx', start).attr('cy', 15).attr('r', 5);
@@ -120,17 +140,20 @@ function drawRow(group: Group, row: SequenceRow, xOf: (lane: string) => number, 
     group.append('path').attr('class', 'arrow').attr('d', line);
     group.append('path').attr('class', 'point').attr('d', tip);
   }
-  const shown = clipText(text.slice(0, 300), width - GUTTER - 12, FONT_SIZE);
-  const length = widthOf(shown, FONT_SIZE);
+  const length = Math.max(...label.map((line) => widthOf(line, FONT_SIZE)));
   const isBeforeDot = to === null && start + 10 + length > width - 4 && start - 10 - length >= GUTTER;
   const wanted = to === null ? start + 10 : receiver < start ? start - 6 - length : start + 6;
   const x = isBeforeDot ? start - 10 - length : Math.max(GUTTER, Math.min(wanted, width - 4 - length));
   group
     .append('text')
     .attr('class', 'label')
+    .selectAll('tspan')
+    .data(label)
+    .join('tspan')
     .attr('x', x)
-    .attr('y', to === null ? 19 : y - 8)
-    .text(shown);
+    .attr('y', (_, i) => (to === null ? 19 : 15) + LINE_HEIGHT * i)
+    // The space keeps the words apart in copied text.
+    .text((line, i) => (i < label.length - 1 ? `${line} ` : line));
 }
 
 function describeRow({ label, detail, count, dropped, spanUs }: SequenceRow): string {
