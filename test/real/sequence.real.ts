@@ -15,10 +15,10 @@ import type { Sequence, SequenceAnswer, SequenceRow } from '../../viz/data/seque
 import { exportRun } from '../../viz/export.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
 import type { Json } from '../live/pilot.ts';
-import { expectAccessible } from './accessibility.ts';
-import { startBrowser, type TestBrowser } from './browser.ts';
-import { download } from './downloads.ts';
-import { recordRun } from './recorded-run.ts';
+import { expectAccessible } from '../viz/accessibility.ts';
+import { startBrowser, type TestBrowser } from '../viz/browser.ts';
+import { download } from '../viz/downloads.ts';
+import { recordRun } from '../viz/recorded-run.ts';
 
 const TITLE = '=<img src=x onerror=alert(1)>';
 /** This deletion is requested while a pod host is down. */

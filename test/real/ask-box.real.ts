@@ -11,9 +11,9 @@ import { readUpstreamsFile } from '../../live/upstream/config.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
 import { expectAccessible } from '../viz/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../viz/browser.ts';
-import { eventually, Hosts, must, type Host } from './hosts.ts';
-import { askUntil, makeFolder, pilotNode, pilotOf, removeFolder } from './pilot.ts';
-import { answer, delta, events, ScriptedServer } from './upstream/scripted-server.ts';
+import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
+import { askUntil, makeFolder, pilotNode, pilotOf, removeFolder } from '../live/pilot.ts';
+import { answer, delta, events, ScriptedServer } from '../live/upstream/scripted-server.ts';
 
 const PROMPT = 'my <i>secret</i> diagnosis';
 const MARKUP = '<img src=x onerror="document.title=1"><b>bold</b>';
