@@ -178,7 +178,9 @@ describe('operating a cluster on separate hosts', function () {
         .replace(/at: \w+, for: \w+/, 'at: 15s, for: 1min'),
     );
     const run = await must('run', file, '--out', join(hosts.root, 'run'));
-    expect(run.said).to.match(/NO_CAPABLE_NODE|NO_ELIGIBLE_NODE/);
+    // Sites follow the measured latencies. On loopback, lyon's site may include the gateway, which changes the error.
+    expect(text).to.match(/crash: \[.*france\/lyon/);
+    expect(run.said).to.match(/\d+ of them during faults/);
     expect(
       (await cli('cluster', 'export', file, ...as(ann)).catch((error: Error) => ({ said: error.message })))
         .said,
