@@ -15,6 +15,7 @@ import { hashAttestation } from '../../core/trust/attestation.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readIdentity, signHash, type LiveIds, type RosterEntry } from '../base/identity.ts';
+import { formatTime } from '../client/times.ts';
 import { offersOf, recordOf } from '../cluster/batches.ts';
 import { readDocuments, writeDocuments, type Documents } from '../host/documents.ts';
 import { CONFIG_FILE, readNodeConfig, readRoster, type LiveConfig } from '../node/config.ts';
@@ -39,8 +40,9 @@ export interface FederationFolders {
 }
 
 /**
- * Replaces the unsigned drafts in `configs` with the equivalent stored documents, signs the drafts that have none, and
- * stores the result. `warn` gets the admissions that cannot be renewed, and the peerings and vouches that have ended.
+ * Gives each configuration its signed documents, and stores them. A stored document is reused if it has the terms of the
+ * draft in `configs` or, for a peering or a vouch, those of the scenario. `warn` gets the admissions that cannot be
+ * renewed, and the peerings and vouches that have ended.
  * Throws MissingOperators if a cluster record or a peering cannot be signed.
  */
 export function keepDocuments(
@@ -64,9 +66,8 @@ export function keepDocuments(
   );
   const warnIfEnded = (what: string, wallUs: number): void => {
     if (wallUs > Date.now() * 1_000) return;
-    const time = new Date(wallUs / 1_000).toISOString().slice(0, 16).replace('T', ' ');
     warn(
-      `${what} ended at ${time} UTC, because its times count from the start that signed it; change them in the scenario, or use a new folder`,
+      `${what} ended at ${formatTime(wallUs)}. Its times in the scenario count from when it was first signed; change them, or use a new folder`,
     );
   };
   const admissionOf = ({ genesis, manifest: { id } }: NodeConfig, i: number): Certificate | null => {

@@ -95,12 +95,11 @@ export function layOut(
     ...operators,
   ];
   const ids = new LiveIds(roster);
-  const { audits = [], ...unaudited } = scenario;
-  if (audits.length > 0)
+  if ((scenario.audits ?? []).length > 0)
     options.onWarning?.("the scenario's audits are ignored; they apply only in simulations");
   const configs = keepDocuments(
     scenario,
-    configureLive(unaudited, ids, keys, attestors, operators, publisher, options.basePort),
+    configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort),
     { federation: folder, nodes: folders },
     ids,
     (problem) => options.onWarning?.(problem),
@@ -152,7 +151,9 @@ function configureLive(
   // Unknown ports cannot be signed. The transport receives those addresses once all nodes listen.
   const addressOf = (node: ResolvedNode): string =>
     basePort === undefined ? '' : `http://${HOST}:${basePort + scenario.nodes.indexOf(node)}`;
-  const configs = configureNodes(scenario, cast, ids, () => '', Date.now() * 1_000, addressOf);
+  // `keepDocuments` makes the vouches itself, and a live federation has no auditors.
+  const drafted = { ...scenario, vouches: [], audits: [] };
+  const configs = configureNodes(drafted, cast, ids, () => '', Date.now() * 1_000, addressOf);
   return configs.map((config) => ({
     ...plainConfig(config),
     manifest: liveManifest(config.manifest),

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { DAY_MS } from '../../live/pilot/admissions.ts';
@@ -50,6 +50,15 @@ describe('the folders of watershed live', function () {
       /needs 1 of the keys of the founders, but \S+ has 0/,
     );
     expect(documentsAfter(4)).to.deep.equal(first);
+  });
+
+  it('keep a peering of release 0.1.0, whose version does not say when it was signed', () => {
+    const first = documentsAfter(0);
+    ['france.paris', 'japan.kyoto'].forEach((name, i) => {
+      first[i]!.peerings[0].peering.version = 1;
+      writeFileSync(join(folder, 'nodes', name, 'documents.json'), JSON.stringify(first[i]));
+    });
+    expect(documentsAfter(2)).to.deep.equal(first);
   });
 
   it('renew an admission after half its lifetime', () => {
