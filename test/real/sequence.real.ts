@@ -23,8 +23,6 @@ import { recordRun } from '../viz/recorded-run.ts';
 const TITLE = '=<img src=x onerror=alert(1)>';
 /** This deletion is requested while a pod host is down. */
 const DELETION = 'deletion:france/pod-33';
-const shipped = (name: string) =>
-  loadScenario(new URL(`../../scenarios/${name}.yaml`, import.meta.url).pathname);
 
 describe('sequence charts', function () {
   this.timeout(120_000);
@@ -60,10 +58,12 @@ describe('sequence charts', function () {
   before(async () => {
     await buildPage(pageFolder, ['main', 'export']);
     served = await serveView({ port: 0, pageFolder });
-    const named = JSON.parse(JSON.stringify(shipped('late-swing')).replaceAll('try-more-often', TITLE));
+    const named = JSON.parse(
+      JSON.stringify(loadScenario('scenarios/late-swing.yaml')).replaceAll('try-more-often', TITLE),
+    );
     recordRun(join(folder, 'vote'), named, 120e6);
-    recordRun(join(folder, 'deletion'), shipped('right-to-delete'), 106e6);
-    const small = shipped('canary');
+    recordRun(join(folder, 'deletion'), loadScenario('scenarios/right-to-delete.yaml'), 106e6);
+    const small = loadScenario('scenarios/canary.yaml');
     recordRun(join(folder, 'small'), small, 20e6);
     const traced = new RunFolder(join(folder, 'traced'), small, headerOf(small), true);
     const simulation = new Simulation(small, { reel: traced, watchers: [traced.trace!], untilUs: 20e6 });

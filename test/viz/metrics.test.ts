@@ -15,8 +15,6 @@ import { download } from './downloads.ts';
 import { recordRun } from './recorded-run.ts';
 
 const LABEL = '<b>=one</b>';
-const shipped = (name: string) =>
-  loadScenario(new URL(`../../scenarios/${name}.yaml`, import.meta.url).pathname);
 
 describe('metrics over time', function () {
   this.timeout(120_000);
@@ -37,14 +35,14 @@ describe('metrics over time', function () {
   before(async () => {
     await buildPage(join(folder, 'page'));
     served = await serveView({ port: 0, pageFolder: join(folder, 'page') });
-    money = recordRun(join(folder, 'money'), shipped('tariffs-and-incomes'));
-    const streaming = shipped('streaming');
+    money = recordRun(join(folder, 'money'), loadScenario('scenarios/tariffs-and-incomes.yaml'));
+    const streaming = loadScenario('scenarios/streaming.yaml');
     const clusters = streaming.clusters.map((cluster, i) =>
       i === 0 ? { ...cluster, label: LABEL } : cluster,
     );
     const nodes = streaming.nodes.map((node) => ({ ...node, slots: 1 }));
     streams = recordRun(join(folder, 'streams'), { ...streaming, clusters, nodes });
-    recordRun(join(folder, 'pods'), shipped('right-to-delete'), 50e6);
+    recordRun(join(folder, 'pods'), loadScenario('scenarios/right-to-delete.yaml'), 50e6);
     for (const name of ['money', 'streams', 'pods']) await serve(name);
   });
   after(async () => {
