@@ -132,7 +132,7 @@ class Subscriber {
       cluster === first.cluster ? null : `without --region, only gateways of ${first.cluster} are used`;
   }
 
-  /** Retries after an unknown outcome share one idempotency key and deadline, so the request is billed once, whichever gateway answers (R2-7). */
+  /** After an unknown outcome, retries keep the idempotency key and deadline, so the request is billed once (R2-7). */
   ask(
     question: object,
     findFault: GatewayFault,
