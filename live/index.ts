@@ -4,22 +4,22 @@
  */
 import { OwnNode } from './client/own-node.ts';
 import type { NodeManifest } from './client/node-manifest.ts';
-import type { ClusterDiscovery } from '../sim/conform/cluster-discovery.ts';
-import type { ModelSync } from '../sim/conform/model-sync.ts';
+import type { ClusterDiscovery } from './node/cluster-discovery.ts';
+import type { ModelSync } from './node/model-sync.ts';
 
 export { connect, type Answer, type Client, type ClientOptions, type Question } from './client/client.ts';
 export { CallFailed } from './client/caller.ts';
 export { GatewayRefused } from './client/gateway-calls.ts';
 export type { Member } from './client/members.ts';
 export type { NodeManifest, TrustLevel } from './client/node-manifest.ts';
-export { NodeNotRunning } from './host/admin-socket.ts';
+export { NodeNotRunning } from './folder/admin-socket.ts';
 export {
   DiscoveryRefused,
   type Capability,
   type Cluster,
   type ClusterDiscovery,
-} from '../sim/conform/cluster-discovery.ts';
-export { ModelRefused, type ModelSync, type ModelVersion } from '../sim/conform/model-sync.ts';
+} from './node/cluster-discovery.ts';
+export { ModelRefused, type ModelSync, type ModelVersion } from './node/model-sync.ts';
 
 export interface NodeHandle extends ClusterDiscovery, ModelSync {
   readonly name: string;

@@ -10,7 +10,7 @@ import { Server as SocketServer } from 'socket.io';
 import type { Frame } from '../sim/record/frame.ts';
 import type { FrameSource } from './data/frame-source.ts';
 import { LiveView } from './data/live-view.ts';
-import { isHostAllowed } from '../live/base/host-check.ts';
+import { isHostAllowed } from '../formats/host-check.ts';
 import { openRun } from './data/run-folder.ts';
 import type { RunView } from './data/run-view.ts';
 import { sequencesOf } from './data/sequence/jobs.ts';

@@ -3,7 +3,7 @@ import { NOTE_DEAD, NOTE_REMOVED, NOTE_SUSPECTED, type Noted } from '../../core/
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { writeCosts } from '../../sim/scenario/places/write-computers.ts';
-import { writeBandwidth, writeDuration, writeShare } from '../../sim/scenario/write-quantities.ts';
+import { writeBandwidth, writeDuration, writeShare } from '../../formats/write-quantities.ts';
 import { simulate, type Simulation } from '../../sim/explore/simulate.ts';
 import { quantile } from '../lan-cluster.ts';
 import type { Heard } from './journals.ts';

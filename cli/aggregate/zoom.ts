@@ -4,7 +4,7 @@ import { AggregateSimulation } from '../../sim/aggregate/simulation.ts';
 import { zoomIn, type Zoom } from '../../sim/aggregate/zoom.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { formatScenarioYaml } from '../../sim/scenario/format-yaml.ts';
-import { formatDuration, parseDuration } from '../../sim/scenario/units.ts';
+import { formatDuration, parseDuration } from '../../formats/units.ts';
 import { printError, printLine, wrap } from '../terminal/lines.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { advance } from './advance.ts';

@@ -1,5 +1,5 @@
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
-import { parseDuration } from '../../sim/scenario/units.ts';
+import { parseDuration } from '../../formats/units.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why.ts';
 import { refusesAggregateRun } from '../aggregate/refusal.ts';

@@ -11,7 +11,7 @@ import { ApiKeyClient, type KeyLimits, type ListedKey } from '../../live/client/
 import { GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { readPlacementTerms } from '../../live/http/ask-request.ts';
-import { parseDuration } from '../../sim/scenario/units.ts';
+import { parseDuration } from '../../formats/units.ts';
 import { gatewaysAt, identityFor } from '../federation/owner.ts';
 import {
   alignColumns,

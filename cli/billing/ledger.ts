@@ -24,9 +24,9 @@ import {
 import { readDate } from '../../live/client/times.ts';
 import { currencyOf, readLedgerDocument, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { entryOf } from '../../live/client/treasurer.ts';
-import { readCount } from '../../sim/scenario/numbers.ts';
+import { readCount } from '../../formats/numbers.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/resolve-economy.ts';
-import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import type { ClusterOptions } from '../governance/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';

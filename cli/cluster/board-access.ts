@@ -10,8 +10,8 @@ import { Board } from '../../live/cluster/board.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
 import { batchShape, boardShape, jsonOf, MAX_BATCHES, type Batch } from '../../live/cluster/shapes.ts';
 import { readState, writeState } from '../../live/cluster/state-file.ts';
-import { callAdmin, NodeNotRunning } from '../../live/host/admin-socket.ts';
-import { readDocuments } from '../../live/host/documents.ts';
+import { callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
+import { readDocuments } from '../../live/folder/documents.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { readKey } from './operator-keys.ts';
 

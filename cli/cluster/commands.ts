@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { parseDuration } from '../../sim/scenario/units.ts';
+import { parseDuration } from '../../formats/units.ts';
 import { FORCE_HELP, positiveNumber, repeatable, type CliCommand } from '../terminal/command.ts';
 import { addObserveCommands } from './observe-commands.ts';
 import type { ClusterVerb } from './run.ts';

@@ -7,7 +7,7 @@ import { applyToCluster } from '../../live/cluster/enrolment.ts';
 import { parseInvitation } from '../../live/cluster/invitations.ts';
 import { fingerprintOf, LEAVE_MS } from '../../live/cluster/shapes.ts';
 import { readState, writeState } from '../../live/cluster/state-file.ts';
-import { AdminError, callAdmin, NodeNotRunning } from '../../live/host/admin-socket.ts';
+import { AdminError, callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 
 const POLL_MS = 250;

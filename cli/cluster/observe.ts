@@ -1,5 +1,5 @@
 /** `watershed cluster dashboard` and `watershed cluster export`. */
-import { isLoopback } from '../../live/base/host-check.ts';
+import { isLoopback } from '../../formats/host-check.ts';
 import { KeyError, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { CallFailed, readCard } from '../../live/client/caller.ts';
 import { urlOf } from '../../live/net/link.ts';

@@ -6,7 +6,7 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { parseInvitation } from '../../live/cluster/invitations.ts';
 import { isPeered, relationsOf, type Relation } from '../../live/cluster/relations.ts';
 import { ClusterError, DAY_US, fingerprintOf } from '../../live/cluster/shapes.ts';
-import { parseAmount } from '../../sim/scenario/amounts.ts';
+import { parseAmount } from '../../formats/amounts.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { accessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option } from 'commander';
-import { readCount } from '../../sim/scenario/numbers.ts';
+import { readCount } from '../../formats/numbers.ts';
 import { accountAction, addAccountCommand } from '../billing/commands.ts';
 import { portNumber, positiveNumber, wholeNumber, type CliCommand } from '../terminal/command.ts';
 import { addModelCommands } from './models/commands.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasIdentity } from '../../live/base/identity.ts';
-import { ADMIN_SOCKET } from '../../live/host/admin-socket.ts';
+import { ADMIN_SOCKET } from '../../live/folder/admin-socket.ts';
 
 /** Matches a URL or `host:port`, or a comma-separated list of them. */
 export const ADDRESS_PATTERN = /^(https?:|[\w.-]+:\d+(,|$))/;

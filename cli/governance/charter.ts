@@ -4,7 +4,7 @@ import { LiveIds, ephemeralIdentity, readIdentity } from '../../live/base/identi
 import { Caller, type NodeCard } from '../../live/client/caller.ts';
 import { CharterDraft, tracksWith } from '../../live/client/charter-draft.ts';
 import { submitDocument } from '../../live/client/operator.ts';
-import { findShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { findShareWarnings } from '../../formats/vote-shares.ts';
 import { ClusterClient, isReachable, keyFolder, type ClusterOptions } from './cluster-client.ts';
 import { describeTrack } from './format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';

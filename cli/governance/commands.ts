@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { MAX_COMMENT_BYTES } from '../../core/governance/documents/documents.ts';
-import { parseDuration } from '../../sim/scenario/units.ts';
+import { parseDuration } from '../../formats/units.ts';
 import { FORCE_HELP, federationOption, repeatable, type CliCommand } from '../terminal/command.ts';
 import type { OperatorVerb } from './operator.ts';
 

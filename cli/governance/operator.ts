@@ -30,7 +30,7 @@ import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { Operator } from '../../live/client/operator.ts';
 import { listModelsAt } from '../../live/client/publisher.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
-import { findShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { findShareWarnings } from '../../formats/vote-shares.ts';
 import { showBooks } from '../billing/books.ts';
 import { signCharter } from './charter.ts';
 import { gatewaysIn } from '../federation/places.ts';

@@ -4,7 +4,7 @@ import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { hasIdentity, readIdentity } from '../../live/base/identity.ts';
 import { formatKey } from '../../live/base/key-text.ts';
 import { initNode, type InitChoices } from '../../live/host/init.ts';
-import { isLoopback } from '../../live/host/node-config.ts';
+import { isLoopback } from '../../live/folder/node-config.ts';
 import {
   BUILT_IN,
   METRICS_PORT,
@@ -14,8 +14,8 @@ import {
   REMOTE,
   USERS_PORT,
   type Endpoint,
-} from '../../live/host/settings-schema.ts';
-import { pathIn, SETTINGS_FILE, SettingsError } from '../../live/host/settings.ts';
+} from '../../live/folder/settings-schema.ts';
+import { pathIn, SETTINGS_FILE, SettingsError } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
 

@@ -1,7 +1,7 @@
 /** Reads a backup's passphrase from a file, the environment or the terminal. Other users could see an argument. */
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { readInput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 

@@ -1,7 +1,7 @@
 import { openStdoutLog } from '../../live/base/log.ts';
 import { describeListenFailure } from '../../live/host/diagnosis.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
-import { SettingsError } from '../../live/host/settings.ts';
+import { SettingsError } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';
 
 /** Exit codes from sysexits.h: EX_UNAVAILABLE, EX_SOFTWARE and EX_CONFIG. A restart cannot fix EX_CONFIG. */

@@ -1,7 +1,7 @@
 import { KeyError } from '../../live/base/identity.ts';
 import { labelOf } from '../../live/host/diagnosis.ts';
 import { daysLeft } from '../../live/host/expiry.ts';
-import { SettingsError } from '../../live/host/settings.ts';
+import { SettingsError } from '../../live/folder/settings.ts';
 import { statusOf, type NodeStatus } from '../../live/host/status.ts';
 import { formatBytes } from '../federation/models/progress.ts';
 import { counted, escapeControls, printError, printLine, wrap } from '../terminal/lines.ts';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { decodeCsv } from '../../sim/scenario/data/csv.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
 import { readTimingTable, type TimingOptions, type TimingRow } from '../../sim/scenario/data/timing-table.ts';
-import { EXACT_NAME, NAME } from '../../sim/scenario/fields.ts';
+import { EXACT_NAME, NAME } from '../../formats/fields.ts';
 import {
   errorsOf,
   fitProfile,

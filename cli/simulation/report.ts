@@ -1,7 +1,7 @@
 import type { ResolvedExpectations } from '../../sim/scenario/resolved-expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Written } from '../../sim/record/files.ts';
-import { formatDuration } from '../../sim/scenario/units.ts';
+import { formatDuration } from '../../formats/units.ts';
 import type { Delays } from '../../sim/checks/detector-accuracy.ts';
 import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lines.ts';
 import { printMoney } from './money-report.ts';

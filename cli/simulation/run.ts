@@ -5,7 +5,7 @@ import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
-import { parseDuration } from '../../sim/scenario/units.ts';
+import { parseDuration } from '../../formats/units.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { Simulation } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';

@@ -1,9 +1,9 @@
 import { allowsOutsideData } from '../terminal/outside-data.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { loadScenarioOrLibrary } from '../../sim/explore/load.ts';
-import { formatDuration } from '../../sim/scenario/units.ts';
+import { formatDuration } from '../../formats/units.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
-import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { findScenarioShareWarnings } from '../../sim/scenario/resolve-governance.ts';
 import { describeAggregate } from '../aggregate/report.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 import { reportProblems, USAGE } from '../terminal/load-scenario.ts';

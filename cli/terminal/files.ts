@@ -1,7 +1,7 @@
 /** Reads and writes files named on the command line, and turns file system errors into one-line messages. */
 import { readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { writeDurably } from '../../live/base/durable-file.ts';
-import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { UsageError } from './usage.ts';
 
 const FILE_ERRORS: Readonly<Record<string, string>> = {

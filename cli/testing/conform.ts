@@ -10,7 +10,7 @@ import { formatReport, type ConformanceReport } from '../../sim/conform/report.t
 import { attachTester } from '../../sim/conform/simulated.ts';
 import type { Wire } from '../../sim/conform/wire.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
-import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, printLine } from '../terminal/lines.ts';

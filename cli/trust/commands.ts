@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { MAX_GRANT_US } from '../../core/rulings/ruling.ts';
-import { parseDuration } from '../../sim/scenario/units.ts';
+import { parseDuration } from '../../formats/units.ts';
 import { operatorAction, withOperatorKey } from '../governance/commands.ts';
 import type { CliCommand } from '../terminal/command.ts';
 

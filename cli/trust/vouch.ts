@@ -6,7 +6,7 @@ import { CallFailed, callSigned } from '../../live/client/caller.ts';
 import { describeDuration } from '../../live/client/change-text.ts';
 import { listMembers } from '../../live/client/members.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
-import { AdminError, callAdmin } from '../../live/host/admin-socket.ts';
+import { AdminError, callAdmin } from '../../live/folder/admin-socket.ts';
 import type { Vouched, VouchOrder } from '../../live/host/vouching.ts';
 import { isNodeFolder } from '../federation/places.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';

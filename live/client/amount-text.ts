@@ -1,6 +1,6 @@
 /** Parses and formats amounts of money, which are stored in millionths of a currency unit. */
-import { DECIMALS, parseAmount, splitAmount } from '../../sim/scenario/amounts.ts';
-import { isAmbiguous } from '../../sim/scenario/numbers.ts';
+import { DECIMALS, parseAmount, splitAmount } from '../../formats/amounts.ts';
+import { isAmbiguous } from '../../formats/numbers.ts';
 
 /** Reads an amount in the cluster's currency, which the text may omit. Throws RangeError. */
 export function readAmount(text: string, currency: string): number {

@@ -10,9 +10,9 @@ import { METHODS } from '../../core/governance/councils/seats.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { HOUR_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
-import { TRACK_FIELDS } from '../../sim/scenario/track-fields.ts';
-import { DURATION, formatDuration, parseQuantity, SHARE } from '../../sim/scenario/units.ts';
-import { fractionToPercent } from '../../sim/scenario/vote-shares.ts';
+import { TRACK_FIELDS } from '../../formats/track-fields.ts';
+import { DURATION, formatDuration, parseQuantity, SHARE } from '../../formats/units.ts';
+import { fractionToPercent } from '../../formats/vote-shares.ts';
 import type { DecisionLog } from './decision-log.ts';
 
 const DAY_US = 24 * HOUR_US;

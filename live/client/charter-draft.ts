@@ -10,7 +10,7 @@ import {
 } from '../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import { trackFrom } from '../../sim/scenario/track-fields.ts';
+import { trackFrom } from '../../formats/track-fields.ts';
 import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
 import { fieldsOf, JsonError, toJson } from '../base/json-shape.ts';
 import type { NodeCard } from './caller.ts';

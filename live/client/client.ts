@@ -1,7 +1,7 @@
 /** The typed client of `watershed/live`. It signs requests with one key, and reaches a cluster through its gateways. */
 import { randomUUID } from 'node:crypto';
 import { CLUSTERS, FIND_CLUSTERS, type Clusters } from '../../core/schema/kinds.ts';
-import { describeCluster, type Cluster } from '../../sim/conform/cluster-discovery.ts';
+import { describeCluster, type Cluster } from '../node/cluster-discovery.ts';
 import { trustCertificates } from '../base/client-fetch.ts';
 import { readIdentity, type Identity } from '../base/identity.ts';
 import type { AnswerJson } from '../devices/payloads.ts';

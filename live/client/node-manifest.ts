@@ -2,7 +2,7 @@
 import type { Now } from '../../core/kernel/time.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { manifestFor, type NodeManifest as ManifestIdentity } from '../../sim/conform/cluster-discovery.ts';
+import { manifestFor, type NodeManifest as ManifestIdentity } from '../node/cluster-discovery.ts';
 
 export type TrustLevel = Exclude<(typeof TRUST_LEVELS)[number], ''>;
 

@@ -7,11 +7,11 @@ import {
   type Capability,
   type Cluster,
   type ClusterDiscovery,
-} from '../../sim/conform/cluster-discovery.ts';
-import { NodeModels, type ModelSync, type ModelVersion } from '../../sim/conform/model-sync.ts';
+} from '../node/cluster-discovery.ts';
+import { NodeModels, type ModelSync, type ModelVersion } from '../node/model-sync.ts';
 import { LiveIds } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
-import { callAdmin } from '../host/admin-socket.ts';
+import { callAdmin } from '../folder/admin-socket.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import { CallFailed } from './caller.ts';
 import type { NodeManifest } from './node-manifest.ts';

@@ -1,6 +1,6 @@
 /** Reads a tariff file, which uses the keys of `economy` in scenarios. */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
-import { findYamlPitfalls, findTypo } from '../../sim/scenario/yaml-pitfalls.ts';
+import { findYamlPitfalls, findTypo } from '../../formats/yaml-pitfalls.ts';
 import { spellingHint } from './change-text.ts';
 import { TERMS, type TariffInput } from './tariff-text.ts';
 

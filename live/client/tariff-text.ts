@@ -1,10 +1,10 @@
 /** Parses and formats tariffs. Options and files use the keys of `economy` in scenarios. */
 import { MAX_BLOCKS, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
-import { CURRENCY_CODE, splitAmount } from '../../sim/scenario/amounts.ts';
-import { readCount } from '../../sim/scenario/numbers.ts';
-import { CURRENCY, DEFAULT_TARIFF } from '../../sim/scenario/resolve-economy.ts';
-import { parseQuantity, SHARE } from '../../sim/scenario/units.ts';
+import { CURRENCY_CODE, splitAmount } from '../../formats/amounts.ts';
+import { readCount } from '../../formats/numbers.ts';
+import { CURRENCY, DEFAULT_TARIFF } from '../../formats/default-tariff.ts';
+import { parseQuantity, SHARE } from '../../formats/units.ts';
 import { groupDigits, readAmount, formatAmount } from './amount-text.ts';
 
 /** The requested tariff terms. Omitted terms keep their current values. */

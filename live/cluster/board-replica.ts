@@ -8,7 +8,7 @@ import { isStarted } from '../../core/membership/members.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import { JOIN, JOINED, LEAVE, LEFT, type Refused } from '../../core/schema/kinds.ts';
 import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
-import { readDocuments, writeDocuments } from '../host/documents.ts';
+import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { Board, signCard } from './board.ts';

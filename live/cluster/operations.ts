@@ -3,7 +3,7 @@ import { list } from '../../core/kernel/shape.ts';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { fieldsOf, fromJson } from '../base/json-shape.ts';
-import { documentsToJson, readDocuments } from '../host/documents.ts';
+import { documentsToJson, readDocuments } from '../folder/documents.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
 import { currentRecordOf } from './relations.ts';

@@ -1,9 +1,6 @@
 /** Mounts the cluster operations on the node's HTTP listeners and on its admin socket. */
 import type { Express, Request, RequestHandler } from 'express';
-import { seedShape } from '../../core/schema/admission-documents.ts';
-import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
-import { runtimeOf, type AdminHost } from '../host/admin-host.ts';
-import { AdminError } from '../host/admin-socket.ts';
+import { fieldsOf, JsonError } from '../base/json-shape.ts';
 import { sendError } from '../http/http-replies.ts';
 import { jsonReader } from '../http/json-body.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
@@ -12,7 +9,11 @@ import * as operations from './operations.ts';
 import { clusterOf, type BoardReplica } from './board-replica.ts';
 import { ClusterError, MAX_BOARD_BYTES } from './shapes.ts';
 
-type Operation = (replica: BoardReplica, body: operations.Fields, id: string) => object | Promise<object>;
+export type Operation = (
+  replica: BoardReplica,
+  body: operations.Fields,
+  id: string,
+) => object | Promise<object>;
 
 const readLarge = jsonReader(`${MAX_BOARD_BYTES}b`);
 const readReport = jsonReader('1mb');
@@ -47,39 +48,7 @@ export function routeCluster(app: Express, live: LiveNode): void {
   app.post('/v1/cluster/report', readReport, handle(operations.report, true));
 }
 
-export function routeClusterAdmin(app: Express, host: AdminHost): void {
-  const handle =
-    (operation: Operation): RequestHandler =>
-    async (request, response) => {
-      try {
-        response.json(await operation(replicaOf(runtimeOf(host).live), bodyOf(request), ''));
-      } catch (error) {
-        const isExpected = error instanceof ClusterError || error instanceof JsonError;
-        throw isExpected ? new AdminError(error.message) : error;
-      }
-    };
-  app.get('/v1/cluster', handle(operations.view));
-  app.post('/v1/cluster', handle(operations.submit));
-  app.post('/v1/cluster/invitations', handle(operations.invite));
-  app.post('/v1/cluster/partners', handle(operations.introduce));
-  app.get(
-    '/v1/cluster/membership',
-    handle(({ isMember, joinFault }) => ({ isMember, joinFault })),
-  );
-  app.post(
-    '/v1/cluster/leave',
-    handle((replica) => replica.leave()),
-  );
-  app.post(
-    '/v1/cluster/rejoin',
-    handle((replica, body) => {
-      replica.rejoin(fromJson(seedShape, body, replica.live.ids, 'sponsor'));
-      return {};
-    }),
-  );
-}
-
-function replicaOf(live: LiveNode): BoardReplica {
+export function replicaOf(live: LiveNode): BoardReplica {
   const replica = clusterOf(live);
   if (replica === null)
     throw new ClusterError('this command is for nodes of a cluster made by `watershed cluster found`');
@@ -87,6 +56,6 @@ function replicaOf(live: LiveNode): BoardReplica {
   return replica;
 }
 
-function bodyOf(request: Request): operations.Fields {
+export function bodyOf(request: Request): operations.Fields {
   return fieldsOf(request.body ?? {}, 'the body');
 }

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { Identity } from '../base/identity.ts';
-import { AdminError } from './admin-socket.ts';
+import { AdminError } from '../folder/admin-socket.ts';
 import type { NodeRuntime } from './runtime.ts';
 
 /** The process that runs a node, as the routes of the admin socket see it. */

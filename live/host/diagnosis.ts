@@ -4,8 +4,8 @@ import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { daysLeft, WARN_DAYS, type Expiry } from './expiry.ts';
 import type { MemberReport, NodeReport } from './node-report.ts';
 import type { Probe } from './probes.ts';
-import { formatEndpoint, type Endpoint } from './settings-schema.ts';
-import type { NodeSettings } from './settings.ts';
+import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
+import type { NodeSettings } from '../folder/settings.ts';
 
 const WARN_CLOCK_MS = 2_000;
 const LOW_DISK_BYTES = 1e9;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { makeFolderDurably, writeOnceDurably } from '../base/durable-file.ts';
 import { openIdentity, type Identity } from '../base/identity.ts';
-import { formatEndpoint, type Endpoint } from './settings-schema.ts';
-import { parseSettings, SETTINGS_FILE, SettingsError } from './settings.ts';
+import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
+import { parseSettings, SETTINGS_FILE, SettingsError } from '../folder/settings.ts';
 
 export interface InitChoices {
   readonly name: string;

@@ -9,8 +9,8 @@ import { ModelFault } from '../models/file-names.ts';
 import { isHubSource } from '../models/hub-settings.ts';
 import { openLocalModel } from '../models/local-model.ts';
 import { locateModel } from '../models/model-files.ts';
-import { BUILT_IN, PUBLISHED, REMOTE } from './settings-schema.ts';
-import { pathIn, SETTINGS_FILE, SettingsError, type NodeSettings } from './settings.ts';
+import { BUILT_IN, PUBLISHED, REMOTE } from '../folder/settings-schema.ts';
+import { pathIn, SETTINGS_FILE, SettingsError, type NodeSettings } from '../folder/settings.ts';
 
 /** The subfolder for generated models and for copies. The node can rebuild its contents. */
 const MODELS_FOLDER = 'models';

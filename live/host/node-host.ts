@@ -11,12 +11,12 @@ import { checkStoredFormat } from '../devices/stored-format.ts';
 import { MetricsListener } from '../ops/metrics-listener.ts';
 import type { AdminHost } from './admin-host.ts';
 import { createAdminApp } from './admin-routes.ts';
-import { AdminError, listenAdmin } from './admin-socket.ts';
-import { DOCUMENTS_FILE, readDocuments } from './documents.ts';
+import { AdminError, listenAdmin } from '../folder/admin-socket.ts';
+import { DOCUMENTS_FILE, readDocuments } from '../folder/documents.ts';
 import { locatePinnedModels } from './local-models.ts';
-import { liveConfigOf } from './node-config.ts';
+import { liveConfigOf } from '../folder/node-config.ts';
 import { NodeRuntime } from './runtime.ts';
-import { readSettings, SETTINGS_FILE, type NodeSettings } from './settings.ts';
+import { readSettings, SETTINGS_FILE, type NodeSettings } from '../folder/settings.ts';
 
 const POLL_MS = 250;
 

@@ -13,7 +13,7 @@ import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE } from '../devices/stored-format.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import type { AdminHost } from './admin-host.ts';
-import { readDocuments } from './documents.ts';
+import { readDocuments } from '../folder/documents.ts';
 import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
 
 export interface MemberReport {

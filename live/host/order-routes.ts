@@ -3,13 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
 import { KINDS } from '../../core/node/protocol.ts';
 import { JOIN, LEAVE, MODEL, POD_OVERRIDE } from '../../core/schema/kinds.ts';
-import { NodeDiscovery, OrderRefused, type NodeConsole } from '../../sim/conform/cluster-discovery.ts';
+import { NodeDiscovery, OrderRefused } from '../node/cluster-discovery.ts';
+import type { NodeConsole } from '../../core/node/console.ts';
 import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
 import { describeManifest } from '../client/node-manifest.ts';
 import { clusterOf, type BoardReplica } from '../cluster/board-replica.ts';
 import { listModels } from '../http/models-http.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
-import { AdminError } from './admin-socket.ts';
+import { AdminError } from '../folder/admin-socket.ts';
 
 const ORDERS: readonly unknown[] = [MODEL, POD_OVERRIDE];
 const REJOIN_MS = 60_000;

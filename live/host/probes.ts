@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { createServer } from 'node:net';
 import type { Identity } from '../base/identity.ts';
 import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
-import type { Endpoint } from './settings-schema.ts';
+import type { Endpoint } from '../folder/settings-schema.ts';
 
 const PROBE_MS = 4_000;
 

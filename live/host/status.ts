@@ -5,13 +5,13 @@ import { join, resolve } from 'node:path';
 import { readIdentity, type Identity } from '../base/identity.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { CONFIG_FILE } from '../node/config.ts';
-import { AdminError, callAdmin, NodeNotRunning } from './admin-socket.ts';
+import { AdminError, callAdmin, NodeNotRunning } from '../folder/admin-socket.ts';
 import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
-import { addressOf, listenerOf } from './node-config.ts';
+import { addressOf, listenerOf } from '../folder/node-config.ts';
 import { reportStored, type NodeReport } from './node-report.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
-import { readSettings, SETTINGS_FILE, SettingsError, type NodeSettings } from './settings.ts';
+import { readSettings, SETTINGS_FILE, SettingsError, type NodeSettings } from '../folder/settings.ts';
 
 const REPLY_MS = 10_000;
 /** In a larger cluster, only this many members are contacted, unhealthy ones first. */

@@ -12,7 +12,7 @@ import { readDocument, sendRequestError, type Authenticator } from '../http/auth
 import { sendError } from '../http/http-replies.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { AdminError } from './admin-socket.ts';
+import { AdminError } from '../folder/admin-socket.ts';
 
 const BODY_LIMIT = 4_096;
 

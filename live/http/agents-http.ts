@@ -7,7 +7,7 @@ import type { AgentOwner } from './agent-owner.ts';
 import { readAgentRequest } from './agent-request.ts';
 import type { SignedAgents } from './signed-agents.ts';
 import { nameOf, readKey, sendError, sendKeyReused, sendRefused } from './http-replies.ts';
-import { isDirectlyLocal } from '../base/host-check.ts';
+import { isDirectlyLocal } from '../../formats/host-check.ts';
 import { decodeResult, payloadType } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readDocument, sendUnsigned, sendRequestError, type Authenticator } from './authenticator.ts';

@@ -2,7 +2,7 @@
 import { Router, type Request, type RequestHandler, type Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { tokenIn } from '../base/api-token.ts';
-import { findSiteFault } from '../base/host-check.ts';
+import { findSiteFault } from '../../formats/host-check.ts';
 import { isSigned } from '../base/signed-request.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';

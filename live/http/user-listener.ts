@@ -8,7 +8,7 @@ import {
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
 import { BlockList, isIPv6, type AddressInfo, type Socket } from 'node:net';
 import type { Logger } from 'pino';
-import { isLoopback, type Site } from '../base/host-check.ts';
+import { isLoopback, type Site } from '../../formats/host-check.ts';
 import type { LiveConfig } from '../node/config.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../node/users-config.ts';

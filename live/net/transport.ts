@@ -26,7 +26,7 @@ import {
   type FramePosition,
   type OutgoingFrame,
 } from '../base/frames.ts';
-import { findSiteFault, type Site } from '../base/host-check.ts';
+import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signFrame, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, MAX_FRAME_BYTES, urlOf } from './link.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';

@@ -25,7 +25,7 @@ import type { Device } from '../devices/device.ts';
 import { Disk, recordBoot } from '../devices/disk.ts';
 import { Driver } from './driver.ts';
 import { LiveIds, namesOf, openIdentity, signHash, type Identity } from '../base/identity.ts';
-import type { Site } from '../base/host-check.ts';
+import type { Site } from '../../formats/host-check.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 import { JOURNAL_FORMAT } from '../devices/journal.ts';
 import { JOURNAL_LIMITS, JournalRing } from '../devices/journal-ring.ts';

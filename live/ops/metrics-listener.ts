@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
 import { Registry } from 'prom-client';
-import { findSiteFault, isLoopback } from '../base/host-check.ts';
+import { findSiteFault, isLoopback } from '../../formats/host-check.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { addProcessMetrics } from './host-metrics.ts';
 import type { Operations } from './operations.ts';

@@ -7,7 +7,7 @@ import { request as sendRequest } from 'node:http';
 import { pipeline } from 'node:stream';
 import { Router, type Request, type Response } from 'express';
 import type { AskTargets } from '../../viz/data/ask-targets.ts';
-import { isDirectlyLocal } from '../base/host-check.ts';
+import { isDirectlyLocal } from '../../formats/host-check.ts';
 import { sendError } from '../http/http-replies.ts';
 import type { Federation, RunningNode } from './federation.ts';
 

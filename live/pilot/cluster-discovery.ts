@@ -1,4 +1,4 @@
-import { NodeDiscovery, type JoinOptions } from '../../sim/conform/cluster-discovery.ts';
+import { NodeDiscovery, type JoinOptions } from '../node/cluster-discovery.ts';
 import type { LiveConsole } from '../node/console.ts';
 
 /** Returns the cluster discovery API of a node in this process. */

@@ -17,7 +17,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readIdentity, signHash, type LiveIds, type RosterEntry } from '../base/identity.ts';
 import { formatTime } from '../client/times.ts';
 import { offersOf, recordOf } from '../cluster/batches.ts';
-import { readDocuments, writeDocuments, type Documents } from '../host/documents.ts';
+import { readDocuments, writeDocuments, type Documents } from '../folder/documents.ts';
 import { CONFIG_FILE, readNodeConfig, readRoster, type LiveConfig } from '../node/config.ts';
 import {
   ADMISSION_MS,

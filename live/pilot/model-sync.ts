@@ -1,5 +1,5 @@
 /** Returns the model synchronisation API of a node in this process. */
-import { NodeModels } from '../../sim/conform/model-sync.ts';
+import { NodeModels } from '../node/model-sync.ts';
 import type { LiveConsole } from '../node/console.ts';
 
 export function modelSyncOf(console: LiveConsole): NodeModels {

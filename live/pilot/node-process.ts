@@ -9,7 +9,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTE_READY, type Noted } from '../../core/schema/kinds.ts';
 import { CONFIG_FILE, type LiveConfig } from '../node/config.ts';
 import { createAdminApp } from '../host/admin-routes.ts';
-import { AdminError, listenAdmin } from '../host/admin-socket.ts';
+import { AdminError, listenAdmin } from '../folder/admin-socket.ts';
 import { NodeRuntime } from '../host/runtime.ts';
 import type { RequestOutcome } from '../http/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';

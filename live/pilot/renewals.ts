@@ -3,8 +3,8 @@ import type { Logger } from 'pino';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { LiveIds } from '../base/identity.ts';
 import { toJson } from '../base/json-shape.ts';
-import { callAdmin } from '../host/admin-socket.ts';
-import { readDocuments, writeDocuments } from '../host/documents.ts';
+import { callAdmin } from '../folder/admin-socket.ts';
+import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import { ADMISSION_MS, DAY_MS, readAuthority, signAdmission } from './admissions.ts';
 
 export interface Renewable {

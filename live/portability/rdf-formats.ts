@@ -1,5 +1,5 @@
 /** The three RDF formats for a pod's graphs. */
-import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { ArchiveError } from './archive-error.ts';
 import { readJsonLd, writeJsonLd } from './json-ld.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';

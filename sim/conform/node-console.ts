@@ -1,6 +1,6 @@
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { NodeConsole } from './cluster-discovery.ts';
+import type { NodeConsole } from '../../core/node/console.ts';
 
 /** Returns the console of a simulated node. Replies arrive only while the caller advances the world. */
 export function consoleOf(world: World, machine: Machine): NodeConsole {

@@ -1,7 +1,7 @@
 /** Lists the settings in which two resolved scenarios differ. */
 import { writeFault } from './faults/write-faults.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { writeDuration, writeShare, writeSize } from './write-quantities.ts';
+import { writeDuration, writeShare, writeSize } from '../../formats/write-quantities.ts';
 import { groupBy } from '../base/group-by.ts';
 
 export interface SettingDifference {

@@ -11,8 +11,8 @@ import {
   NAME,
   namedField,
   textField,
-} from './fields.ts';
-import { moneyField } from './money.ts';
+} from '../../formats/fields.ts';
+import { moneyField } from '../../formats/money.ts';
 import { operatorsField } from './word-fields.ts';
 
 const MOST_TOKENS = 1_000_000_000;

@@ -12,7 +12,7 @@ import {
   NAME,
   REGION,
   wordField,
-} from './fields.ts';
+} from '../../formats/fields.ts';
 import {
   DECISION_WITNESSES,
   GOAL_NAMES,

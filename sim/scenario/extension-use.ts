@@ -3,10 +3,11 @@ import { z } from 'zod';
 import type { ResolvedUse } from '../extensions/definition.ts';
 import { KINDS, type Kind } from '../extensions/kinds.ts';
 import { hintForUnknown, listDefinitions } from '../extensions/registry.ts';
-import { NAME, oneOf, wordField } from './fields.ts';
-import { describe, type Problems } from './problems.ts';
-import type { SourcePath } from './source.ts';
-import { parseQuantity, SHARE } from './units.ts';
+import { NAME, oneOf, wordField } from '../../formats/fields.ts';
+import { describe } from '../../formats/problems.ts';
+import type { Problems } from './problems.ts';
+import type { SourcePath } from '../../formats/source.ts';
+import { parseQuantity, SHARE } from '../../formats/units.ts';
 
 type Value = ResolvedUse['parameters'][string];
 

@@ -5,8 +5,8 @@ import {
   type ParameterEntry,
   type ParameterName,
 } from '../../core/schema/parameters.ts';
-import { chanceField, countField, durationField, mapField } from './fields.ts';
-import { formatDuration } from './units.ts';
+import { chanceField, countField, durationField, mapField } from '../../formats/fields.ts';
+import { formatDuration } from '../../formats/units.ts';
 
 /** Returns the scenario key of a parameter, which has no unit suffix: `heartbeat` for `heartbeatUs`. */
 export function keyOfParameter(name: string): string {

@@ -1,6 +1,6 @@
 /** The `profiles` section: measured accelerator times that depend on the batch. */
 import { z } from 'zod';
-import { durationField, mapField, textField } from './fields.ts';
+import { durationField, mapField, textField } from '../../formats/fields.ts';
 
 /** Points in ascending order of size. The times never decrease. */
 export type Curve = readonly (readonly [size: number, us: number])[];

@@ -1,5 +1,5 @@
-import { readText } from './read-text.ts';
-import { parseSource } from './source.ts';
+import { readText } from '../../formats/read-text.ts';
+import { parseSource } from '../../formats/source.ts';
 import { readResolved } from './resolved-file.ts';
 import { ScenarioError } from './scenario-error.ts';
 

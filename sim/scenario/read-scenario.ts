@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readDataFile } from './data/read-data-file.ts';
-import { readText } from './read-text.ts';
+import { readText } from '../../formats/read-text.ts';
 import type { ScenarioFiles } from './resolve-text.ts';
 import { ScenarioError } from './scenario-error.ts';
 

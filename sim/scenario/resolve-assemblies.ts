@@ -8,7 +8,7 @@ import type { FederationGovernance, WrittenScope } from './governance-schema.ts'
 import type { VotingBody } from './resolve-operators.ts';
 import { decidedUs, resolveScope, type Written } from './resolve-scope.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
-import type { SourcePath } from './source.ts';
+import type { SourcePath } from '../../formats/source.ts';
 
 const COUNCIL = 'council';
 const LEAST_REGIONS = 3;

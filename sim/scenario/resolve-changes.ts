@@ -2,7 +2,7 @@ import type { ChangeName } from '../../core/governance/rules/changes.ts';
 import type { WrittenProposal } from './governance-schema.ts';
 import { readParameters } from './parameters-schema.ts';
 import type { ResolvedChange } from './resolved-governance.ts';
-import { readTrackFields } from './track-fields.ts';
+import { readTrackFields } from '../../formats/track-fields.ts';
 
 export interface ProposalContext {
   /** The number that the next admitted operator will get. */

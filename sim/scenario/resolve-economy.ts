@@ -2,7 +2,7 @@ import { HOUR_US, MINUTE_US, NEVER_US, SECOND_US } from '../../core/kernel/time.
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Economy, WrittenSpending, WrittenTariff } from './economy-schema.ts';
 import type { ResolveContext } from './faults/fault-context.ts';
-import type { Money } from './money.ts';
+import type { Money } from '../../formats/money.ts';
 import type {
   ResolvedEconomy,
   ResolvedPayers,
@@ -10,25 +10,11 @@ import type {
   ResolvedTariff,
 } from './resolved-economy.ts';
 import type { Item } from './sections.ts';
-import type { SourcePath } from './source.ts';
-import { formatDuration } from './units.ts';
-
-export const CURRENCY = 'EUR';
+import type { SourcePath } from '../../formats/source.ts';
+import { formatDuration } from '../../formats/units.ts';
+import { CURRENCY, DEFAULT_TARIFF } from '../../formats/default-tariff.ts';
 const FIRST_NAME = 'first';
 const ALL_PPM = 1_000_000;
-
-/** The default tariff. Its prices are in millionths of a euro and apply to no other currency. */
-export const DEFAULT_TARIFF: Omit<ResolvedTariff, 'name' | 'fromUs' | 'announcedUs'> = {
-  fixedMicros: 3_000_000,
-  lifelineRequests: 20,
-  blocks: [
-    { upToTokens: 100_000, microsPerThousand: 2_000 },
-    { upToTokens: NEVER_US, microsPerThousand: 4_000 },
-  ],
-  renewalPpm: 200_000,
-  jobsPpm: 300_000,
-  levyPpm: 50_000,
-};
 export const PREPAID_TOKENS = 20_000;
 const PEOPLE: ResolvedPayers = {
   ...{ accountsPpm: ALL_PPM, incomeMicros: 2_000_000_000, inequalityPpm: 350_000, spendsPpm: 20_000 },

@@ -13,7 +13,7 @@ import type { ResolvedFault } from './faults/resolved-faults.ts';
 import type { ResolvedSwarm } from './malice/resolved-swarm.ts';
 import type { Cluster } from './schema.ts';
 import type { Item, Items } from './sections.ts';
-import { formatDuration } from './units.ts';
+import { formatDuration } from '../../formats/units.ts';
 
 const WITHIN_US = 60 * SECOND_US;
 

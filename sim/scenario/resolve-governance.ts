@@ -8,9 +8,10 @@ import type { VotingBody } from './resolve-operators.ts';
 import { resolveScope, type Written } from './resolve-scope.ts';
 import type { ResolvedEconomy } from './resolved-economy.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
-import type { ResolvedNode } from './resolved.ts';
+import type { ResolvedNode, ResolvedScenario } from './resolved.ts';
 import type { Model } from './schema.ts';
 import type { Item, Items } from './sections.ts';
+import { findShareWarnings } from '../../formats/vote-shares.ts';
 
 /** Default time for founding the decision log. Nodes have discovered each other by then. */
 export const FROM_US = 5 * SECOND_US;
@@ -83,4 +84,9 @@ function resolveTellers(
       'one node per operator that is a member from the start',
     );
   return names.slice(0, operators);
+}
+
+export function findScenarioShareWarnings({ clusters, assemblies = [] }: ResolvedScenario): string[] {
+  const chains = [...clusters.flatMap(({ governance }) => governance ?? []), ...assemblies];
+  return [...new Set(chains.flatMap(({ tracks }) => tracks.flatMap(findShareWarnings)))];
 }

@@ -6,7 +6,7 @@ import type { WorkloadContext } from './resolve-users.ts';
 import type { rolloutSchema } from './rollout-schema.ts';
 import type { Model } from './schema.ts';
 import type { Item } from './sections.ts';
-import { formatDuration } from './units.ts';
+import { formatDuration } from '../../formats/units.ts';
 
 type Written = z.output<typeof rolloutSchema>;
 

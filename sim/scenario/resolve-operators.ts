@@ -3,7 +3,7 @@ import type { ResolveContext } from './faults/fault-context.ts';
 import { placeOfWord } from './places/resolve-places.ts';
 import type { ResolvedTariff } from './resolved-economy.ts';
 import type { ResolvedNode } from './resolved.ts';
-import type { SourcePath } from './source.ts';
+import type { SourcePath } from '../../formats/source.ts';
 
 /** A voting body (cluster, region or council) and the things that its proposals can refer to. */
 export interface VotingBody extends ResolveContext {

@@ -6,8 +6,8 @@ import type { WrittenProposal } from './governance-schema.ts';
 import { changesOf } from './resolve-changes.ts';
 import type { ResolvedChange, ResolvedProposal } from './resolved-governance.ts';
 import { resolveOperators, type VotingBody } from './resolve-operators.ts';
-import type { SourcePath } from './source.ts';
-import { formatDuration } from './units.ts';
+import type { SourcePath } from '../../formats/source.ts';
+import { formatDuration } from '../../formats/units.ts';
 
 /** The default appeal, which is high enough for every operator to support the proposal. */
 export const DEFAULT_APPEAL = 10;

@@ -9,17 +9,12 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { VOTER_BEHAVIOURS } from '../people/voter-behaviours.ts';
 import { resolveUse } from './extension-use.ts';
 import type { ResolveContext } from './faults/fault-context.ts';
-import type {
-  FederationGovernance,
-  WrittenPeople,
-  WrittenProposal,
-  WrittenTrack,
-} from './governance-schema.ts';
+import type { FederationGovernance, WrittenPeople, WrittenProposal } from './governance-schema.ts';
 import { resolveOperators, type VotingBody } from './resolve-operators.ts';
 import { resolveProposals } from './resolve-proposals.ts';
 import type { ResolvedGovernance, ResolvedPeople, ResolvedProposal } from './resolved-governance.ts';
-import type { SourcePath } from './source.ts';
-import { trackFrom } from './track-fields.ts';
+import type { SourcePath } from '../../formats/source.ts';
+import { trackFrom, type WrittenTrack } from '../../formats/track-fields.ts';
 
 const LOOKS_A_BALLOT = 12;
 const SPAM_EVERY_US = 10 * SECOND_US;

@@ -10,11 +10,12 @@ import { Problems } from './problems.ts';
 import { checkLibrary, resolveSections } from './resolve.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { readResolved } from './resolved-file.ts';
-import { ScenarioError, type Problem } from './scenario-error.ts';
+import { ScenarioError } from './scenario-error.ts';
+import type { Problem } from '../../formats/problem-report.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { LIBRARY_SECTIONS, MAX_INCLUDED } from './schema.ts';
 import { SectionReader } from './sections.ts';
-import { parseSource, SourcePath, problemOfFile, type Source } from './source.ts';
+import { parseSource, SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
 import { applySettings, type Setting } from './settings.ts';
 
 export interface LoadOptions {

@@ -5,8 +5,8 @@ import { placeOfWord, resolvePlaces } from './places/resolve-places.ts';
 import type { QuantileTable, ResolvedAsk, ResolvedNode, ResolvedWorkload } from './resolved.ts';
 import { MAX_DURATION_US, type Cluster, type Demand, type Model, type Region, type Users } from './schema.ts';
 import type { Item, Items } from './sections.ts';
-import type { SourcePath } from './source.ts';
-import { formatDuration } from './units.ts';
+import type { SourcePath } from '../../formats/source.ts';
+import { formatDuration } from '../../formats/units.ts';
 import { resolveUse } from './extension-use.ts';
 
 const FROM_US = 10_000_000;

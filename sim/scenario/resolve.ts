@@ -4,7 +4,7 @@ import { MAX_MODELS } from '../../core/schema/manifest.ts';
 import { checkAggregateLevel, checkMessageLevel } from './aggregate/fidelity-checks.ts';
 import { resolveAggregate } from './aggregate/resolve-aggregate.ts';
 import { faultSchema } from './faults/fault-schema.ts';
-import { MODEL, NAME, oneOf, REGION } from './fields.ts';
+import { MODEL, NAME, oneOf, REGION } from '../../formats/fields.ts';
 import type { Problems } from './problems.ts';
 import { calmSchema, expectSchema } from './expect-schema.ts';
 import { resolveCalm, resolveExpect } from './resolve-expect.ts';
@@ -45,7 +45,8 @@ import type {
   ResolvedPeering,
   ResolvedScenario,
 } from './resolved.ts';
-import { MAX_REPORTED, ScenarioError } from './scenario-error.ts';
+import { ScenarioError } from './scenario-error.ts';
+import { MAX_REPORTED } from '../../formats/problem-report.ts';
 import {
   clusterSchema,
   demandSchema,
@@ -62,7 +63,7 @@ import {
 } from './schema.ts';
 import { SectionReader, type Items } from './sections.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
-import { SourcePath, problemOfFile, type Source } from './source.ts';
+import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
 import { resolveUse } from './extension-use.ts';
 import { resolveObservers } from './resolve-observers.ts';
 

@@ -1,8 +1,9 @@
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { hashScenario } from './hash.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { ScenarioError, type Problem } from './scenario-error.ts';
-import { problemOfFile } from './source.ts';
+import { ScenarioError } from './scenario-error.ts';
+import type { Problem } from '../../formats/problem-report.ts';
+import { problemOfFile, isResolved } from '../../formats/source.ts';
 
 /** A resolved scenario with its hash. `watershed resolve` prints this format, and saved runs and failures use it. */
 export interface ResolvedFile {
@@ -12,10 +13,6 @@ export interface ResolvedFile {
 
 export function wrapResolved(scenario: ResolvedScenario): ResolvedFile {
   return { hash: `sha256:${hashScenario(scenario)}`, scenario };
-}
-
-export function isResolved(text: string): boolean {
-  return /^\s*\{\s*"hash":\s*"sha256:/.test(text);
 }
 
 /** Parses a JSON object. Returns null for any other text. */

@@ -1,5 +1,5 @@
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
-import { choiceField, countField, durationField, mapField, REGION, wordField } from './fields.ts';
+import { choiceField, countField, durationField, mapField, REGION, wordField } from '../../formats/fields.ts';
 import { modelName } from './word-fields.ts';
 
 const MAX_VERSIONS = 16;

@@ -34,7 +34,8 @@ import {
   sizeField,
   textField,
   wordField,
-} from './fields.ts';
+  regionPath,
+} from '../../formats/fields.ts';
 import { faultSchema } from './faults/fault-schema.ts';
 import { federationGovernanceSchema, governanceSchema } from './governance-schema.ts';
 import { maliceSchema } from './malice/malice-schema.ts';
@@ -46,14 +47,7 @@ import { vouchSchema } from './trust/vouch-schema.ts';
 import { START_KINDS } from './resolved.ts';
 import { rolloutSchema } from './rollout-schema.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
-import {
-  modelName,
-  regionPath,
-  regionsField,
-  requestFields,
-  TRUST_LEVELS,
-  trustLevel,
-} from './word-fields.ts';
+import { modelName, regionsField, requestFields, TRUST_LEVELS, trustLevel } from './word-fields.ts';
 import { parametersSchema } from './parameters-schema.ts';
 import { useField } from './extension-use.ts';
 import { observerSchema } from './resolve-observers.ts';

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
-import { describe, type Problems } from './problems.ts';
-import { SourcePath, type Source } from './source.ts';
+import { describe } from '../../formats/problems.ts';
+import type { Problems } from './problems.ts';
+import { SourcePath, type Source } from '../../formats/source.ts';
 
 export interface Item<T> {
   /** The entry's key, or its index in a list. */

@@ -1,9 +1,9 @@
 import { parseDocument } from 'yaml';
-import { keepAmbiguousNumbers } from './yaml-pitfalls.ts';
+import { keepAmbiguousNumbers } from '../../formats/yaml-pitfalls.ts';
 import type { Problems } from './problems.ts';
 import { ScenarioError } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
-import { problemOfFile, type Source } from './source.ts';
+import { problemOfFile, type Source } from '../../formats/source.ts';
 
 /** An override for one scenario value, addressed by a key path such as `clusters.leeds.nodes.gateway`. */
 export interface Setting {

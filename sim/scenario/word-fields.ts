@@ -8,20 +8,17 @@ import {
   durationField,
   listField,
   MODEL,
-  REGION,
   wordField,
-} from './fields.ts';
+  regionPath,
+} from '../../formats/fields.ts';
 
 /** Schema fields for trust levels, regions, models, requests and operators, which several sections share. */
 
 export const TRUST_LEVELS = ['experimental', 'peer', 'community', 'verified'] as const;
 export type TrustLevel = (typeof TRUST_LEVELS)[number];
-
-const EXACT_REGION = 'a region, e.g. eu/fr';
 const EXACT_MODEL = 'the name of a model, e.g. lifeos/sense-maker-v1';
 
 export const trustLevel = (about: string) => choiceField(about, TRUST_LEVELS);
-export const regionPath = (about: string) => wordField(about, REGION, EXACT_REGION);
 export const modelName = (about: string) => wordField(about, MODEL, EXACT_MODEL);
 
 /** The regions in which a request may be computed. */

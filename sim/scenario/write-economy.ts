@@ -1,6 +1,6 @@
 import { NEVER_US } from '../../core/kernel/time.ts';
 import type { ResolvedEconomy, ResolvedSpending, ResolvedTariff } from './resolved-economy.ts';
-import { writeAmount, writeDuration, writeShare } from './write-quantities.ts';
+import { writeAmount, writeDuration, writeShare } from '../../formats/write-quantities.ts';
 
 /** Converts economies back to scenario syntax. This is the inverse of `resolve-economy.ts`. */
 

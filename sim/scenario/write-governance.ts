@@ -10,9 +10,9 @@ import type {
   ResolvedPeople,
   ResolvedProposal,
 } from './resolved-governance.ts';
-import { TRACK_FIELDS } from './track-fields.ts';
+import { TRACK_FIELDS } from '../../formats/track-fields.ts';
 import { writeParameters } from './orders/write-orders.ts';
-import { writeDuration, writeShare } from './write-quantities.ts';
+import { writeDuration, writeShare } from '../../formats/write-quantities.ts';
 
 /** Converts governance settings back to scenario syntax. This is the inverse of `resolve-scope.ts`. */
 

@@ -4,7 +4,7 @@ import { isNumber, numberColumn } from '../scenario/data/csv-numbers.ts';
 import { DataError, quoted } from '../scenario/data/data-error.ts';
 import { ScenarioError } from '../scenario/scenario-error.ts';
 import { parseChoice, type Setting } from '../scenario/settings.ts';
-import { BANDWIDTH, DURATION, parseGap, parseQuantity, RATE, SHARE, SIZE } from '../scenario/units.ts';
+import { BANDWIDTH, DURATION, parseGap, parseQuantity, RATE, SHARE, SIZE } from '../../formats/units.ts';
 
 export interface DesignRow {
   /** The line in the file, counted from 1. */

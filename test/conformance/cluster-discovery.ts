@@ -5,7 +5,7 @@ import {
   NodeDiscovery,
   type JoinOptions,
   type NodeManifest,
-} from '../../sim/conform/cluster-discovery.ts';
+} from '../../live/node/cluster-discovery.ts';
 
 /** France of a front (gateway, index, bridge) that is a member, and a newcomer (gateway) that nobody has admitted. */
 export interface DiscoveryStage {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ModelRefused, type NodeModels } from '../../sim/conform/model-sync.ts';
+import { ModelRefused, type NodeModels } from '../../live/node/model-sync.ts';
 
 export const MODEL = 'lifeos/sense-maker-v1';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import express from 'express';
 import { routeAgents } from '../../live/http/agents-http.ts';
-import { isLoopback } from '../../live/base/host-check.ts';
+import { isLoopback } from '../../formats/host-check.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 describe('agents of whoever runs a gateway', () => {

@@ -13,7 +13,7 @@ import { layOut } from '../../live/pilot/layout.ts';
 import { joinContents, readNonce, FrameSender } from '../../live/base/frames.ts';
 import { LiveIds, openIdentity, signFrame, signHash } from '../../live/base/identity.ts';
 import { LiveNode } from '../../live/node/live-node.ts';
-import { manifestFor } from '../../sim/conform/cluster-discovery.ts';
+import { manifestFor } from '../../live/node/cluster-discovery.ts';
 import { testClusterDiscovery, type DiscoveryStage } from '../conformance/cluster-discovery.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 

@@ -10,7 +10,7 @@ import { createProgram } from '../../cli/main.ts';
 import { trustCertificates } from '../../live/base/client-fetch.ts';
 import { openIdentity, readIdentity } from '../../live/base/identity.ts';
 import { fingerprintOf } from '../../live/cluster/shapes.ts';
-import { callAdmin } from '../../live/host/admin-socket.ts';
+import { callAdmin } from '../../live/folder/admin-socket.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 /** Shorter periods, so that a test need not wait for sessions, offers and warm-up. */

@@ -1,4 +1,4 @@
-import { NodeModels } from '../../sim/conform/model-sync.ts';
+import { NodeModels } from '../../live/node/model-sync.ts';
 import { MODEL, testModelSync, type ModelStage } from '../conformance/model-sync.ts';
 import { described, ModelTown, townNode, writeModel, writeWrongModel } from './model-town.ts';
 import { ask, pilotNode, sleep, until } from './pilot.ts';

@@ -16,7 +16,7 @@ import { LiveNode } from '../../live/node/live-node.ts';
 import { modelSyncOf } from '../../live/pilot/model-sync.ts';
 import { encodeModel, type GraphNode } from '../../live/devices/onnx-writer.ts';
 import { Publisher, type Description, type Release } from '../../live/client/publisher.ts';
-import type { NodeModels } from '../../sim/conform/model-sync.ts';
+import type { NodeModels } from '../../live/node/model-sync.ts';
 import type { ResolvedNode } from '../../sim/scenario/resolved.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 

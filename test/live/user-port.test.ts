@@ -5,7 +5,7 @@ import { get as getHttps, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import pino from 'pino';
-import { findSiteFault, isDirectlyLocal } from '../../live/base/host-check.ts';
+import { findSiteFault, isDirectlyLocal } from '../../formats/host-check.ts';
 import { loadCertificate } from '../../live/http/user-certificate.ts';
 import { UserListener } from '../../live/http/user-listener.ts';
 import type { LiveNode } from '../../live/node/live-node.ts';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path/posix';
 import { readHouse, ROOT } from '../teeth/house.ts';
 
 const FOLDERS = ['.', 'docs', 'scenarios', 'bench', 'test/spec'];
-const SOURCE = /`((?:core|sim|live|viz|cli|test|bench|docs|scenarios)\/[\w./-]+)`/g;
+const SOURCE = /`((?:core|formats|sim|live|viz|cli|test|bench|docs|scenarios)\/[\w./-]+)`/g;
 const SEARCH_TERMS = [
   'timeout',
   'retry',

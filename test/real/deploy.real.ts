@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { readSettings } from '../../live/host/settings.ts';
+import { readSettings } from '../../live/folder/settings.ts';
 import { eventually, Hosts, must } from '../live/hosts.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -1,4 +1,4 @@
-import { manifestFor, NodeDiscovery } from '../../sim/conform/cluster-discovery.ts';
+import { manifestFor, NodeDiscovery } from '../../live/node/cluster-discovery.ts';
 import { consoleOf } from '../../sim/conform/node-console.ts';
 import { Simulation } from '../../sim/explore/simulate.ts';
 import { testClusterDiscovery, type DiscoveryStage } from '../conformance/cluster-discovery.ts';

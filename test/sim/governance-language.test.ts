@@ -4,7 +4,7 @@ import { CLUSTER_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { tracksWith } from '../../live/client/charter-draft.ts';
 import type { ResolvedGovernance } from '../../sim/scenario/resolved-governance.ts';
-import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { findScenarioShareWarnings } from '../../sim/scenario/resolve-governance.ts';
 import { SHARE_NAMES } from '../../viz/words/shares.ts';
 import { changed, load, problemsOf, told } from './scenario-text.ts';
 

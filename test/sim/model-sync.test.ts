@@ -1,5 +1,5 @@
 import { consoleOf } from '../../sim/conform/node-console.ts';
-import { NodeModels } from '../../sim/conform/model-sync.ts';
+import { NodeModels } from '../../live/node/model-sync.ts';
 import { Simulation } from '../../sim/explore/simulate.ts';
 import { MODEL, testModelSync, type ModelStage } from '../conformance/model-sync.ts';
 import { modelScenario } from './model-scenario.ts';

@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { loadScenarioText } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { ScenarioError, type Problem } from '../../sim/scenario/scenario-error.ts';
+import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
+import type { Problem } from '../../formats/problem-report.ts';
 
 /** Two clusters, users and a cut, with nothing included: what the tests of the language change one thing in. */
 export const SMALL = `scenario: small

@@ -11,7 +11,7 @@ import {
   SHARE,
   SIZE,
   suggestQuantity,
-} from '../../sim/scenario/units.ts';
+} from '../../formats/units.ts';
 
 describe('quantities of the scenario language', () => {
   it('reads each unit exactly', () => {

@@ -11,7 +11,7 @@ import { canonicalJson } from '../../sim/scenario/hash.ts';
 import { loadScenario, loadScenarioText, resolveWritten } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../sim/scenario/raw-scenario.ts';
-import { parseSource } from '../../sim/scenario/source.ts';
+import { parseSource } from '../../formats/source.ts';
 import { FILE, SMALL } from './scenario-text.ts';
 import { shareOf } from '../long.ts';
 

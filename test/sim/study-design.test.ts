@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { parseAmount } from '../../sim/scenario/amounts.ts';
+import { parseAmount } from '../../formats/amounts.ts';
 import { readDesign } from '../../sim/study/design.ts';
 
 const valuesOf = (text: string) => readDesign(text).map(({ settings }) => settings.map(({ value }) => value));

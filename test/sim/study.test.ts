@@ -42,7 +42,7 @@ describe('what is measured of decisions', () => {
 describe('the code that makes runs', () => {
   it('has another name when a rule is changed, and the same whatever else lies there', () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-build-'));
-    for (const name of ['core', 'sim'])
+    for (const name of ['core', 'formats', 'sim'])
       cpSync(new URL(`../../dist/${name}`, import.meta.url), join(folder, name), { recursive: true });
     const name = (): string => nameBuild(pathToFileURL(join(folder, 'sim/')));
     writeFileSync(join(folder, 'core/left-behind.js'), 'export {};');

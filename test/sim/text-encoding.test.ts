@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { decodeText } from '../../sim/scenario/text-encoding.ts';
+import { decodeText } from '../../formats/text-encoding.ts';
 
 const TEXT = 'about: Où ?\n# 日本, 🌍\n';
 

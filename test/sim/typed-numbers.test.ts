@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { loadScenarioText } from '../../sim/explore/load.ts';
-import { readCount } from '../../sim/scenario/numbers.ts';
+import { readCount } from '../../formats/numbers.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import { parseChoice, type Setting } from '../../sim/scenario/settings.ts';
-import { writeAmount } from '../../sim/scenario/write-quantities.ts';
+import { writeAmount } from '../../formats/write-quantities.ts';
 
 const PLAIN = `scenario: small
 duration: 80s

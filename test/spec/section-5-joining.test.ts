@@ -8,7 +8,7 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { CLUSTER_UNREACHABLE, ERROR_CODES, NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import { NO_ADDRESS, type Certificate } from '../../core/schema/admission-documents.ts';
-import { manifestFor, NodeDiscovery, type ClusterDiscovery } from '../../sim/conform/cluster-discovery.ts';
+import { manifestFor, NodeDiscovery, type ClusterDiscovery } from '../../live/node/cluster-discovery.ts';
 import { consoleOf } from '../../sim/conform/node-console.ts';
 import { Simulation } from '../../sim/explore/simulate.ts';
 import { tinyNode, tinyScenario } from '../sim/tiny-scenario.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { EntryTerms } from '../../core/schema/model-documents.ts';
 import { idOfEntry } from '../../core/models/hashes.ts';
 import { consoleOf } from '../../sim/conform/node-console.ts';
-import { NodeModels, type ModelSync, type ModelVersion } from '../../sim/conform/model-sync.ts';
+import { NodeModels, type ModelSync, type ModelVersion } from '../../live/node/model-sync.ts';
 import { simulate, Simulation } from '../../sim/explore/simulate.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import type { World } from '../../sim/world/world.ts';

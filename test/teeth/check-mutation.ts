@@ -9,6 +9,7 @@ import { readHouse, ROOT } from './house.ts';
 const COPIED = [
   'cli',
   'core',
+  'formats',
   'sim',
   'live',
   'viz',

@@ -5,12 +5,23 @@ import { expect } from 'chai';
 import { VERSION } from '../../core/node/version.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const SOURCE_FOLDERS = ['core', 'sim', 'live', 'viz', 'cli'];
+const SOURCE_FOLDERS = ['core', 'formats', 'sim', 'live', 'viz', 'cli'];
 const MAX_LINES = 450;
 
 /** DESIGN, section 4, and what tools must find beside package.json. */
 const TOP_LEVEL = new Set([
-  ...['core', 'sim', 'live', 'viz', 'scenarios', 'test', 'package.json', 'tsconfig.json', 'README.md'],
+  ...[
+    'core',
+    'formats',
+    'sim',
+    'live',
+    'viz',
+    'scenarios',
+    'test',
+    'package.json',
+    'tsconfig.json',
+    'README.md',
+  ],
   ...['cli', 'bench', 'deploy', 'docs', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'],
   ...['examples', 'package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
 ]);
@@ -37,6 +48,7 @@ describe('the house', () => {
     expect(found.filter((name) => !TOP_LEVEL.has(name) && !name.endsWith('.tgz'))).to.deep.equal([]);
     for (const name of [
       'core',
+      'formats',
       'sim',
       'live',
       'viz',

@@ -1,6 +1,6 @@
 /** For a study with many variants: a scatter plot of a metric against each factor, strongest first. */
 import { groups, mean } from 'd3-array';
-import { parseDuration } from '../../sim/scenario/units.ts';
+import { parseDuration } from '../../formats/units.ts';
 import { labelOf } from '../../sim/study/metric.ts';
 import {
   AXIS_HEIGHT,

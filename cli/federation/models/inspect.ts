@@ -7,7 +7,7 @@ import { ModelFault } from '../../../live/models/file-names.ts';
 import { needsPooling, POOLING_CONFIG } from '../../../live/models/pooling-files.ts';
 import type { ListedVersion } from '../../../live/http/models-http.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
-import { MODEL, REGION } from '../../../sim/scenario/fields.ts';
+import { MODEL, REGION } from '../../../formats/fields.ts';
 import { printError, formatNumber } from '../../terminal/lines.ts';
 import { MAX_TEST_LOAD_BYTES, testLoad, withCopy } from './source.ts';
 

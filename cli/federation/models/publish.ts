@@ -6,7 +6,7 @@ import type { DownloadPlan } from '../../../live/models/hub-model.ts';
 import { isHubSource, parseHubSource } from '../../../live/models/hub-settings.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import type { Pooling } from '../../../live/models/pooling-files.ts';
-import { addressOf } from '../../../sim/conform/model-sync.ts';
+import { addressOf } from '../../../live/node/model-sync.ts';
 import { printError, printLine } from '../../terminal/lines.ts';
 import { findNameFault, findWarnings, purposeWithSource, vetModel } from './inspect.ts';
 import { placeFlag, sayCommand } from './hints.ts';

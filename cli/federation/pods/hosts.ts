@@ -7,7 +7,7 @@ import { KeyError, readIdentity, type Identity } from '../../../live/base/identi
 import { Caller, CallFailed, readCard, readFrom } from '../../../live/client/caller.ts';
 import { resolveUrl } from '../../../live/client/members.ts';
 import { OwnNode } from '../../../live/client/own-node.ts';
-import { AdminError } from '../../../live/host/admin-socket.ts';
+import { AdminError } from '../../../live/folder/admin-socket.ts';
 import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
 import { printError, counted, printLine } from '../../terminal/lines.ts';

@@ -1,7 +1,7 @@
 /** Saves the run in which `checkProperty` found a failure. */
 import { readResolved } from '../../scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { parseSource } from '../../scenario/source.ts';
+import { parseSource } from '../../../formats/source.ts';
 import { extensionsOf } from '../../extensions/registry.ts';
 import { underStorm, type Storm } from '../generators/storm.ts';
 import { originOf, resolveWritten } from '../load.ts';

@@ -1,6 +1,6 @@
 import { fewerOf } from './smaller-storms.ts';
-import { parseDuration, parseGap } from '../../scenario/units.ts';
-import { writeDuration } from '../../scenario/write-quantities.ts';
+import { parseDuration, parseGap } from '../../../formats/units.ts';
+import { writeDuration } from '../../../formats/write-quantities.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { shorten } from './write-storm.ts';
 

@@ -2,7 +2,7 @@ import type { Catalogue } from '../generators/models/catalogues.ts';
 import { groupOf } from '../generators/membership/variants.ts';
 import { withGroupFields } from '../../scenario/places/write-computers.ts';
 import type { ResolvedModel, ResolvedNode } from '../../scenario/resolved.ts';
-import { writeDuration, writeShare, writeSize } from '../../scenario/write-quantities.ts';
+import { writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 
 /** Returns the scenario sections that a catalogue changes. `nodes` must already have the catalogue applied. */

@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 import { makeFolder } from '../../record/files.ts';
 import { formatScenarioYaml, rebaseIncludes } from '../../scenario/format-yaml.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
-import { MAX_FILE_BYTES } from '../../scenario/read-text.ts';
+import { MAX_FILE_BYTES } from '../../../formats/read-text.ts';
 import { wrapResolved } from '../../scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 

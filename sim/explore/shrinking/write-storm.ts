@@ -1,5 +1,5 @@
 import { underStorm, type Storm } from '../generators/storm.ts';
-import { parseDuration } from '../../scenario/units.ts';
+import { parseDuration } from '../../../formats/units.ts';
 import { agentsStopUs } from '../../scenario/agents/resolve-agents.ts';
 import { podsStopUs } from '../../scenario/pods/resolve-pods.ts';
 import { usersStopUs } from '../../scenario/resolve-users.ts';
@@ -17,7 +17,7 @@ import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/p
 import { writeCatalogue, writeModel } from './write-catalogue.ts';
 import { withEconomies } from '../../scenario/write-economy.ts';
 import { withGovernance } from '../../scenario/write-governance.ts';
-import { writeDuration, writeShare } from '../../scenario/write-quantities.ts';
+import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import { writePeering } from '../../scenario/places/write-peerings.ts';
 import { inlineData } from '../../scenario/data/inline-data.ts';
 import { writeVariant } from './write-variant.ts';

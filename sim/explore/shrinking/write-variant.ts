@@ -2,7 +2,7 @@ import { TRUST_LEVELS } from '../../../core/trust/attestation.ts';
 import type { ClusterChange, GroupChange, Variant } from '../generators/membership/variants.ts';
 import type { ResolvedAudit } from '../../scenario/trust/resolved-audits.ts';
 import type { ResolvedVouch } from '../../scenario/trust/resolved-vouches.ts';
-import { writeDuration, writeShare } from '../../scenario/write-quantities.ts';
+import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 
 type Entry = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { chanceField, countField, durationField, gapField, mapField } from '../fields.ts';
+import { chanceField, countField, durationField, gapField, mapField } from '../../../formats/fields.ts';
 import { MAX_BUDGET_US, MAX_STEPS } from '../../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../../core/schema/request-spec.ts';
 import { placesField } from '../places/place-fields.ts';

@@ -4,7 +4,7 @@ import { trustOf } from '../places/resolve-nodes.ts';
 import { checkGateway, resolveRegions, type WorkloadContext } from '../resolve-users.ts';
 import type { ResolvedAgents } from './resolved-agents.ts';
 import type { Item } from '../sections.ts';
-import { formatDuration } from '../units.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 const FROM_US = 10_000_000;
 const TIME_US = 60_000_000;

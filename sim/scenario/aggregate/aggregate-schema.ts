@@ -9,8 +9,8 @@ import {
   mapField,
   numberField,
   shareField,
-} from '../fields.ts';
-import { moneyField } from '../money.ts';
+} from '../../../formats/fields.ts';
+import { moneyField } from '../../../formats/money.ts';
 import type { ResolvedTrigger } from './resolved-aggregate.ts';
 
 export const fidelityField = choiceField(

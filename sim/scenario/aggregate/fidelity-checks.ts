@@ -5,7 +5,7 @@ import { listDefinitions } from '../../extensions/registry.ts';
 import type { Problems } from '../problems.ts';
 import type { ResolvedFault } from '../resolved.ts';
 import { MAX_DURATION_US } from '../schema.ts';
-import { SourcePath, type Source } from '../source.ts';
+import { SourcePath, type Source } from '../../../formats/source.ts';
 import { findEverywhere, findKeys } from './written-keys.ts';
 
 const USE_AGGREGATE = 'Aggregate mode allows this: set "fidelity: aggregate".';

@@ -1,4 +1,4 @@
-import { SourcePath, type Source } from '../source.ts';
+import { SourcePath, type Source } from '../../../formats/source.ts';
 
 export interface WrittenKey {
   readonly place: SourcePath;

@@ -3,7 +3,7 @@
  * the header, and separates data from titles and notes. It uses no Node API. `csv-numbers.ts` converts cells to numbers.
  */
 import Papa from 'papaparse';
-import { decodeText, decodeWindows1252, SAVE_AS_UTF8 } from '../text-encoding.ts';
+import { decodeText, decodeWindows1252, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 
 interface CsvRow {

@@ -1,5 +1,5 @@
 import type { Problems } from '../problems.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 import { decodeCsv } from './csv.ts';
 import { DataError } from './data-error.ts';
 

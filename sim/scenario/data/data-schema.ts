@@ -12,9 +12,9 @@ import {
   REGION,
   textField,
   wordField,
-} from '../fields.ts';
+} from '../../../formats/fields.ts';
 import { placesField } from '../places/place-fields.ts';
-import { parseDuration } from '../units.ts';
+import { parseDuration } from '../../../formats/units.ts';
 import { modelName, regionsField, requestFields, trustLevel } from '../word-fields.ts';
 import { TIME_UNITS } from './csv-times.ts';
 import { parseTimestamp, TimeZone } from './timestamps.ts';

@@ -3,7 +3,7 @@ import { writeFault } from '../faults/write-faults.ts';
 import type { RawScenario } from '../raw-scenario.ts';
 import type { ResolvedScenario, ResolvedWorkload } from '../resolved.ts';
 import { TRUST_LEVELS } from '../word-fields.ts';
-import { writeDuration, writeShare } from '../write-quantities.ts';
+import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import type { ResolvedTopology } from './resolved-data.ts';
 
 /** Replaces every reference to a data file. `scenario` is the resolved form of `written`. */

@@ -1,5 +1,5 @@
 /** Reads the sites and links of a network from GraphML, as yEd, Gephi, NetworkX and the Internet Topology Zoo write it. */
-import { numbersOf } from '../numbers.ts';
+import { numbersOf } from '../../../formats/numbers.ts';
 import { unitInName, US_PER_UNIT } from './csv-times.ts';
 import { nameKey } from './csv.ts';
 import { DataError, listed, quoted } from './data-error.ts';

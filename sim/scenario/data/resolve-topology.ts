@@ -4,7 +4,7 @@ import type { FaultContext } from '../faults/fault-context.ts';
 import type { Problems } from '../problems.ts';
 import type { ResolvedRegion } from '../resolved.ts';
 import type { Item } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 import { quoted } from './data-error.ts';
 import { MAX_LINK_US, type Topology } from './data-schema.ts';
 import { Names, namesOfRegion } from './names.ts';

@@ -4,8 +4,8 @@ import { resolvePlaces } from '../places/resolve-places.ts';
 import { checkGateway, resolveRegions, usersStopUs, type WorkloadContext } from '../resolve-users.ts';
 import type { ResolvedWorkload } from '../resolved.ts';
 import type { Item } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
-import { formatDuration } from '../units.ts';
+import type { SourcePath } from '../../../formats/source.ts';
+import { formatDuration } from '../../../formats/units.ts';
 import { isMissing, numberColumn } from './csv-numbers.ts';
 import {
   numberOptions,

@@ -5,7 +5,7 @@ import type { ResolvedNode } from '../resolved.ts';
 import type { Lasting, ResolvedFault } from './resolved-faults.ts';
 import type { Cluster } from '../schema.ts';
 import type { Items } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 
 export interface ResolveContext {
   readonly durationUs: number;

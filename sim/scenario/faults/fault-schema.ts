@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { faultTimes } from './fault-times-schema.ts';
-import { mapField } from '../fields.ts';
+import { mapField } from '../../../formats/fields.ts';
 import { linkFaultFields } from './link-fault-schema.ts';
 import { nodeFaultFields } from './node-fault-schema.ts';
 

@@ -1,6 +1,13 @@
 import { z } from 'zod';
 import { WORLD_EVENTS } from '../../base/world-events.ts';
-import { countField, durationField, mapField, NAME, quantilesField, wordField } from '../fields.ts';
+import {
+  countField,
+  durationField,
+  mapField,
+  NAME,
+  quantilesField,
+  wordField,
+} from '../../../formats/fields.ts';
 
 /** Maximum number of repetitions of a fault. `MAX_FLAPS` limits the state changes of a flapping fault. */
 export const MAX_REPEATS = 1_000;

@@ -10,7 +10,7 @@ import {
   oneOf,
   quantilesField,
   sizeField,
-} from '../fields.ts';
+} from '../../../formats/fields.ts';
 import { FAULTABLE_MESSAGES } from './faultable-messages.ts';
 import { placesField } from '../places/place-fields.ts';
 

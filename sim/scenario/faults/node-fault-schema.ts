@@ -1,9 +1,16 @@
 import { z } from 'zod';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
-import { chanceField, choiceField, countField, durationField, mapField, shareField } from '../fields.ts';
+import {
+  chanceField,
+  choiceField,
+  countField,
+  durationField,
+  mapField,
+  shareField,
+} from '../../../formats/fields.ts';
 import { EXACT_NODES, nodesField } from '../places/place-fields.ts';
 import { CRASH_POINTS } from './resolved-node-faults.ts';
-import { parseDuration } from '../units.ts';
+import { parseDuration } from '../../../formats/units.ts';
 
 const which = nodesField('The affected nodes.');
 

@@ -6,8 +6,8 @@ import { MAX_REPEATS, MAX_FLAPS } from './fault-times-schema.ts';
 import { resolveNodeWords } from './resolve-node-faults.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import type { Lasting, Momentary, ResolvedAnchor, ResolvedFlap } from './resolved-faults.ts';
-import type { SourcePath } from '../source.ts';
-import { formatDuration } from '../units.ts';
+import type { SourcePath } from '../../../formats/source.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 /** Returns the timing of each occurrence of a fault. Instantaneous faults have no end time. */
 export function resolveTimes(

@@ -5,7 +5,7 @@ import { NODE_EFFECTS } from './resolve-node-faults.ts';
 import type { FaultKind, ResolvedFault } from './resolved-faults.ts';
 import { FAULT_KINDS, type Fault } from './fault-schema.ts';
 import type { Item } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 
 const EFFECTS: ResolveEffects<ResolvedFault> = { ...LINK_EFFECTS, ...NODE_EFFECTS };
 

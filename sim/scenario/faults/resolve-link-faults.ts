@@ -3,7 +3,7 @@ import type { EffectOf, ResolveEffects, FaultContext } from './fault-context.ts'
 import type { OnLinksWritten } from './link-fault-schema.ts';
 import { resolveLinks, type Links } from '../places/resolve-links.ts';
 import type { LinkFault, ResolvedLinkFault } from './resolved-link-faults.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 
 const QUEUE_BYTES = 1_000_000;
 const ALWAYS_PPM = 1_000_000;

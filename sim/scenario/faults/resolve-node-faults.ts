@@ -3,7 +3,7 @@ import type { Fault } from './fault-schema.ts';
 import type { ResolveContext, ResolveEffects, FaultContext } from './fault-context.ts';
 import { placeOfWord } from '../places/resolve-places.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 import { groupOf } from '../places/node-group.ts';
 
 type Written<K extends keyof Fault> = NonNullable<Fault[K]>;

@@ -3,7 +3,7 @@ import type { Lasting, Momentary, ResolvedFault, ResolvedFlap } from './resolved
 import type { ResolvedMalice } from '../malice/resolved-malice.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { writeNodes, writeWords } from '../places/write-places.ts';
-import { writeBandwidth, writeDuration, writeShare, writeSize } from '../write-quantities.ts';
+import { writeBandwidth, writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
 
 /** Converts resolved faults back to scenario syntax. This is the inverse of `resolve-faults.ts`. */
 

@@ -1,4 +1,11 @@
-import { REGION, chanceField, choiceField, durationField, mapField, wordField } from '../fields.ts';
+import {
+  REGION,
+  chanceField,
+  choiceField,
+  durationField,
+  mapField,
+  wordField,
+} from '../../../formats/fields.ts';
 import { nodesField } from '../places/place-fields.ts';
 import { MALICIOUS_ROLES } from './resolved-malice.ts';
 

@@ -4,7 +4,7 @@ import type { maliceSchema } from './malice-schema.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { REGION_LIAR_ROLES, TYPE_OF_ROLE, type ResolvedMalice } from './resolved-malice.ts';
 import type { Item } from '../sections.ts';
-import { formatDuration } from '../units.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 /** Maximum number of adversaries in a scenario. Few guarantees would hold with more. */
 const MOST_MALICIOUS = 32;

@@ -4,7 +4,7 @@ import type { StartKind } from '../resolved.ts';
 import type { ResolvedSwarm } from './resolved-swarm.ts';
 import type { Item } from '../sections.ts';
 import type { Swarm } from './swarm-schema.ts';
-import { formatDuration } from '../units.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 /**
  * Returns the default bounds of random faults. They start after 10% of the run, or at once if nodes start settled, and

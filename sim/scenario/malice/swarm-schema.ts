@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { FAULT_KINDS } from '../faults/fault-schema.ts';
-import { choiceField, countField, durationField, listField, mapField } from '../fields.ts';
+import { choiceField, countField, durationField, listField, mapField } from '../../../formats/fields.ts';
 
 /** Beyond these limits, too little of the federation would still work to test anything. */
 const MOST_FAULTS = 100;

@@ -1,5 +1,13 @@
 import { z } from 'zod';
-import { countField, durationField, listField, mapField, NAME, namedField, wordField } from '../fields.ts';
+import {
+  countField,
+  durationField,
+  listField,
+  mapField,
+  NAME,
+  namedField,
+  wordField,
+} from '../../../formats/fields.ts';
 import { priceField } from '../places/peering-schema.ts';
 import { nodesField, pairField, placesField } from '../places/place-fields.ts';
 import { parametersSchema } from '../parameters-schema.ts';

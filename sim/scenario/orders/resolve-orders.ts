@@ -12,8 +12,8 @@ import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
 import type { ResolvedPods } from '../pods/resolved-pods.ts';
 import type { Model } from '../schema.ts';
 import type { Item, Items } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
-import { formatDuration } from '../units.ts';
+import type { SourcePath } from '../../../formats/source.ts';
+import { formatDuration } from '../../../formats/units.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 
 interface OrderContext extends ResolveContext {

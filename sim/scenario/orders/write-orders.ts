@@ -6,7 +6,7 @@ import type { ResolvedScenario } from '../resolved.ts';
 import { keyOfParameter } from '../parameters-schema.ts';
 import { writeExports, writePrice } from '../places/write-peerings.ts';
 import { writeNodes, writeWords } from '../places/write-places.ts';
-import { writeDuration, writeShare } from '../write-quantities.ts';
+import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import { TRUST_LEVELS } from '../word-fields.ts';
 
 /** Converts orders and protocol parameters back to scenario syntax. This is the inverse of `resolve-orders.ts`. */

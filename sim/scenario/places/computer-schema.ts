@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { choiceField, countField, durationField, mapField, sizeField } from '../fields.ts';
+import { choiceField, countField, durationField, mapField, sizeField } from '../../../formats/fields.ts';
 import { nodesField } from './place-fields.ts';
 
 const MOST_COST_US = 1_000_000;

@@ -8,8 +8,8 @@ import {
   mapField,
   NAME,
   namedField,
-} from '../fields.ts';
-import { moneyField } from '../money.ts';
+} from '../../../formats/fields.ts';
+import { moneyField } from '../../../formats/money.ts';
 import { pairField } from './place-fields.ts';
 import { modelName } from '../word-fields.ts';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { listField, REGION, wordField } from '../fields.ts';
+import { listField, REGION, wordField } from '../../../formats/fields.ts';
 
 /** Fields that name clusters, regions or nodes. They accept one name or a list, and always parse to a list. */
 

@@ -3,7 +3,7 @@ import type { OnLinksWritten } from '../faults/link-fault-schema.ts';
 import { apartOf, halvesOf, ringOf, type Shape } from '../faults/link-shapes.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { OTHERS, placeOfWord, resolvePlaces } from './resolve-places.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 
 export interface Links extends Shape {
   readonly only?: readonly string[];

@@ -6,7 +6,7 @@ import type { Problems } from '../problems.ts';
 import type { ResolvedNetwork, ResolvedRegion } from '../resolved.ts';
 import type { Cluster, networkSchema, Region } from '../schema.ts';
 import type { Item, Items } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 
 const FIXED_PPM = 900_000;
 export const INSIDE_US = 2_000;

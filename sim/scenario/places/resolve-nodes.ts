@@ -5,7 +5,7 @@ import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
 import { type Cluster, type Group, type Model, type Template } from '../schema.ts';
 import { TRUST_LEVELS, type TrustLevel } from '../word-fields.ts';
 import type { Item, Items } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 
 export const NODE_DEFAULTS = {
   slots: 1,

@@ -1,13 +1,13 @@
 import type { z } from 'zod';
-import type { Money } from '../money.ts';
+import type { Money } from '../../../formats/money.ts';
 import type { Problems } from '../problems.ts';
 import { resolveSides } from './resolve-places.ts';
 import type { ResolvedPaying, ResolvedPeering, ResolvedPrice } from '../resolved.ts';
 import type { peeringsSchema, WrittenPeering } from './peering-schema.ts';
 import type { Cluster, Model } from '../schema.ts';
 import type { Item, Items } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
-import { formatDuration } from '../units.ts';
+import type { SourcePath } from '../../../formats/source.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 interface PeeringContext {
   readonly clusters: Items<Cluster>;

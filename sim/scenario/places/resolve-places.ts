@@ -2,7 +2,7 @@ import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
 import type { Cluster } from '../schema.ts';
 import type { Items } from '../sections.ts';
-import type { SourcePath } from '../source.ts';
+import type { SourcePath } from '../../../formats/source.ts';
 import { prefixesOf } from './resolve-network.ts';
 
 /** The keyword for all clusters that are not on the opposite side. */

@@ -1,6 +1,6 @@
 import type { ResolvedComputer, ResolvedCosts, ResolvedNode } from '../resolved.ts';
 import { writeWords } from './write-places.ts';
-import { writeDuration, writeSize } from '../write-quantities.ts';
+import { writeDuration, writeSize } from '../../../formats/write-quantities.ts';
 
 type Groups = Readonly<Record<string, number | object>>;
 

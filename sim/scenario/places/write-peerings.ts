@@ -1,5 +1,5 @@
 import type { ResolvedPeering, ResolvedPrice } from '../resolved.ts';
-import { writeAmount, writeDuration, writeShare } from '../write-quantities.ts';
+import { writeAmount, writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 
 /** Converts a peering back to an entry of `peerings`. This is the inverse of `resolve-peerings.ts`. */
 export function writePeering(peering: ResolvedPeering): Record<string, unknown> {

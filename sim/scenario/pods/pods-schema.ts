@@ -8,9 +8,9 @@ import {
   listField,
   mapField,
   sizeField,
-} from '../fields.ts';
+  regionPath,
+} from '../../../formats/fields.ts';
 import { placesField } from '../places/place-fields.ts';
-import { regionPath } from '../word-fields.ts';
 
 /** The fields of a data location policy (R6.1-1). */
 export const policyFields = {

@@ -4,7 +4,7 @@ import { resolvePlaces } from '../places/resolve-places.ts';
 import { checkGateway, type WorkloadContext } from '../resolve-users.ts';
 import type { ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { Item } from '../sections.ts';
-import { formatDuration } from '../units.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 const FROM_US = 10_000_000;
 const REST_US = 60_000_000;

@@ -1,7 +1,7 @@
 import type { PodHabits, ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { ResolvedWorkload, ResolvedNode } from '../resolved.ts';
 import type { AgentHabits } from '../agents/resolved-agents.ts';
-import { writeDuration, writeShare, writeSize } from '../write-quantities.ts';
+import { writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
 import { writePolicy } from '../orders/write-orders.ts';
 import { TRUST_LEVELS } from '../word-fields.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';

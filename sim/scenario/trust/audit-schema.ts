@@ -1,5 +1,13 @@
 import { z } from 'zod';
-import { chanceField, durationField, EXACT_NAME, mapField, NAME, textField, wordField } from '../fields.ts';
+import {
+  chanceField,
+  durationField,
+  EXACT_NAME,
+  mapField,
+  NAME,
+  textField,
+  wordField,
+} from '../../../formats/fields.ts';
 import { nodesField } from '../places/place-fields.ts';
 
 export const auditSchema = mapField('An audit, which raises community nodes to the verified level.', {

@@ -4,7 +4,7 @@ import type { ResolveContext } from '../faults/fault-context.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import type { ResolvedAudit } from './resolved-audits.ts';
 import type { Item } from '../sections.ts';
-import { formatDuration } from '../units.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 const PROMISED_PPM = 999_000;
 /** Audits that are valid for longer than a year are ignored. */

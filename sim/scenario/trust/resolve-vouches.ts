@@ -4,7 +4,7 @@ import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import type { ResolvedVouch } from './resolved-vouches.ts';
 import type { Item } from '../sections.ts';
-import { formatDuration } from '../units.ts';
+import { formatDuration } from '../../../formats/units.ts';
 import type { Vouches } from './vouch-schema.ts';
 
 export function resolveVouches(items: readonly Item<Vouches>[], stage: ResolveContext): ResolvedVouch[] {

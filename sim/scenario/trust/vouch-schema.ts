@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { choiceField, durationField, flagField, mapField } from '../fields.ts';
+import { choiceField, durationField, flagField, mapField } from '../../../formats/fields.ts';
 import { nodesField } from '../places/place-fields.ts';
 
 export const vouchSchema = mapField('Vouches from each node in `by` for each node in `for`.', {

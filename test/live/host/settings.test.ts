@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { addressOf, listenerOf } from '../../../live/host/node-config.ts';
-import { parseSettings, readSettings, SettingsError } from '../../../live/host/settings.ts';
+import { addressOf, listenerOf } from '../../../live/folder/node-config.ts';
+import { parseSettings, readSettings, SettingsError } from '../../../live/folder/settings.ts';
 import { makeFolder, removeFolder } from '../pilot.ts';
 import { runLine } from '../terminal.ts';
 

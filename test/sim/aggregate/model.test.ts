@@ -4,7 +4,8 @@ import { answeredShare } from '../../../sim/aggregate/queue.ts';
 import { AggregateSimulation } from '../../../sim/aggregate/simulation.ts';
 import { zoomIn } from '../../../sim/aggregate/zoom.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import { formatProblems, type ScenarioError } from '../../../sim/scenario/scenario-error.ts';
+import type { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
+import { formatProblems } from '../../../formats/problem-report.ts';
 import { load, town, TOWN } from './support.ts';
 
 const OUTAGE = 'faults=[{ at: 12.2mo, for: 20d, crash: town/gpu }]';

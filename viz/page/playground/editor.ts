@@ -6,7 +6,7 @@ import { lintGutter, setDiagnostics } from '@codemirror/lint';
 import { EditorState } from '@codemirror/state';
 import { EditorView, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
-import { MAX_REPORTED, type Problem } from '../../../sim/scenario/scenario-error.ts';
+import { MAX_REPORTED, type Problem } from '../../../formats/problem-report.ts';
 import { buttonOf, element } from '../elements.ts';
 import type { TextEdit } from './add-fault.ts';
 import type { Checked } from './messages.ts';

@@ -1,5 +1,5 @@
 /** The bar that offers to crash the selected node or cluster, or to cut the selected link, at the current time. */
-import { writeDuration } from '../../../sim/scenario/write-quantities.ts';
+import { writeDuration } from '../../../formats/write-quantities.ts';
 import { formatClock } from '../../words/clock.ts';
 import type { Dashboard } from '../dashboard.ts';
 import { buttonOf, element } from '../elements.ts';

@@ -1,6 +1,6 @@
 /** The messages between the playground's page and its workers. */
 import type { SettingDifference } from '../../../sim/scenario/differences.ts';
-import type { Problem } from '../../../sim/scenario/scenario-error.ts';
+import type { Problem } from '../../../formats/problem-report.ts';
 import type { Divergence } from '../../pair/comparison.ts';
 
 /** A scenario, and the include files and data files that it may name. */

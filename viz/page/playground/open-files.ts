@@ -1,4 +1,4 @@
-import { decodeText, SAVE_AS_UTF8 } from '../../../sim/scenario/text-encoding.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
 import type { Draft } from './messages.ts';
 
 /** The limits of the command line. */

@@ -15,7 +15,7 @@ import type {
   ResolvedGovernance,
 } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedModel, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { trackFrom } from '../../../scenario/track-fields.ts';
+import { trackFrom } from '../../../../formats/track-fields.ts';
 import { randomStream } from '../random-streams.ts';
 import type { GovernanceByScope } from './governance.ts';
 import { CAPABILITY_NAMES, speakersOf, trackFor, type Dice } from './proposals.ts';

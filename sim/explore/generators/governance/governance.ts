@@ -10,7 +10,7 @@ import { randomStream } from '../random-streams.ts';
 import { BEHAVIOURS, EXTRA_HABITS } from '../../../scenario/governance-schema.ts';
 import { FROM_US } from '../../../scenario/resolve-governance.ts';
 import { decidedUs, FOLLOWING } from '../../../scenario/resolve-scope.ts';
-import { trackFrom } from '../../../scenario/track-fields.ts';
+import { trackFrom } from '../../../../formats/track-fields.ts';
 import type {
   ResolvedGovernance,
   ResolvedPeople,

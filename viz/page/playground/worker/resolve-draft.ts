@@ -3,9 +3,10 @@ import { withSwarm } from '../../../../sim/explore/generators/storm.ts';
 import { DataError } from '../../../../sim/scenario/data/data-error.ts';
 import { resolveScenarioText, type ScenarioFiles } from '../../../../sim/scenario/resolve-text.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
-import { ScenarioError, type Problem } from '../../../../sim/scenario/scenario-error.ts';
-import { parseSource, problemOfFile, SourcePath } from '../../../../sim/scenario/source.ts';
-import { decodeText } from '../../../../sim/scenario/text-encoding.ts';
+import { ScenarioError } from '../../../../sim/scenario/scenario-error.ts';
+import type { Problem } from '../../../../formats/problem-report.ts';
+import { parseSource, problemOfFile, SourcePath } from '../../../../formats/source.ts';
+import { decodeText } from '../../../../formats/text-encoding.ts';
 import type { Draft } from '../messages.ts';
 
 /** A browser tab holds the simulation and its whole recording in memory. */

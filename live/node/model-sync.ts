@@ -8,7 +8,8 @@ import {
   type ModelState,
 } from '../../core/schema/model-bodies.ts';
 import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
-import { OrderRefused, type NodeConsole } from './cluster-discovery.ts';
+import { OrderRefused } from './cluster-discovery.ts';
+import type { NodeConsole } from '../../core/node/console.ts';
 
 export interface ModelVersion {
   readonly modelId: string;

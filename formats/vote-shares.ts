@@ -1,6 +1,5 @@
 /** Parses the shares in voting rules, which may be written as fractions, and warns about misleading percentages. */
-import { MAJORITY_PPM, TWO_THIRDS_PPM, type Track } from '../../core/governance/rules/tracks.ts';
-import type { ResolvedScenario } from './resolved.ts';
+import { MAJORITY_PPM, TWO_THIRDS_PPM, type Track } from '../core/governance/rules/tracks.ts';
 import { SHARE } from './units.ts';
 
 const MILLION = 1_000_000;
@@ -58,9 +57,4 @@ export function findShareWarnings({ name, quorumPpm, yesPpm, passPpm }: Track): 
   if (passPpm === MILLION / 2)
     warnings.push(`${name}.passes is 50%, so a tie passes; write "more than half" if a tie should fail`);
   return warnings;
-}
-
-export function findScenarioShareWarnings({ clusters, assemblies = [] }: ResolvedScenario): string[] {
-  const chains = [...clusters.flatMap(({ governance }) => governance ?? []), ...assemblies];
-  return [...new Set(chains.flatMap(({ tracks }) => tracks.flatMap(findShareWarnings)))];
 }

@@ -12,11 +12,11 @@ import {
   type ListedCluster,
   type Refused,
 } from '../../core/schema/kinds.ts';
-import type { Node } from '../../core/node/node-state.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
+import type { NodeConsole } from '../../core/node/console.ts';
 
 /** A discovered cluster. Discovery does not imply trust. */
 export interface Cluster {
@@ -62,12 +62,6 @@ export class OrderRefused extends Error {
 
 export class DiscoveryRefused extends OrderRefused {
   override readonly name = 'DiscoveryRefused';
-}
-
-/** An operator's connection to a node. `ask` sends an order and passes each reply to `hear` until `hear` returns true. */
-export interface NodeConsole {
-  readonly node: Node;
-  ask(kind: number, body: unknown, hear: (kind: number, body: unknown) => boolean): void;
 }
 
 export interface JoinOptions {

@@ -12,8 +12,8 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { findYamlPitfalls, findTypo, keepAmbiguousNumbers, type YamlPitfall } from './yaml-pitfalls.ts';
-import { type Problem } from './scenario-error.ts';
-import { didYouMean } from '../../core/kernel/did-you-mean.ts';
+import type { Problem } from './problem-report.ts';
+import { didYouMean } from '../core/kernel/did-you-mean.ts';
 
 export type Path = readonly (string | number)[];
 
@@ -196,4 +196,8 @@ function problemOfSyntax(
 
 function lowerFirst(text: string): string {
   return text.charAt(0).toLowerCase() + text.slice(1);
+}
+
+export function isResolved(text: string): boolean {
+  return /^\s*\{\s*"hash":\s*"sha256:/.test(text);
 }

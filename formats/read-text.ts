@@ -1,7 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, readFileSync, readSync } from 'node:fs';
-import { isResolved } from './resolved-file.ts';
-import type { Problem } from './scenario-error.ts';
-import { problemOfFile } from './source.ts';
+import type { Problem } from './problem-report.ts';
+import { problemOfFile, isResolved } from './source.ts';
 import { decodeText, SAVE_AS_UTF8 } from './text-encoding.ts';
 
 /** Size limit for YAML files. Resolved scenarios are generated and may be larger. */

@@ -1,4 +1,4 @@
-import { MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
+import { MINUTE_US, MS_US, SECOND_US } from '../core/kernel/time.ts';
 import { isAmbiguous } from './numbers.ts';
 
 /** Formats quantities in scenario syntax without rounding. This is the inverse of `units.ts`. */

@@ -1,4 +1,4 @@
-import { HOUR_US, MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
+import { HOUR_US, MINUTE_US, MS_US, SECOND_US } from '../core/kernel/time.ts';
 import { isAmbiguous, numbersOf } from './numbers.ts';
 
 /**

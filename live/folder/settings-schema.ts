@@ -13,8 +13,8 @@ import {
   sizeField,
   textField,
   wordField,
-} from '../../sim/scenario/fields.ts';
-import { regionPath } from '../../sim/scenario/word-fields.ts';
+  regionPath,
+} from '../../formats/fields.ts';
 import { idOfKeyText } from '../base/key-text.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { usersSchema } from '../node/users-config.ts';

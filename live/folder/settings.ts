@@ -4,11 +4,11 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { z } from 'zod';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
-import { oneOf } from '../../sim/scenario/fields.ts';
-import { Problems } from '../../sim/scenario/problems.ts';
-import { readText } from '../../sim/scenario/read-text.ts';
-import { formatProblems, type Problem } from '../../sim/scenario/scenario-error.ts';
-import { parseSource, SourcePath } from '../../sim/scenario/source.ts';
+import { oneOf } from '../../formats/fields.ts';
+import { FileProblems } from '../../formats/problems.ts';
+import { readText } from '../../formats/read-text.ts';
+import { formatProblems, type Problem } from '../../formats/problem-report.ts';
+import { parseSource, SourcePath } from '../../formats/source.ts';
 import { readUpstreams, UpstreamConfigError, type UpstreamConfig } from '../upstream/config.ts';
 import { PUBLISHED, REMOTE, settingsSchema } from './settings-schema.ts';
 
@@ -43,7 +43,7 @@ export function parseSettings(text: string, folder: string): NodeSettings {
   const spaced = text.replaceAll('\u00a0', ' ');
   const { source, problems: found } = parseSource(join(folder, SETTINGS_FILE), spaced);
   if (source === undefined) throw errorOf(found);
-  const problems = new Problems();
+  const problems = new FileProblems();
   for (const problem of found) problems.push(problem);
   const root = new SourcePath(source, []);
   // A section whose lines are all commented out is absent.
@@ -66,7 +66,7 @@ export function pathIn(folder: string, written: string): string {
   return written.startsWith('~/') ? join(homedir(), written.slice(2)) : resolve(folder, written);
 }
 
-function checkRoles(settings: Written, root: SourcePath, problems: Problems): void {
+function checkRoles(settings: Written, root: SourcePath, problems: FileProblems): void {
   const { roles, address, listen, podStorage } = settings;
   const place = root.at('roles');
   if (new Set(roles).size < roles.length) problems.add(place, 'a role is listed twice', 'each role once');
@@ -95,7 +95,7 @@ function checkRoles(settings: Written, root: SourcePath, problems: Problems): vo
 function checkPorts(
   { address, listen, users, metrics }: Written,
   root: SourcePath,
-  problems: Problems,
+  problems: FileProblems,
 ): void {
   const owners = new Map<number, string>();
   for (const [key, section] of Object.entries({ address: listen ?? address, users, metrics })) {
@@ -115,7 +115,7 @@ function checkModels(
   { roles, models, compute }: Written,
   upstreams: readonly UpstreamConfig[],
   root: SourcePath,
-  problems: Problems,
+  problems: FileProblems,
 ): void {
   const entries = Object.entries(models);
   if (entries.length + upstreams.length > MAX_MODELS)
@@ -150,7 +150,7 @@ function upstreamsOf(
   written: Written,
   folder: string,
   root: SourcePath,
-  problems: Problems,
+  problems: FileProblems,
 ): UpstreamConfig[] {
   try {
     return readUpstreams(written.upstreams, written.region).map((upstream) =>
@@ -176,7 +176,7 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   object: 'a map of keys and values',
 };
 
-/** Returns the expected form of a field that has no error message of its own, for `Problems` to print. */
+/** Returns the expected form of a field that has no error message of its own, for `FileProblems` to print. */
 function expectationOf(issue: z.core.$ZodRawIssue): string | undefined {
   if (issue.code === 'unrecognized_keys') return oneOf(Object.keys((issue.inst as z.ZodObject).shape));
   if (issue.code === 'invalid_type') return TYPE_NAMES[issue.expected];

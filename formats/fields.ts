@@ -141,3 +141,6 @@ export const NAME = /^[a-z][a-z0-9-]*$/;
 export const EXACT_NAME = 'a name in lower-case letters, digits and hyphens, e.g. us-east';
 export const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 export const MODEL = /^[a-z0-9][a-z0-9._-]*(\/[a-z0-9][a-z0-9._-]*)*$/;
+
+const EXACT_REGION = 'a region, e.g. eu/fr';
+export const regionPath = (about: string) => wordField(about, REGION, EXACT_REGION);

@@ -1,0 +1,41 @@
+/** Mounts the cluster operations on the node's admin socket. */
+import type { Express, RequestHandler } from 'express';
+import { seedShape } from '../../core/schema/admission-documents.ts';
+import { fromJson, JsonError } from '../base/json-shape.ts';
+import { runtimeOf, type AdminHost } from './admin-host.ts';
+import { AdminError } from '../folder/admin-socket.ts';
+import { ClusterError } from '../cluster/shapes.ts';
+import * as operations from '../cluster/operations.ts';
+import { type Operation, replicaOf, bodyOf } from '../cluster/routes.ts';
+
+export function routeClusterAdmin(app: Express, host: AdminHost): void {
+  const handle =
+    (operation: Operation): RequestHandler =>
+    async (request, response) => {
+      try {
+        response.json(await operation(replicaOf(runtimeOf(host).live), bodyOf(request), ''));
+      } catch (error) {
+        const isExpected = error instanceof ClusterError || error instanceof JsonError;
+        throw isExpected ? new AdminError(error.message) : error;
+      }
+    };
+  app.get('/v1/cluster', handle(operations.view));
+  app.post('/v1/cluster', handle(operations.submit));
+  app.post('/v1/cluster/invitations', handle(operations.invite));
+  app.post('/v1/cluster/partners', handle(operations.introduce));
+  app.get(
+    '/v1/cluster/membership',
+    handle(({ isMember, joinFault }) => ({ isMember, joinFault })),
+  );
+  app.post(
+    '/v1/cluster/leave',
+    handle((replica) => replica.leave()),
+  );
+  app.post(
+    '/v1/cluster/rejoin',
+    handle((replica, body) => {
+      replica.rejoin(fromJson(seedShape, body, replica.live.ids, 'sponsor'));
+      return {};
+    }),
+  );
+}
