@@ -132,8 +132,6 @@ export function termsOfStep(node: Node, envelope: Envelope): StepTerms | null {
   const agent = isStep(node, envelope.from, envelope.attempt) ? findAgent(node, envelope) : undefined;
   if (agent === undefined) return null;
   const { budgetTokens, resultKey = null } = agent.plan.plan;
-  // An atomic job uses exactly the token count in the agent's plan, so it needs no budget.
-  if (node.config.hasAtomicJobs === true && resultKey === null) return null;
   return { budgetTokens: Math.max(0, budgetTokens - agent.spentTokens), resultKey };
 }
 

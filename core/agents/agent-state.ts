@@ -3,7 +3,7 @@ import type { Envelope } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import {
-  added,
+  optional,
   flag,
   integer,
   list,
@@ -60,7 +60,7 @@ const entryShape = record({
   /** Callers that get the agent's state after the next checkpoint. */
   waiting: list(record({ asker: peer, attempt: integer }), 4),
   /** The prompt token count of each finished step. The list is immutable. */
-  promptTokens: added(shared(list(integer, MAX_STEPS))),
+  promptTokens: optional(shared(list(integer, MAX_STEPS))),
 });
 export type Agent = Of<typeof entryShape>;
 

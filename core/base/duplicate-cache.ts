@@ -1,11 +1,11 @@
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
-import { answerShape, refusedShape } from '../schema/kinds.ts';
+import { answerBody, refusedShape } from '../schema/kinds.ts';
 import type { Parameters } from '../schema/parameters.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import { agentStateShape } from '../schema/agent-plan.ts';
 import type { Outcome } from './request-outcome.ts';
-import { added, integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
+import { integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
 
 const MAX_ASKERS = 8;
 
@@ -18,11 +18,11 @@ const cachedOutcomeShape = shared(
     n: integer,
     /** The callers that may receive this outcome again. */
     askers: list(peer, MAX_ASKERS),
-    answer: optional(shared(answerShape)),
+    answer: optional(shared(answerBody)),
     refused: optional(shared(refusedShape)),
     agent: optional(shared(agentStateShape)),
     /** The attempt that received the stream, if one began. Only that attempt gets the cached outcome (R5.3-5). */
-    streamAttempt: added(integer),
+    streamAttempt: optional(integer),
   }),
 );
 export type CachedOutcome = Of<typeof cachedOutcomeShape>;

@@ -1,5 +1,5 @@
 import type * as directory from '../directory/node.ts';
-import { added, derived, integer, table, type Of } from '../kernel/shape.ts';
+import { optional, derived, integer, table, type Of } from '../kernel/shape.ts';
 import type { AgentHooks } from '../agents/node.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import { diskKey, featureName } from '../schema/disk-records.ts';
@@ -9,10 +9,10 @@ import { writeShape } from './feature-writes.ts';
 export const SHARED_FIELDS = {
   /** Cached earliest wake-up time of any feature. Null means that it must be recomputed. */
   nextUs: derived<number | null>(),
-  asked: added(table(integer, featureName)),
-  writes: added(table(integer, writeShape)),
-  writesByKey: added(table(diskKey, integer)),
-  writeAgainUs: added(integer),
+  asked: optional(table(integer, featureName)),
+  writes: optional(table(integer, writeShape)),
+  writesByKey: optional(table(diskKey, integer)),
+  writeAgainUs: optional(integer),
 };
 
 /** Each feature's state, by name. Nodes without any share one object, so modify it only via `hooks.ownFeatures`. */

@@ -1,17 +1,6 @@
 import type { Step } from '../feature/feature.ts';
 import { addNews, gossipListShape } from '../kernel/gossip-queue.ts';
-import {
-  added,
-  derived,
-  integer,
-  late,
-  optional,
-  record,
-  shared,
-  table,
-  text,
-  type Of,
-} from '../kernel/shape.ts';
+import { derived, integer, late, optional, record, shared, table, text, type Of } from '../kernel/shape.ts';
 import {
   archiveShape,
   documentOf,
@@ -57,7 +46,7 @@ const governanceShape = record({
   /** The entry that this validator would offer. Null if there is none; undefined if it must be recomputed. */
   next: derived<Entry | null | undefined>(),
   /** After a restart, the boot in which the charter was first stored. Null if unknown. */
-  sinceBoot: added(integer),
+  sinceBoot: optional(integer),
 });
 export type Governance = Of<typeof governanceShape>;
 

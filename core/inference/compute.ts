@@ -5,7 +5,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { added, integer, list, record, type Of } from '../kernel/shape.ts';
+import { optional, integer, list, record, type Of } from '../kernel/shape.ts';
 import { reply } from '../base/send.ts';
 import { countJob, findVersion, isReadyToRun } from '../models/model-host.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
@@ -81,7 +81,7 @@ export const computeShape = record({
   /** The theoretical arrival time of the rate limiter (GCRA) for public inference. */
   evenUs: integer,
   /** The time of the next consent check for running jobs; null while no job uses pods. */
-  nextCheckUs: added(integer),
+  nextCheckUs: optional(integer),
 });
 export type Compute = Of<typeof computeShape>;
 

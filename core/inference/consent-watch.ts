@@ -21,7 +21,7 @@ const CHECK_EVERY_US = 500_000;
 const HOSTS_ASKED = 3;
 
 export function watchConsent(node: Node, now: Now, job: Job): void {
-  if (job.fetches.length === 0 || node.config.hasAtomicJobs === true) return;
+  if (job.fetches.length === 0) return;
   for (const fetch of job.fetches) fetch.freshUntilUs = confirmedUntilUs(node, now);
   node.compute!.nextCheckUs ??= now.monoUs + CHECK_EVERY_US;
 }

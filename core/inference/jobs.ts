@@ -1,5 +1,5 @@
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { added, flag, integer, list, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
+import { optional, flag, integer, list, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import { orderOf, priorityShape, type Priority } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
 import { MAX_KEPT_PIECES, pieceBody, REFUSED } from '../schema/kinds.ts';
@@ -30,13 +30,13 @@ export const jobShape = record({
   startedUs: integer,
   /** The fetch state of each pod that the request uses. */
   fetches: fetchesShape,
-  priority: added(priorityShape),
+  priority: optional(priorityShape),
   /** For an agent's step: the tokens that the agent has left. */
-  budgetTokens: added(integer),
-  pieces: added(list(shared(pieceBody), MAX_KEPT_PIECES)),
-  stop: added(upTo(STOP_AND_DISCARD)),
+  budgetTokens: optional(integer),
+  pieces: optional(list(shared(pieceBody), MAX_KEPT_PIECES)),
+  stop: optional(upTo(STOP_AND_DISCARD)),
   /** For an agent's step: the public key with which the result is encrypted. */
-  resultKey: added(agreementKey),
+  resultKey: optional(agreementKey),
 });
 export type Job = Of<typeof jobShape>;
 /** The terms that an agent's plan adds to the job of one of its steps. */

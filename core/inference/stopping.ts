@@ -45,7 +45,6 @@ export function discardJob(node: Node, jobs: Job[], out: Outbox, job: Job): void
 }
 
 function interrupt(node: Node, out: Outbox, job: Job, stop: number): void {
-  if (node.config.hasAtomicJobs === true) return;
   if (job.stop === null)
     out.send(CANCEL, node.self, ACCELERATOR, node.self, node.bootCount, job.number, 0, {});
   job.stop = stop;

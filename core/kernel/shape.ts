@@ -111,8 +111,8 @@ export function late<T>(item: Shape<T>): Shape<T | null> {
 }
 
 /**
- * An optional field appended to a record type that has already been stored or hashed. While it is null, the record's
- * bytes and digest are unchanged. Such fields must come last. A record may have up to seven of them if its first field
+ * An optional field appended to a record type that has already been stored or signed. While it is null, the record's
+ * bytes are unchanged. Such fields must come last. A record may have up to seven of them if its first field
  * is optional, or one if its first field is a short string or list.
  */
 export function added<T>(item: Shape<T>): Shape<T | null> {

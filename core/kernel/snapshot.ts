@@ -96,9 +96,7 @@ function fold(shape: Shape, value: unknown, digest: Digest, rank: Rank): void {
         const ofField = shapes[i];
         // Fast path: most fields are integers or null.
         if (ofField.tag === 'integer') digest.integer(field as number);
-        else if (ofField.tag === 'optional' && ofField.isAdded) {
-          if (field !== null) fold(ofField.item, field, digest.text(names[i]), rank);
-        } else if (field === null && ofField.tag === 'optional') digest.word(0);
+        else if (field === null && ofField.tag === 'optional') digest.word(0);
         else fold(ofField, field, digest, rank);
       }
       return;

@@ -9,19 +9,7 @@ import { JOINED, NOTE_UNSTORED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { note } from '../base/send.ts';
 import { podId } from '../schema/pod-terms.ts';
-import {
-  added,
-  flag,
-  integer,
-  list,
-  optional,
-  peer,
-  record,
-  shared,
-  text,
-  upTo,
-  type Of,
-} from '../kernel/shape.ts';
+import { flag, integer, list, optional, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import {
   address,
   certificateShape,
@@ -106,7 +94,7 @@ export const affiliationShape = record({
   unanswered: list(replyAddressShape, MAX_UNANSWERED),
   candidacies: list(candidacyShape, MAX_CANDIDACIES),
   leaving: optional(leavingShape),
-  isStopping: added(flag),
+  isStopping: optional(flag),
 });
 export type Affiliation = Of<typeof affiliationShape>;
 

@@ -1,5 +1,5 @@
 import { assert } from '../kernel/assert.ts';
-import { added, record, type Shape } from '../kernel/shape.ts';
+import { optional, record, type Shape } from '../kernel/shape.ts';
 import { SHARED_FIELDS, type Features, type OwnFeatures } from '../feature/node.ts';
 import { FEATURES } from './features.ts';
 
@@ -24,10 +24,10 @@ export function checkNames(names: readonly string[]): void {
 
 checkNames(FEATURES.map(({ name }) => name));
 
-/** The state of all features, by name. A null state does not affect the digest. */
+/** The state of all features, by name. */
 export const featuresShape = record({
   ...SHARED_FIELDS,
-  ...Object.fromEntries(FEATURES.map(({ name, state }) => [name, added(state as Shape)])),
+  ...Object.fromEntries(FEATURES.map(({ name, state }) => [name, optional(state as Shape)])),
 });
 
 /** The immutable initial state that all nodes share. */

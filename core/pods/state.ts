@@ -7,7 +7,6 @@ import type { Node } from './node.ts';
 import { agreementKey, MAX_POD_KEYS } from '../schema/key-kinds.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import {
-  added,
   flag,
   integer,
   list,
@@ -29,7 +28,7 @@ import {
   MAX_SPENT,
   podCopyShape,
   podMetadataShape,
-  storedPodReadShape,
+  podReadBody,
   spentShape,
   wrappedKeyShape,
   type PodCopy,
@@ -144,7 +143,7 @@ const peerHostShape = record({
   askedUs: integer,
   askedN: integer,
   /** True while the host reports that it is in quarantine, and null otherwise. */
-  isQuarantined: added(flag),
+  isQuarantined: optional(flag),
 });
 export type PeerHost = Of<typeof peerHostShape>;
 
@@ -175,7 +174,7 @@ const operationShape = record({
   /** Identifies a metadata update: the policy version or the hash of a consent update. Otherwise ''. */
   said: text(128),
   /** For a non-owner's read, the request. */
-  read: optional(shared(storedPodReadShape)),
+  read: optional(shared(podReadBody)),
   /** The other hosts that have confirmed. */
   heard: list(peer, MAX_KNOWN_HOSTS),
   /** The policy version to confirm, or for a consent update the metadata sequence number. */
@@ -189,7 +188,7 @@ const operationShape = record({
   signing: integer,
   atWallUs: integer,
   /** While a qualified certificate is being signed, the removed hosts that it names. */
-  excepted: added(list(peer, MAX_KNOWN_HOSTS)),
+  excepted: optional(list(peer, MAX_KNOWN_HOSTS)),
 });
 export type Operation = Of<typeof operationShape>;
 
@@ -215,7 +214,7 @@ const keyRequestShape = record({
   /** For FINDING, the keys wrapped so far. */
   wrapped: list(wrappedKeyShape, MAX_POD_KEYS),
   /** For FINDING, the read request. */
-  read: optional(shared(storedPodReadShape)),
+  read: optional(shared(podReadBody)),
 });
 export type KeyRequest = Of<typeof keyRequestShape>;
 
@@ -264,9 +263,9 @@ export const podHostShape = record({
   /** Keyed by KEYS request id. */
   keyAsks: table(integer, keyRequestShape),
   /** Total length of the unconfirmed clock jumps. Null until this boot sees a jump or loads one from disk. */
-  unconfirmedUs: added(integer),
+  unconfirmedUs: optional(integer),
   /** Null unless a pod host has been removed. */
-  removals: added(removalsShape),
+  removals: optional(removalsShape),
 });
 export type PodHost = Of<typeof podHostShape>;
 

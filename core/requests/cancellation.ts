@@ -51,10 +51,10 @@ export function abandoned({ struck }: Search): Outcome {
 /** Tells the peer that a search is waiting for, if there is one, to discard the work. */
 export function abandonAsked(node: Node, search: Search, out: Outbox): void {
   if (search.asked === NOBODY || search.isFinding || search.plan !== null) return;
-  if (node.config.hasAtomicJobs !== true) sendToAsked(node, out, search, CANCEL, ABANDONED);
+  sendToAsked(node, out, search, CANCEL, ABANDONED);
 }
 
 /** Tells the sender of a WORKING or PIECE to discard its work, when no search awaits it, e.g. after a retry elsewhere. */
 export function abandonSender(node: Node, out: Outbox, envelope: Envelope): void {
-  if (node.config.hasAtomicJobs !== true) reply(node, out, envelope, CANCEL, ABANDONED);
+  reply(node, out, envelope, CANCEL, ABANDONED);
 }

@@ -4,7 +4,7 @@ import { memoryOf } from '../models/registry.ts';
 import { CLUSTERS, FIND_CLUSTERS, NOTE_OUTCOME } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED } from '../base/refusals.ts';
-import { added, record, type Of } from '../kernel/shape.ts';
+import { optional, record, type Of } from '../kernel/shape.ts';
 import { noteRequest, reply } from '../base/send.ts';
 import { whyDraining } from '../membership/affiliation.ts';
 import {
@@ -57,7 +57,7 @@ import { findPodsFault } from '../consent/request-validation.ts';
 export const gatewayShape = record({
   searcher: searcherShape,
   remembered: duplicateCacheShape,
-  full: added(fullPlacesShape),
+  full: optional(fullPlacesShape),
 });
 export type Gateway = Of<typeof gatewayShape>;
 

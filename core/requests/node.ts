@@ -59,7 +59,7 @@ export interface AnsweredRequest {
   readonly want: RequestSpec;
   readonly stream?: Stream | null;
   /** When this node accepted the request; see `Search`. Absent while the request's priority is being assigned. */
-  readonly acceptedWallUs?: number | null;
+  readonly acceptedWallUs?: number;
 }
 
 export interface Ranking {

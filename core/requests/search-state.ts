@@ -5,7 +5,6 @@ import * as kinds from '../schema/kinds.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import {
-  added,
   flag,
   integer,
   list,
@@ -84,13 +83,13 @@ export const searchShape = record({
   candidates: optional(shared(list(kinds.candidateShape, kinds.MAX_CANDIDATES))),
   bridges: shared(list(peer, kinds.MAX_BRIDGES)),
   struck: list(kinds.rejectedCandidateShape, kinds.MAX_REJECTED),
-  priority: added(priorityShape),
+  priority: optional(priorityShape),
   /** The answer, while a feature holds it back. */
-  held: added(shared(kinds.answerShape)),
-  stream: added(streamShape),
-  isCancelled: added(flag),
-  /** When this node accepted the request, which decides its price (R2-8). Null if the node knew of no tariff in force. */
-  acceptedWallUs: added(integer),
+  held: optional(shared(kinds.answerBody)),
+  stream: optional(streamShape),
+  isCancelled: optional(flag),
+  /** When this node accepted the request, which decides its price (R2-8). */
+  acceptedWallUs: integer,
 });
 export type Search = Of<typeof searchShape>;
 

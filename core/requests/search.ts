@@ -114,7 +114,7 @@ export function openSearch(
     held: null,
     stream: null,
     isCancelled: null,
-    acceptedWallUs: priority === null ? null : now.wallUs,
+    acceptedWallUs: now.wallUs,
   };
   searches.add(search, search.deadlineUs);
   if (searcher.nextWorkingUs === NEVER_US)

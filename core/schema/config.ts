@@ -111,11 +111,6 @@ export interface NodeConfig {
   readonly parameters: Parameters;
   /** The installed models that an upstream server computes. */
   readonly upstreams?: readonly Upstream[];
-  /**
-   * True if accelerators run each job to its end. The node then neither stops abandoned jobs nor rechecks consent while
-   * a job runs. Only the simulator sets it, for scenarios without streams and cancellations.
-   */
-  readonly hasAtomicJobs?: boolean;
   /** True once the node's owner supplies its signed documents at run time; see `core/documents/`. */
   readonly hasSuppliedDocuments?: boolean;
   /** Set by governance, never by the operator. Absent until the first decision. */
@@ -157,6 +152,5 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     parameters,
     ...(config.upstreams === undefined ? {} : { upstreams: config.upstreams }),
     ...(config.obeysOperators === true ? { obeysOperators: true } : {}),
-    ...(config.hasAtomicJobs === true ? { hasAtomicJobs: true } : {}),
   };
 }

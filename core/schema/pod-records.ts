@@ -159,7 +159,7 @@ export const podWriteBody = record({
 });
 /** The `plan` value with which an owner also reads the overwritten versions that a legal hold keeps. */
 export const ALL_VERSIONS = 'all versions';
-const podReadTerms = {
+const podReadFields = record({
   owner: peer,
   number: integer,
   /** The owner's permission if the reader is not the owner, followed by the intended use. */
@@ -172,12 +172,10 @@ const podReadTerms = {
   opening: optional(consentShape),
   agreement: agreementKey,
   ...time,
-};
-/** `isResultEncrypted` is true if an agent's step reads the pod, and its result will be encrypted for the agent's owner (R6.1-4). */
-export const podReadBody: Shape<PodRead> = record({ ...podReadTerms, isResultEncrypted: late(flag) });
-/** The same request as stored in node state, where an absent flag must leave the digest unchanged. */
-const podReadState = record({ ...podReadTerms, isResultEncrypted: added(flag) });
-export const storedPodReadShape: Shape<PodRead> = podReadState;
+  /** True if an agent's step reads the pod, and its result will be encrypted for the agent's owner (R6.1-4). */
+  isResultEncrypted: late(flag),
+});
+export const podReadBody: Shape<PodRead> = podReadFields;
 /** The use of a pod by a running job, with the same fields as the read that began it. */
 export const podCheckBody = record({
   owner: peer,
@@ -318,7 +316,7 @@ export type Leased = Readonly<Of<typeof leasedBody>>;
 export type PodWrite = Readonly<Of<typeof podWriteBody>>;
 export type PodConsent = Readonly<Of<typeof podConsentBody>>;
 export type PodConsented = Readonly<Of<typeof podConsentedBody>>;
-export type PodRead = WithOptional<Of<typeof podReadState>, 'isResultEncrypted'>;
+export type PodRead = WithOptional<Of<typeof podReadFields>, 'isResultEncrypted'>;
 export type PodDelete = Readonly<Of<typeof podDeleteBody>>;
 export type PodRule = Readonly<Of<typeof podPolicyBody>>;
 export type PodWritten = Readonly<Of<typeof podWrittenBody>>;

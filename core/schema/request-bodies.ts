@@ -1,6 +1,5 @@
 import { loadShape, name } from './manifest.ts';
 import {
-  added,
   flag,
   integer,
   late,
@@ -110,7 +109,7 @@ export const cancelBody = record({
   isAbandoned: late(flag),
 });
 export type Cancel = WithOptional<Of<typeof cancelBody>, 'isAbandoned'>;
-const answerTerms = {
+const answerFields = record({
   answer: ref,
   /** The prompt's tokens as the model counted them, or the caller's estimate if it did not. */
   contextTokens: integer,
@@ -123,12 +122,10 @@ const answerTerms = {
   provider: text(64),
   queuedUs: integer,
   computedUs: integer,
-};
-/** `run` is set for a streamed request, and identifies the run that produced the answer and its pieces. */
-const answerFields = record({ ...answerTerms, run: late(integer) });
+  /** Set for a streamed request. It identifies the run that produced the answer and its pieces. */
+  run: late(integer),
+});
 export const answerBody: Shape<Answer> = answerFields;
-/** An answer in a node's state, where only an `added` field leaves digests unchanged. */
-export const answerShape: Shape<Answer> = record({ ...answerTerms, run: added(integer) });
 /** Long enough for a sentence with three names of the maximum length. */
 export const MAX_DETAIL = 512;
 export const refusedShape = record({

@@ -98,11 +98,6 @@ class PeriodService {
     for (const { flow, atHome, rest, abroad } of overflows) {
       const there = shareAt(abroad, flow, FOREIGN);
       this.record(flow, atHome, there);
-      if (isOverestimated(flow))
-        this.context.warn(
-          flow.cluster.name,
-          `overloaded in month ${this.context.month + 1} with queues that outlast the deadline, so the share answered is too high; check it with \`watershed zoom\`, or shorten the nodes' queue`,
-        );
       const tokens = rest * there * this.seconds * flow.group.tokens;
       const capacity = sumOf(abroad, rateOf);
       for (const server of abroad)
@@ -221,11 +216,4 @@ function shareAt(servers: readonly Server[], flow: Flow, priority: number): numb
   const own = Math.max(PROBE, loadOf(servers, priority, priority + 1));
   const throughput = (load: number): number => (load === 0 ? 0 : load * answeredShare(pool, load));
   return clamp((throughput(higher + own) - throughput(higher)) / own, 0, 1);
-}
-
-/** Returns true for overload with queues that outlast the deadline, where the message level answers far fewer requests. */
-function isOverestimated(flow: Flow): boolean {
-  if (flow.home.length === 0 || loadOf(flow.home, 0, FOREIGN) < 1) return false;
-  const { queue, slots, deadline } = poolOf(flow.home, flow);
-  return queue / slots + 1 > deadline;
 }

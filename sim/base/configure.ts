@@ -25,8 +25,6 @@ const NONE: never[] = [];
 
 /** The peer numbers of the nodes (in scenario order) and of each cluster's attestor and operators. */
 export interface PeerAssignment {
-  /** See `NodeConfig.hasAtomicJobs`. Never set for live nodes. */
-  readonly hasAtomicJobs?: boolean;
   readonly nodes: readonly Peer[];
   readonly attestors: ReadonlyMap<string, Peer>;
   readonly operators: ReadonlyMap<string, readonly Peer[]>;
@@ -78,7 +76,6 @@ export function configureNodes(
           models,
           publishers: cast.publishers ?? NONE,
           parameters: parametersFor(scenario, operators),
-          hasAtomicJobs: cast.hasAtomicJobs === true,
           office,
         },
       ],

@@ -32,7 +32,6 @@ type ClusterWide = Pick<
   | 'models'
   | 'publishers'
   | 'parameters'
-  | 'hasAtomicJobs'
 >;
 
 export interface ClusterConfig extends ClusterWide {
@@ -143,10 +142,6 @@ export class SharedConfig implements NodeConfig {
 
   get models(): NodeConfig['models'] {
     return this.cluster.models;
-  }
-
-  get hasAtomicJobs(): boolean {
-    return this.cluster.hasAtomicJobs === true;
   }
 
   get parameters(): NodeConfig['parameters'] {

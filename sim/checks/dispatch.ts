@@ -1,4 +1,3 @@
-import { canStopJobs } from '../devices/running-jobs.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
@@ -23,7 +22,7 @@ export function selectInvariants(
     agents: agents !== undefined,
     releases: publishers !== undefined || models.some(({ moves }) => moves !== undefined),
     decisions: assemblies !== undefined || clusters.some(({ governance }) => governance !== undefined),
-    streams: canStopJobs(scenario),
+    streams: scenario.workloads.some(({ streaming }) => streaming !== undefined),
   };
   return all.map((one) => {
     const isIdle = !isChecking && one.subject !== undefined && !has[one.subject];

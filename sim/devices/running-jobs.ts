@@ -1,8 +1,7 @@
-import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Infer, Inferred, Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
-import type { ResolvedModel, ResolvedScenario } from '../scenario/resolved.ts';
+import type { ResolvedModel } from '../scenario/resolved.ts';
 
 /** A stream that has begun sends an empty piece after this long without a token. */
 const KEEP_ALIVE_US = 5_000_000;
@@ -15,10 +14,7 @@ export interface Progress {
   readonly nextUs: number;
 }
 
-/**
- * An accelerator job that can be streamed and stopped. It reads the prompt, then writes tokens at a steady rate. In
- * scenarios without streams, cancellations or profiles, a job is a single event instead.
- */
+/** An accelerator job, which can be streamed and stopped. It reads the prompt, then writes tokens at a steady rate. */
 export class RunningJob {
   private readonly infer: Infer;
   /** The result if the job runs to its end. */
@@ -55,7 +51,16 @@ export class RunningJob {
       leftUs >= this.writingUs ? 0 : Math.floor(this.infer.maxTokens * (1 - leftUs / this.writingUs));
     const inferred = this.resultAt(nowUs, tokens, leftUs <= 0);
     if (inferred !== null) return { piece: null, inferred, nextUs: 0 };
-    return { piece: this.takePiece(nowUs, tokens), inferred, nextUs: Math.min(leftUs, PIECE_INTERVAL_US) };
+    const piece = this.takePiece(nowUs, tokens);
+    return { piece, inferred, nextUs: Math.min(leftUs, this.limitUs - nowUs, this.untilPieceUs(leftUs)) };
+  }
+
+  /** Returns the time until a piece may be due. As on a live node, the first token is sent without delay. */
+  private untilPieceUs(leftUs: number): number {
+    const { isStreamed, maxTokens } = this.infer;
+    if (isStreamed !== true || maxTokens === 0) return Infinity;
+    if (this.pieces > 0) return PIECE_INTERVAL_US;
+    return Math.max(1, Math.ceil(leftUs - this.writingUs * (1 - 1 / maxTokens)));
   }
 
   /** Returns the final result if the job is complete, stopped or late, and otherwise null. */
@@ -90,17 +95,4 @@ export class RunningJob {
   private bytesOf(tokens: number): number {
     return tokens === 0 ? 0 : (tokens * this.whole.answer!.sizeBytes) / this.infer.maxTokens;
   }
-}
-
-/** Returns true if the scenario's jobs can end early. Otherwise each job is a single event. */
-export function canStopJobs({ workloads, nodes }: ResolvedScenario): boolean {
-  return (
-    workloads.some(({ streaming }) => streaming !== undefined) ||
-    nodes.some(({ profile }) => profile !== undefined)
-  );
-}
-
-/** Returns the key of a node's job, given the job's INFER, CANCEL or INFERRED message. */
-export function keyOfJob(node: number, { originBoot, n }: Envelope): string {
-  return `${node}/${originBoot}/${n}`;
 }

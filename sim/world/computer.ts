@@ -44,10 +44,9 @@ export class Computer {
     this.freeAtUs[this.core] = atUs;
   }
 
-  /** Registers a job that needs `neededUs` of CPU time. Returns false if jobs run on accelerators instead. */
-  takeWork(slot: number, machine: number, neededUs: number): boolean {
+  /** Registers a job that needs `neededUs` of CPU time, unless jobs run on accelerators instead. */
+  takeWork(slot: number, machine: number, neededUs: number): void {
     if (this.runsModels) this.works.set(slot, { machine, leftUs: neededUs, begunUs: -1 });
-    return this.runsModels;
   }
 
   /**

@@ -1,4 +1,3 @@
-import { canStopJobs } from '../devices/running-jobs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { createNode } from '../../core/node/node-state.ts';
 import type { Identities } from '../base/identities.ts';
@@ -31,8 +30,7 @@ export function createMachines(
   const own = scenario.models.some(({ moves }) => moves !== undefined) ? [PUBLISHER] : [];
   const publishers = [...own, ...(scenario.publishers ?? [])].map((name) => addPeer(name));
   const auditors = new Map(auditorNames(scenario).map((name) => [name, addPeer(`auditor ${name}`)]));
-  const hasAtomicJobs = !canStopJobs(scenario);
-  const cast = { nodes, attestors, operators, publishers, auditors, hasAtomicJobs };
+  const cast = { nodes, attestors, operators, publishers, auditors };
   // Operators submit the other vouches during the run (people/vouchers.ts).
   const vouches = scenario.vouches?.filter(({ isSubmitted }) => !isSubmitted);
   const configured = vouches === undefined ? scenario : { ...scenario, vouches };

@@ -6,7 +6,7 @@ import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { sizeOfHead } from '../../core/node/codec.ts';
 import { Outbox, type Envelope } from '../../core/kernel/envelope.ts';
 import { classOfKind, Inbox, stepCostUs, STEPS_PER_TURN } from '../../core/node/inbox.ts';
-import { CANCEL, INFERRED, PIECE, STORED, type Infer, type Inferred } from '../../core/schema/kinds.ts';
+import { CANCEL, INFERRED, STORED, type Infer, type Inferred } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
@@ -15,12 +15,12 @@ import { BodySizes, measureEnvelope } from '../base/body-sizes.ts';
 import { BatchedAccelerators } from './batched-accelerators.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower } from '../devices/disk.ts';
-import { keyOfJob, RunningJob } from '../devices/running-jobs.ts';
 import { completeKeys } from '../devices/keys.ts';
 import { haveSameVersion } from '../faults/node-faults.ts';
 import type { Machine } from './machine.ts';
 import { seedWordsOf } from '../engine/seeds.ts';
 import { ARRIVE, isConnectionRefused } from './transport.ts';
+import { UnbatchedAccelerators } from './unbatched-accelerators.ts';
 import type { Fate } from './watcher.ts';
 import { countRefused } from '../base/tally.ts';
 import type { World } from './world.ts';
@@ -39,13 +39,14 @@ export class Stepper {
   private readonly out = new Outbox();
   private readonly chain = new Digest();
   private readonly sizes = new BodySizes();
-  /** Jobs that can stream or be cancelled. Each job's `INFERRED` event is rescheduled repeatedly to advance it. */
-  private readonly jobs = new Map<string, RunningJob>();
+  /** The jobs of nodes without an accelerator profile. */
+  private readonly jobs: UnbatchedAccelerators;
   /** The jobs of nodes that have an accelerator profile. */
   readonly batches: BatchedAccelerators;
 
   constructor(world: World) {
     this.world = world;
+    this.jobs = new UnbatchedAccelerators(world);
     this.batches = new BatchedAccelerators(world);
   }
 
@@ -80,7 +81,7 @@ export class Stepper {
     }
     for (const slot of machine.platter.takeHeld()) world.drop(slot, 'down');
     losePower(machine, world.nowUs);
-    machine.computer?.dropWorks(machine.index, world.nowUs);
+    this.jobs.onCrash(machine);
     this.batches.onCrash(machine);
     world.announce('node.down', machine.spec.name);
   }
@@ -103,17 +104,16 @@ export class Stepper {
   arrive(machine: Machine, slot: number): void {
     const { world } = this;
     const envelope = world.transport.pool.at(slot);
+    if (envelope.from === ACCELERATOR && this.jobs.intercept(machine, slot)) return;
     // A refused connection is reported to the current boot, even if an earlier boot sent the request.
     const isOfDevice = envelope.from < 0 && !isConnectionRefused(envelope);
     const isOfEarlierLife = isOfDevice && world.transport.pool.causeOf(slot) < machine.bootEvent;
     if (!machine.isUp || isOfEarlierLife) {
-      if (envelope.kind === INFERRED && isOfDevice) this.jobs.delete(keyOfJob(machine.index, envelope));
       if (envelope.from >= world.machines.length) world.people(envelope.from).onConnectionRefused(envelope);
       else if (envelope.from >= 0) world.transport.refuseConnection(machine, envelope);
       world.drop(slot, 'down');
       return;
     }
-    if (envelope.from === ACCELERATOR && this.deferIfRunning(machine, slot)) return;
     const fate = this.refusalOf(machine, envelope);
     if (fate !== null) {
       world.drop(slot, fate);
@@ -127,53 +127,6 @@ export class Stepper {
       return;
     }
     this.deliver(machine, slot);
-  }
-
-  /** Advances a running job and sends its next piece. Returns false if the job has ended and its INFERRED reply is due. */
-  private advanceJob(machine: Machine, slot: number, job: RunningJob): boolean {
-    const { nowUs, transport, events } = this.world;
-    const { computer, peer } = machine;
-    const envelope = transport.pool.at(slot);
-    const { piece, inferred, nextUs } = job.advance(
-      nowUs,
-      computer?.runsModels === true ? computer.workOn(slot, nowUs) : null,
-    );
-    if (inferred !== null) {
-      computer?.finishWork(slot, nowUs);
-      this.jobs.delete(keyOfJob(machine.index, envelope));
-      envelope.body = inferred;
-      envelope.sizeBytes = measureEnvelope(envelope);
-      return false;
-    }
-    if (piece !== null) {
-      const pieceSlot = transport.pool.take(envelope, events);
-      const sent = Object.assign(transport.pool.at(pieceSlot), { kind: PIECE, body: piece });
-      sent.sizeBytes = measureEnvelope(sent);
-      this.world.pushFrom(peer, nowUs, ARRIVE, pieceSlot);
-    }
-    this.world.pushFrom(peer, nowUs + nextUs, ARRIVE, slot);
-    return true;
-  }
-
-  /** Returns true, and reschedules the reply, if a streaming or CPU-bound job is still running. */
-  private deferIfRunning(machine: Machine, slot: number): boolean {
-    const { computer, peer } = machine;
-    const { world } = this;
-    const envelope = world.transport.pool.at(slot);
-    const job =
-      this.jobs.size > 0 && envelope.kind === INFERRED
-        ? this.jobs.get(keyOfJob(machine.index, envelope))
-        : undefined;
-    if (job !== undefined) return this.advanceJob(machine, slot, job);
-    if (computer === null) return false;
-    const leftUs = computer.workOn(slot, world.nowUs);
-    if (leftUs > 0) {
-      world.pushFrom(peer, world.nowUs + leftUs, ARRIVE, slot);
-      return true;
-    }
-    const computedUs = computer.finishWork(slot, world.nowUs);
-    if (computedUs >= 0) envelope.body = { ...(envelope.body as Inferred), computedUs };
-    return false;
   }
 
   /** Returns the reason to drop an arriving envelope, or null to accept it. */
@@ -294,7 +247,7 @@ export class Stepper {
     const { world } = this;
     world.watcher?.onSent?.(world, envelope);
     if (envelope.kind === CANCEL) {
-      this.jobs.get(keyOfJob(machine.index, envelope))?.stop();
+      this.jobs.stop(machine, envelope.n, atUs);
       this.batches.stop(machine, envelope.n, atUs);
       return;
     }
@@ -312,17 +265,7 @@ export class Stepper {
     sent.from = envelope.to;
     sent.to = machine.peer;
     sent.sizeBytes = measureEnvelope(sent);
-    const isShared = isWork && machine.computer?.takeWork(slot, machine.index, answer.delayUs) === true;
-    const isStepwise = isWork && machine.node.config.hasAtomicJobs !== true;
-    if (isStepwise) {
-      const infer = envelope.body as Infer;
-      const model = world.scenario.models.find(({ name }) => name === infer.model)!;
-      this.jobs.set(
-        keyOfJob(machine.index, envelope),
-        new RunningJob(infer, answer.body as Inferred, model, atUs),
-      );
-    }
-    if (isShared || isStepwise) world.pushFrom(machine.peer, atUs, ARRIVE, slot);
+    if (isWork) this.jobs.start(machine, envelope.body as Infer, slot, atUs);
     else if (answer.delayUs === NEVER_US) machine.platter.held = [...machine.platter.held, slot];
     else world.pushFrom(machine.peer, atUs + answer.delayUs, ARRIVE, slot);
   }

@@ -8,7 +8,7 @@ import type { Answer } from '../../schema/request-bodies.ts';
 import { useShape, type Use } from '../ledger/documents.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { nameOf, nameOfStep } from '../ledger/names.ts';
-import { acceptedAt, idOfUse, rankRequest } from './quotas.ts';
+import { idOfUse, rankRequest } from './quotas.ts';
 import { tokensOf } from '../ledger/records.ts';
 import {
   usesPushShape,
@@ -96,8 +96,7 @@ export const usage: Feature<Usage, Use> = {
   onWake: replicateUses,
   rank: rankRequest,
   holdsAnswer(step, request, answer) {
-    const { origin } = request;
-    const acceptedWallUs = acceptedAt(step, request);
+    const { origin, acceptedWallUs = step.now.wallUs } = request;
     if (!isCounted(step, origin) && !isCounted(step, origin, acceptedWallUs)) return false;
     const use = useOf(step, request, answer, acceptedWallUs);
     sign(step, use, { use, originBoot: request.originBoot, n: request.n, isNew: true });

@@ -36,16 +36,11 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   const known = account.day === day ? account.requests : 0;
   // Also count requests in progress, except those that already have a usage record.
   const isOpen = (search: Search): boolean =>
-    dayOf(parameters, acceptedAt(step, search)) === day && dayCounted(step, search) === null;
+    dayOf(parameters, search.acceptedWallUs) === day && dayCounted(step, search) === null;
   const used = known + (node.gateway?.searcher.searches.of(origin).filter(isOpen).length ?? 0);
   const isAgain = known > 0 && used === tariff.lifelineRequests && dayCounted(step, request) === day;
   if (used < tariff.lifelineRequests || isAgain) return { priority: LIFELINE, refused: null };
   return { priority: isInArrears(step, origin, account) ? ARREARS : PAID, refused: null };
-}
-
-/** Returns when the gateway accepted a request (R2-8). If it had no tariff then, the send time is used instead. */
-export function acceptedAt({ now }: UsageStep, { acceptedWallUs, want }: AnsweredRequest): number {
-  return acceptedWallUs ?? Math.max(0, Math.min(now.wallUs, want.notAfterWallUs - want.timeLeftUs));
 }
 
 /** Returns a request's usage record id. A retry, streamed or not, reuses the id that this gateway already billed. */

@@ -1,0 +1,102 @@
+import { PIECE, INFERRED, type Infer, type Inferred, type Piece } from '../../core/schema/kinds.ts';
+import { measureEnvelope } from '../base/body-sizes.ts';
+import { RunningJob, type Progress } from '../devices/running-jobs.ts';
+import type { Machine } from './machine.ts';
+import { ARRIVE } from './transport.ts';
+import type { World } from './world.ts';
+
+interface Scheduled {
+  readonly job: RunningJob;
+  /** The pool slot of the job's INFERRED reply. */
+  readonly slot: number;
+}
+
+/**
+ * Runs the jobs of nodes that have no accelerator profile. A job's INFERRED reply doubles as its timer: the reply is
+ * rescheduled for each piece of a stream, and delivered when the job completes or times out.
+ */
+export class UnbatchedAccelerators {
+  private readonly world: World;
+  /** Each node's running jobs, by job number. */
+  private readonly running = new Map<Machine, Map<number, Scheduled>>();
+  /** The timers of stopped jobs. The event queue cannot remove an event, so these are discarded when they fire. */
+  private readonly obsolete = new Set<number>();
+
+  constructor(world: World) {
+    this.world = world;
+  }
+
+  /** @param slot holds the reply that the job gives if it runs to its end */
+  start(machine: Machine, infer: Infer, slot: number, atUs: number): void {
+    const { world } = this;
+    const { n, body } = world.transport.pool.at(slot);
+    const whole = body as Inferred;
+    const model = world.scenario.models.find(({ name }) => name === infer.model)!;
+    if (!this.running.has(machine)) this.running.set(machine, new Map());
+    this.running.get(machine)!.set(n, { job: new RunningJob(infer, whole, model, atUs), slot });
+    machine.computer?.takeWork(slot, machine.index, whole.computedUs);
+    world.pushFrom(machine.peer, atUs, ARRIVE, slot);
+  }
+
+  /** Ends job `n`, if it is running, and replies with the tokens that it has written. */
+  stop(machine: Machine, n: number, atUs: number): void {
+    const scheduled = this.running.get(machine)?.get(n);
+    if (scheduled === undefined) return;
+    scheduled.job.stop();
+    this.obsolete.add(scheduled.slot);
+    this.send(machine, scheduled.slot, INFERRED, this.advance(machine, n, scheduled, atUs).inferred!, atUs);
+  }
+
+  onCrash(machine: Machine): void {
+    this.running.delete(machine);
+    machine.computer?.dropWorks(machine.index, this.world.nowUs);
+  }
+
+  /** Handles an envelope from the accelerator. Returns true if it was only a timer, which the node must not receive. */
+  intercept(machine: Machine, slot: number): boolean {
+    const { nowUs, transport } = this.world;
+    if (this.obsolete.delete(slot)) {
+      transport.pool.release(slot);
+      return true;
+    }
+    const envelope = transport.pool.at(slot);
+    const scheduled = this.running.get(machine)?.get(envelope.n);
+    if (scheduled?.slot !== slot) return false;
+    const { piece, inferred, nextUs } = this.advance(machine, envelope.n, scheduled, nowUs);
+    if (inferred !== null) {
+      envelope.body = inferred;
+      envelope.sizeBytes = measureEnvelope(envelope);
+      return false;
+    }
+    if (piece !== null) this.send(machine, slot, PIECE, piece, nowUs);
+    this.world.pushFrom(machine.peer, nowUs + nextUs, ARRIVE, slot);
+    return true;
+  }
+
+  /** Advances a job to `atUs`, and removes it if it has ended. */
+  private advance(machine: Machine, n: number, { job, slot }: Scheduled, atUs: number): Progress {
+    const { computer } = machine;
+    const { nowUs } = this.world;
+    const progress = job.advance(atUs, computer?.runsModels === true ? computer.workOn(slot, nowUs) : null);
+    if (progress.inferred !== null) {
+      computer?.finishWork(slot, nowUs);
+      this.running.get(machine)!.delete(n);
+    }
+    return progress;
+  }
+
+  /** Sends the node a message that is addressed like the reply in `replySlot`. */
+  private send(
+    machine: Machine,
+    replySlot: number,
+    kind: number,
+    body: Piece | Inferred,
+    atUs: number,
+  ): void {
+    const { transport, events } = this.world;
+    const slot = transport.pool.take(transport.pool.at(replySlot), events);
+    const sent = Object.assign(transport.pool.at(slot), { kind, body });
+    sent.sizeBytes = measureEnvelope(sent);
+    this.world.pushFrom(machine.peer, atUs, ARRIVE, slot);
+  }
+}
