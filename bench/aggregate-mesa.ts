@@ -1,7 +1,7 @@
 /** Runs a scenario in aggregate mode and in Mesa (aggregate_mesa.py), and compares their speed and their metrics. */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { sumOf } from '../sim/aggregate/arithmetic.ts';
+import { sumOf } from '../sim/base/arithmetic.ts';
 import type { Measures } from '../sim/study/metric.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { rounded } from './cpu-time.ts';

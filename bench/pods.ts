@@ -7,7 +7,7 @@ import { EMPTY_CONSENT_LOG } from '../core/schema/consent-documents.ts';
 import { compilePolicy, type DataLocationPolicy } from '../core/schema/location-policy.ts';
 import { podIdOf, policyHash } from '../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../core/schema/pod-terms.ts';
-import { rankPlaces } from '../core/pods/replication/placement.ts';
+import { rankPlaces } from '../core/pods/base/placement.ts';
 import {
   KNOWN_HOSTS_KEY,
   EMPTY_COPY,

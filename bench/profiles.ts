@@ -7,7 +7,7 @@ import { numberColumn } from '../sim/scenario/data/csv-numbers.ts';
 import { readCsv, requireColumn } from '../sim/scenario/data/csv.ts';
 import { readTimingTable } from '../sim/scenario/data/timing-table.ts';
 import { fitProfile, formatProfile, median } from '../sim/scenario/fit-profile.ts';
-import type { Timings } from '../sim/scenario/profile-schema.ts';
+import type { Timings } from '../sim/scenario/base/profile-schema.ts';
 import { World } from '../sim/world/world.ts';
 import type { Figures } from './main.ts';
 

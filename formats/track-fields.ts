@@ -1,6 +1,6 @@
-import { numberOfChange, CHANGES } from '../core/governance/rules/changes.ts';
+import { numberOfChange, CHANGES } from '../core/governance/documents/changes.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
-import type { Track } from '../core/governance/rules/tracks.ts';
+import type { Track } from '../core/governance/documents/tracks.ts';
 import { z } from 'zod';
 import { chanceField, choiceField, durationField, flagField, listField, mapField } from './fields.ts';
 import { fractionToPercent, VOTE_SHARE_PATTERN } from './vote-shares.ts';

@@ -1,5 +1,5 @@
 /** Parses the shares in voting rules, which may be written as fractions, and warns about misleading percentages. */
-import { MAJORITY_PPM, TWO_THIRDS_PPM, type Track } from '../core/governance/rules/tracks.ts';
+import { MAJORITY_PPM, TWO_THIRDS_PPM, type Track } from '../core/governance/documents/tracks.ts';
 import { SHARE } from './units.ts';
 
 const MILLION = 1_000_000;

@@ -16,7 +16,7 @@ export { World, type Fate, type Watcher } from './world/world.ts';
 export { loadScenario, loadScenarioText } from './explore/load.ts';
 export { ScenarioError } from './scenario/scenario-error.ts';
 export { formatProblems, type Problem } from '../formats/problem-report.ts';
-export { arbitraries, checkProperty, type CheckOptions } from './explore/property.ts';
+export { arbitraries, checkProperty, type CheckOptions } from './explore/shrinking/property.ts';
 export { loadExtensions } from './explore/extensions/load.ts';
 export { defineExtension, type Extension } from './extensions/kinds.ts';
 export { ExtensionError } from './extensions/extension-error.ts';

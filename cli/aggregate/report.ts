@@ -1,4 +1,4 @@
-import { sumOf } from '../../sim/aggregate/arithmetic.ts';
+import { sumOf } from '../../sim/base/arithmetic.ts';
 import { sumsOver, type VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';

@@ -8,7 +8,7 @@ import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { aggregatePart } from '../../sim/study/aggregate-part.ts';
 import { lineOf } from '../../sim/tables/table.ts';
-import { RunDestination } from '../simulation/run-folder.ts';
+import { RunDestination } from '../terminal/run-folder.ts';
 import type { RunOptions } from '../simulation/run.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';

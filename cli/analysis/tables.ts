@@ -16,7 +16,7 @@ import {
 } from '../../sim/study/table-writer.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
-import { readSummary } from '../simulation/run-folder.ts';
+import { readSummary } from '../terminal/run-folder.ts';
 import { reportFailure } from '../experiments/study.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
 

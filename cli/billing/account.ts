@@ -5,7 +5,7 @@ import type { Bill } from '../../core/economy/billing/bill.ts';
 import { monthOf } from '../../core/economy/billing/calendar.ts';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
-import { findTariff } from '../../core/economy/billing/tariffs.ts';
+import { findTariff } from '../../core/economy/ledger/tariffs.ts';
 import { isRegionAllowed } from '../../core/schema/regions.ts';
 import { KeyError, LiveIds, ephemeralIdentity, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, JsonError, toJson } from '../../live/base/json-shape.ts';
@@ -23,7 +23,7 @@ import { GatewayCalls, GatewayRefused, type Call, type Gateway } from '../../liv
 import { readReceipt, Receipts } from '../../live/client/receipts.ts';
 import { askStreamed } from '../../live/client/streamed-answer.ts';
 import { currencyOf, readBillingInfo, type BillingInfo } from '../../live/client/ledger-client.ts';
-import { AnswerPrinter } from '../federation/answer-printer.ts';
+import { AnswerPrinter } from './answer-printer.ts';
 import { formatTime } from '../governance/format.ts';
 import {
   alignColumns,
@@ -35,8 +35,8 @@ import {
   printLine,
 } from '../terminal/lines.ts';
 import { checkOutput, describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
-import { ADDRESS_PATTERN } from '../federation/places.ts';
-import { gatewaysAt, identityFor } from '../federation/owner.ts';
+import { ADDRESS_PATTERN } from '../connection/places.ts';
+import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';

@@ -16,7 +16,7 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { readTransfers, type Transfer } from '../../live/client/settlement-client.ts';
 import { lineOf } from '../../sim/tables/table.ts';
-import { ClusterClient, readerOf, type ClusterOptions } from '../governance/cluster-client.ts';
+import { ClusterClient, readerOf, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
 import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';

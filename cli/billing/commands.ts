@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { operatorAction, withOperatorKey } from '../governance/commands.ts';
+import { operatorAction, withOperatorKey } from '../connection/operator-command.ts';
 import {
   FORCE_HELP,
   gatewaysOption,
@@ -132,7 +132,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--force', 'overwrite existing output files')
     .examples('ledger', 'ledger tariff --fixed 3.50EUR', 'ledger --csv books.csv')
     .hook('preSubcommand', forwardOptions)
-    .action(operatorAction('books'));
+    .action(operatorAction(async () => (await import('./books.ts')).showBooks));
   const add = (name: string, summary: string, details?: string): CliCommand =>
     withOperatorKey(ledger.add(name, summary, details));
   add('tariff', 'Set prices', `Prices that you do not name keep their values. ${UNDO}`)
@@ -165,7 +165,7 @@ function addLedgerCommands(program: CliCommand): void {
       'ledger tariff --fixed 3.50EUR --lifeline 20',
       'ledger tariff --block 100000=0.002EUR --block 0.004EUR',
     )
-    .action(operatorAction('tariff'));
+    .action(operatorAction(async () => (await import('./ledger.ts')).enterTariff));
   add('subscribe', "Open, change or close a user's account", UNDO)
     .argument('<id>', "id that the user's `pod key` prints")
     .option('--prepaid <tokens>', 'tokens included in the monthly fee (default: unchanged, or 20000)')
@@ -173,14 +173,14 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--until <date>', 'end date (default: none)')
     .option('--end', 'close the account now, or on the given date')
     .examples('ledger subscribe "$USER_ID"', 'ledger subscribe "$USER_ID" --end')
-    .action(operatorAction('subscribe'));
+    .action(operatorAction(async () => (await import('./ledger.ts')).enterSubscription));
   add('pay', 'Record a payment from a user', UNDO)
     .argument('<id>', "user's id, or at least its first four characters")
     .argument('<amount>', 'e.g. 10EUR')
     .option('--reference <text>', REFERENCE_HELP)
     .option('--on <date>', DATE_HELP)
     .examples('ledger pay "$USER_ID" 10EUR --reference "Invoice 17"')
-    .action(operatorAction('pay'));
+    .action(operatorAction(async () => (await import('./ledger.ts')).enterPayment));
   add('spend', 'Record an expense', UNDO)
     .argument('<amount>', 'e.g. 40EUR')
     .argument('<purpose>', 'operations, infrastructure, jobs, levy or rebate')
@@ -191,7 +191,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--out <file>', OUT_HELP)
     .option('--force', FORCE_HELP)
     .examples('ledger spend 4EUR operations --to "City Power"')
-    .action(operatorAction('spend'));
+    .action(operatorAction(async () => (await import('./ledger.ts')).enterSpending));
   add('settle', 'Show debts between clusters, or record a payment')
     .argument('[cluster]', 'show only this cluster')
     .argument('[amount]', 'record that the cluster has paid this amount')
@@ -199,7 +199,7 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--on <date>', DATE_HELP)
     .option('--reverse', 'undo a payment of this amount that was recorded by mistake')
     .examples('ledger settle', 'ledger settle germany 12.50EUR --reference "Transfer 4"')
-    .action(operatorAction('debts'));
+    .action(operatorAction(async () => (await import('./debts.ts')).settleDebts));
   add(
     'reverse',
     'Undo a mistaken entry',
@@ -211,9 +211,9 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--out <file>', OUT_HELP)
     .option('--force', FORCE_HELP)
     .examples('ledger reverse', 'ledger reverse "$ENTRY_ID" --reason "wrong amount"')
-    .action(operatorAction('reverse'));
+    .action(operatorAction(async () => (await import('./ledger-reverse.ts')).reverseEntry));
   add('sign', 'Co-sign an entry that needs several operators')
     .argument('<file>', "file that another operator's ledger command wrote")
     .examples('ledger sign entry.json --key 2')
-    .action(operatorAction('sign'));
+    .action(operatorAction(async () => (await import('./ledger.ts')).signDocument));
 }

@@ -6,13 +6,13 @@ import {
   type RemittanceResult,
 } from '../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
-import type { Remittance } from '../../core/economy/settlement/documents.ts';
+import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../../live/base/identity.ts';
 import { readAmount, formatAmount } from '../../live/client/amount-text.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { readSettlements, transfersOf } from '../../live/client/settlement-client.ts';
 import type { SettlementReport, StatementReport } from '../../live/http/settlements-http.ts';
-import { ClusterClient, keyFolder, type ClusterOptions } from '../governance/cluster-client.ts';
+import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';

@@ -12,7 +12,7 @@ import { GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { readPlacementTerms } from '../../live/http/ask-request.ts';
 import { parseDuration } from '../../formats/units.ts';
-import { gatewaysAt, identityFor } from '../federation/owner.ts';
+import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import {
   alignColumns,
   COLUMNS,

@@ -2,7 +2,7 @@
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { entryKindOf, subscriberOf } from '../../core/economy/ledger/records.ts';
 import { checkLength } from './bank-reference.ts';
-import type { ClusterOptions } from '../governance/cluster-client.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { enter, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { counted, printLine } from '../terminal/lines.ts';

@@ -1,4 +1,4 @@
-import { withOperatorKey } from '../governance/commands.ts';
+import { withOperatorKey } from '../connection/operator-command.ts';
 import { FORCE_HELP, type CliCommand } from '../terminal/command.ts';
 import type { ObserveOptions } from './observe.ts';
 

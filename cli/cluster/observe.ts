@@ -7,7 +7,7 @@ import { createLogin, endLogins, fetchSurvey } from '../../live/ops/operator-cal
 import { exportScenario } from '../../live/ops/scenario-export.ts';
 import { LINK_MS } from '../../live/ops/sessions.ts';
 import { MIN_ANSWERS } from '../../live/ops/traffic-log.ts';
-import { ClusterClient, keyFolder, type ClusterOptions } from '../governance/cluster-client.ts';
+import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';

@@ -17,7 +17,7 @@ import { checkFolder, type TableOptions } from '../../sim/study/table-writer.ts'
 import { keyOfVariant, StudyError, type Variant } from '../../sim/study/variant.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { checkReport, writeReport } from '../../viz/study/report-file.ts';
-import { choicesOf, settingsOf } from '../simulation/overrides.ts';
+import { choicesOf, settingsOf } from '../terminal/overrides.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';

@@ -9,7 +9,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Choice } from '../../sim/scenario/settings.ts';
 import { readDesign } from '../../sim/study/design.ts';
 import { findOriginals, StudyError, type Variant } from '../../sim/study/variant.ts';
-import type { TypedSetting } from '../simulation/overrides.ts';
+import type { TypedSetting } from '../terminal/overrides.ts';
 import { cliExtensions } from '../terminal/extensions.ts';
 import { printError, printNote } from '../terminal/lines.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';

@@ -5,7 +5,7 @@ import { Caller, type NodeCard } from '../../live/client/caller.ts';
 import { CharterDraft, tracksWith } from '../../live/client/charter-draft.ts';
 import { submitDocument } from '../../live/client/operator.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
-import { ClusterClient, isReachable, keyFolder, type ClusterOptions } from './cluster-client.ts';
+import { ClusterClient, isReachable, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { describeTrack } from './format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';

@@ -1,36 +1,10 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { MAX_COMMENT_BYTES } from '../../core/governance/documents/documents.ts';
 import { parseDuration } from '../../formats/units.ts';
-import { FORCE_HELP, federationOption, repeatable, type CliCommand } from '../terminal/command.ts';
-import type { OperatorVerb } from './operator.ts';
+import { FORCE_HELP, repeatable, type CliCommand } from '../terminal/command.ts';
+import { withOperatorKey, operatorAction, withCluster } from '../connection/operator-command.ts';
 
 const PROPOSAL_HELP = 'title or id prefix, as `decisions` shows it';
-
-function withCluster(command: CliCommand): CliCommand {
-  return command
-    .renamedOption('--dir', federationOption())
-    .gatewayOptions()
-    .option('--node <node>', 'node or cluster name, or a node URL (default: the first cluster)');
-}
-
-export function withOperatorKey(command: CliCommand): CliCommand {
-  return withCluster(command).addOption(
-    new Option(
-      '--key <key>',
-      'folder of your operator key, or the number of an operator key in the federation folder',
-    )
-      .env('WATERSHED_KEY')
-      .default('1'),
-  );
-}
-
-export function operatorAction(verb: OperatorVerb) {
-  return async (...words: readonly unknown[]): Promise<void> => {
-    const { runOperatorVerb } = await import('./operator.ts');
-    // Commander passes the command itself as the last argument.
-    process.exitCode = await runOperatorVerb(verb, ...words.slice(0, -1));
-  };
-}
 
 export function addGovernanceCommands(program: CliCommand): void {
   const add = (name: string, summary: string, details?: string): CliCommand =>
@@ -63,7 +37,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       ).argParser(repeatable),
     )
     .examples('charter charter.json --ballot 3d', 'charter charter.json --sign --key 1')
-    .action(operatorAction('charter'));
+    .action(operatorAction(async () => (await import('./charter.ts')).signCharter));
   add('apply', 'Write an operator application', 'An existing operator submits it with `propose --admit`.')
     .argument('<file>', 'output file')
     .requiredOption('--name <name>', 'your display name')
@@ -76,7 +50,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       ),
     )
     .examples('apply ann.json --name Ann --key ann-key')
-    .action(operatorAction('apply'));
+    .action(operatorAction(async () => (await import('./operator.ts')).apply));
   signed(
     'propose',
     'Submit a proposal',
@@ -133,21 +107,21 @@ export function addGovernanceCommands(program: CliCommand): void {
       'voting track (set of voting rules), e.g. emergency (default: the first track that covers the changes)',
     )
     .examples('propose "More retries" --set retries=5', 'propose "Admit Ann" --admit ann.json')
-    .action(operatorAction('propose'));
+    .action(operatorAction(async () => (await import('./operator.ts')).propose));
   signed('discuss', 'Comment on a proposal', 'All operators can read the comment.')
     .argument('<proposal>', `${PROPOSAL_HELP}, or the number of a recent decision`)
     .argument('<text>', `comment of at most ${MAX_COMMENT_BYTES} bytes`)
     .examples('discuss "More retries" "This would add load during outages."')
-    .action(operatorAction('discuss'));
+    .action(operatorAction(async () => (await import('./operator.ts')).discuss));
   signed('vote', 'Vote on a proposal', 'You cannot change your vote afterwards.')
     .argument('<proposal>', PROPOSAL_HELP)
     .argument('<choice>', 'yes, no or abstain')
     .examples('vote "More retries" yes --key 2')
-    .action(operatorAction('vote'));
+    .action(operatorAction(async () => (await import('./operator.ts')).vote));
   signed('delegate', 'Delegate your vote', 'Your delegate votes for you whenever you do not vote yourself.')
     .argument('<operator>', 'operator name or number, or "nobody" to end the delegation')
     .examples('delegate 2', 'delegate nobody')
-    .action(operatorAction('delegate'));
+    .action(operatorAction(async () => (await import('./operator.ts')).delegate));
   signed(
     'appoint',
     'Choose your validator node',
@@ -155,7 +129,7 @@ export function addGovernanceCommands(program: CliCommand): void {
   )
     .argument('<node>', 'node name or URL')
     .examples('appoint france/gateway-1')
-    .action(operatorAction('appoint'));
+    .action(operatorAction(async () => (await import('./operator.ts')).appoint));
   signed(
     'settle',
     'Resolve conflicting decisions',
@@ -163,7 +137,7 @@ export function addGovernanceCommands(program: CliCommand): void {
   )
     .argument('<decision>', 'id prefix of the decision to keep, as `decisions` shows it')
     .examples('settle "$DECISION_ID"')
-    .action(operatorAction('settle'));
+    .action(operatorAction(async () => (await import('./operator.ts')).settle));
   reading('decisions', 'List and verify decisions', 'The list includes open proposals and their votes.')
     .argument('[which]', 'show one decision or proposal, by number or title')
     .option('--export <file>', 'write the decision log to a file that anyone can verify')
@@ -174,7 +148,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       "with --verify: check that the log belongs to the same cluster as this trusted file (an export, or a node's config.json)",
     )
     .examples('decisions', 'decisions --export decisions.json', 'decisions --verify decisions.json')
-    .action(operatorAction('decisions'));
+    .action(operatorAction(async () => (await import('./decisions.ts')).showDecisions));
   reading(
     'settings',
     "Show a node's effective settings",
@@ -183,7 +157,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .argument('[node]', 'node name or URL')
     .option('--all', 'also list unchanged settings')
     .examples('settings', 'settings france/gateway-1 --all')
-    .action(operatorAction('settings'));
+    .action(operatorAction(async () => (await import('./settings.ts')).showSettings));
 }
 
 function duration(text: string): number {

@@ -1,5 +1,5 @@
 /** `watershed decisions`: shows decisions and open proposals from a node, or verifies an exported log. */
-import { openOf } from '../../core/governance/documents/archive.ts';
+import { openOf } from '../../core/governance/log/archive.ts';
 import { trackOf } from '../../core/governance/log/chain.ts';
 import type { Proposal } from '../../core/governance/documents/documents.ts';
 import { genesisShape, type Genesis } from '../../core/schema/admission-documents.ts';
@@ -7,7 +7,7 @@ import { genesisHash } from '../../core/trust/genesis.ts';
 import { LiveIds } from '../../live/base/identity.ts';
 import { fieldsOf, fromJson } from '../../live/base/json-shape.ts';
 import { DecisionLog, type DecidedStep } from '../../live/client/decision-log.ts';
-import { ClusterClient, type ClusterOptions } from './cluster-client.ts';
+import { ClusterClient, type ClusterOptions } from '../connection/cluster-client.ts';
 import {
   describeDecision,
   describeEntry,

@@ -1,8 +1,8 @@
 /** Formats proposals, votes and decisions for the terminal. */
 import { HOUR_US, MINUTE_US, SECOND_US } from '../../core/kernel/time.ts';
-import { openOf } from '../../core/governance/documents/archive.ts';
+import { openOf } from '../../core/governance/log/archive.ts';
 import { timesOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
-import { CHANGES } from '../../core/governance/rules/changes.ts';
+import { CHANGES } from '../../core/governance/documents/changes.ts';
 import {
   EXTENDED,
   NO,
@@ -15,7 +15,7 @@ import {
   type Proposal,
 } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { describeChange, describeDuration, formatNumber } from '../../live/client/change-text.ts';
 import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';

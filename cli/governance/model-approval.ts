@@ -1,8 +1,8 @@
-import { findInForce } from '../../core/governance/effects.ts';
-import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { findInForce } from '../../core/governance/rules/effects.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { escapeControls, printError } from '../terminal/lines.ts';
-import type { ClusterClient } from './cluster-client.ts';
+import type { ClusterClient } from '../connection/cluster-client.ts';
 
 /** Warns if a proposal requires a vote for every model, and so would stop models that run now. */
 export async function warnOfStoppedModels(

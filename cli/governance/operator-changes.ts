@@ -1,5 +1,5 @@
 /** Rejects proposals to admit or remove operators that would pass without having the intended effect. */
-import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { isSameText } from '../../live/client/name-matching.ts';

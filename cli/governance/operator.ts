@@ -1,22 +1,15 @@
-/** Dispatches the operator commands, and implements proposals, votes, delegations and validator appointments. */
+/** Implements proposals, votes, delegations and validator appointments. */
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { openOf } from '../../core/governance/documents/archive.ts';
-import { EMERGENCY_TRACK } from '../../core/governance/rules/tracks.ts';
+import { openOf } from '../../core/governance/log/archive.ts';
+import { EMERGENCY_TRACK } from '../../core/governance/documents/tracks.ts';
 import { findOtherSeat } from '../../core/governance/log/appointments.ts';
 import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import {
-  type Identity,
-  hasIdentity,
-  KeyError,
-  LiveIds,
-  openIdentity,
-  readIdentity,
-} from '../../live/base/identity.ts';
-import { fieldsOf, JsonError } from '../../live/base/json-shape.ts';
+import { type Identity, hasIdentity, LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
+import { fieldsOf } from '../../live/base/json-shape.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
   findOperator,
@@ -31,80 +24,23 @@ import { Operator } from '../../live/client/operator.ts';
 import { listModelsAt } from '../../live/client/publisher.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
-import { showBooks } from '../billing/books.ts';
-import { signCharter } from './charter.ts';
-import { gatewaysIn } from '../federation/places.ts';
-import { ClusterClient, keyFolder, type ClusterOptions } from './cluster-client.ts';
-import { settleDebts } from '../billing/debts.ts';
+import { gatewaysIn } from '../connection/places.ts';
+import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from './format.ts';
-import { showDecisions } from './decisions.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
-import { showSettings } from './settings.ts';
-import {
-  enterPayment,
-  enterSpending,
-  enterSubscription,
-  enterTariff,
-  signDocument,
-} from '../billing/ledger.ts';
-import { reverseEntry } from '../billing/ledger-reverse.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
-import { describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
+import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
 import { findUnknownNames } from './unknown-names.ts';
-import { UsageError, USAGE } from '../terminal/usage.ts';
+import { UsageError } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
-import { attest, renewTrust, revoke } from '../trust/rulings.ts';
-import { showTrust, warnOfDemotions } from '../trust/show.ts';
-import { vouch } from '../trust/vouch.ts';
+import { warnOfDemotions } from '../trust/show.ts';
 import { warnOfStoppedModels } from './model-approval.ts';
 import { findNodeIds } from '../trust/session.ts';
-import { reword } from '../../viz/words/reword.ts';
 
 interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
   readonly track?: string;
-}
-
-const REFUSED = 1;
-
-const VERBS = {
-  charter: signCharter,
-  decisions: showDecisions,
-  settings: showSettings,
-  propose,
-  vote,
-  discuss,
-  delegate,
-  appoint,
-  settle,
-  apply,
-  books: showBooks,
-  tariff: enterTariff,
-  subscribe: enterSubscription,
-  pay: enterPayment,
-  spend: enterSpending,
-  sign: signDocument,
-  reverse: reverseEntry,
-  debts: settleDebts,
-  ...{ showTrust, attest, revoke, renewTrust, vouch },
-};
-export type OperatorVerb = keyof typeof VERBS;
-
-export async function runOperatorVerb(verb: OperatorVerb, ...words: readonly unknown[]): Promise<number> {
-  try {
-    return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
-  } catch (error) {
-    const isMisuse = [UsageError, KeyError, JsonError, RangeError].some((kind) => error instanceof kind);
-    const told =
-      isMisuse || error instanceof CallFailed ? (error as Error).message : describeFileFault(error);
-    if (told === null) throw error;
-    // A RangeError can quote the core's validation of a charter.
-    printError(
-      escapeControls(error instanceof CallFailed || error instanceof RangeError ? reword(told) : told),
-    );
-    return error instanceof CallFailed ? REFUSED : USAGE;
-  }
 }
 
 interface OperatorSession {
@@ -131,7 +67,7 @@ async function withOperator(
   }
 }
 
-function propose(title: string, options: ProposeOptions): Promise<number> {
+export function propose(title: string, options: ProposeOptions): Promise<number> {
   const bytes = Buffer.byteLength(title);
   if (title.trim() === '' || bytes > MAX_TITLE_BYTES)
     throw new UsageError(
@@ -209,7 +145,7 @@ function readCandidate(file: string): Candidate {
 
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
 
-function vote(word: string, choice: string, where: ClusterOptions): Promise<number> {
+export function vote(word: string, choice: string, where: ClusterOptions): Promise<number> {
   const chosen = Object.hasOwn(CHOICES, choice) ? CHOICES[choice] : undefined;
   if (chosen === undefined) throw new UsageError(`${choice}: expected yes, no or abstain`);
   return withOperator(where, async ({ at, url, log, identity, operator }) => {
@@ -248,7 +184,7 @@ function vote(word: string, choice: string, where: ClusterOptions): Promise<numb
   });
 }
 
-function discuss(word: string, text: string, where: ClusterOptions): Promise<number> {
+export function discuss(word: string, text: string, where: ClusterOptions): Promise<number> {
   const bytes = Buffer.byteLength(text);
   if (bytes > MAX_COMMENT_BYTES)
     throw new UsageError(
@@ -268,7 +204,7 @@ function discuss(word: string, text: string, where: ClusterOptions): Promise<num
   });
 }
 
-function delegate(word: string, where: ClusterOptions): Promise<number> {
+export function delegate(word: string, where: ClusterOptions): Promise<number> {
   return withOperator(where, async ({ log, operator }) => {
     const to = word === 'nobody' ? null : findOperator(log, word);
     if (to === operator.peer)
@@ -291,7 +227,7 @@ function delegate(word: string, where: ClusterOptions): Promise<number> {
   });
 }
 
-function settle(word: string, where: ClusterOptions): Promise<number> {
+export function settle(word: string, where: ClusterOptions): Promise<number> {
   return withOperator(where, async ({ log, operator }) => {
     const found = log.rivals.filter(([name]) => name.startsWith(word));
     if (log.rivals.length === 0) throw new UsageError('there are no conflicting decisions');
@@ -306,7 +242,7 @@ function settle(word: string, where: ClusterOptions): Promise<number> {
   });
 }
 
-function appoint(node: string, where: ClusterOptions): Promise<number> {
+export function appoint(node: string, where: ClusterOptions): Promise<number> {
   return withOperator(where, async ({ at, log, operator }) => {
     const card = await at.card(node);
     if (card.cluster !== log.genesis.cluster)
@@ -326,7 +262,7 @@ function appoint(node: string, where: ClusterOptions): Promise<number> {
 }
 
 /** Writes an application, which existing operators need in order to admit a new one. */
-async function apply(
+export async function apply(
   file: string,
   options: ClusterOptions & { name: string; teller?: string },
 ): Promise<number> {

@@ -1,9 +1,9 @@
 /** `watershed settings`: prints a node's effective settings, and the decision behind each change. */
 import { keyOf, rulesAt, type Effect } from '../../core/governance/rules/rules.ts';
-import { CHANGES } from '../../core/governance/rules/changes.ts';
+import { CHANGES } from '../../core/governance/documents/changes.ts';
 import type { Divergence } from '../../core/governance/councils/guidance.ts';
-import type { DecidedSetting } from '../../core/governance/effects.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { DecidedSetting } from '../../core/governance/rules/effects.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName, type Parameters } from '../../core/schema/parameters.ts';
 import { LiveIds } from '../../live/base/identity.ts';
@@ -14,7 +14,7 @@ import {
   keyOfParameter,
 } from '../../live/client/change-text.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
-import { ClusterClient, type ClusterOptions } from './cluster-client.ts';
+import { ClusterClient, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from './format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 

@@ -1,7 +1,7 @@
 /** Warns about possible typos in a proposal's model and cluster names. Unknown names are legal: they may come later. */
-import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { spellingHint } from '../../live/client/change-text.ts';
-import type { ClusterClient } from './cluster-client.ts';
+import type { ClusterClient } from '../connection/cluster-client.ts';
 
 /** Returns no warnings without a local federation, because a single node does not know all the names. */
 export async function findUnknownNames(

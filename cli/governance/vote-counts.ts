@@ -1,10 +1,10 @@
 /** Tells operators how many votes a rule requires, and which delegations exceed a delegate's limit. */
-import { openOf } from '../../core/governance/documents/archive.ts';
+import { openOf } from '../../core/governance/log/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
-import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { PASSED } from '../../core/governance/documents/documents.ts';
 import { findNeeded } from '../../core/governance/voting/tally.ts';
-import { changeTrack, type Track } from '../../core/governance/rules/tracks.ts';
+import { changeTrack, type Track } from '../../core/governance/documents/tracks.ts';
 import {
   delegateLimit,
   listDelegates,

@@ -1,4 +1,4 @@
-import { inlineData } from '../../sim/scenario/data/inline-data.ts';
+import { inlineData } from '../../sim/scenario/inline-data.ts';
 import { outsideDataFlag } from '../terminal/outside-data.ts';
 import { join } from 'node:path';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { MAX_GRANT_US } from '../../core/rulings/ruling.ts';
 import { parseDuration } from '../../formats/units.ts';
-import { operatorAction, withOperatorKey } from '../governance/commands.ts';
+import { operatorAction, withOperatorKey } from '../connection/operator-command.ts';
 import type { CliCommand } from '../terminal/command.ts';
 
 const NODE_HELP = 'node name, or at least 8 digits of its id';
@@ -14,7 +14,7 @@ export function addTrustCommands(program: CliCommand): void {
   withOperatorKey(trust.add('show', 'List the nodes with their levels and expiry dates'))
     .option('--json', 'print JSON')
     .examples('trust show', 'trust show --json')
-    .action(operatorAction('showTrust'));
+    .action(operatorAction(async () => (await import('./show.ts')).showTrust));
   withOperatorKey(
     trust.add(
       'attest',
@@ -31,7 +31,7 @@ export function addTrustCommands(program: CliCommand): void {
     .addOption(lifetimeOption())
     .option('--run-by <organisation>', 'organisation that runs the node (default: unchanged)', organisation)
     .examples('trust attest gpu-1 --level community', 'trust attest gpu-1 --level verified --expires 30d')
-    .action(operatorAction('attest'));
+    .action(operatorAction(async () => (await import('./rulings.ts')).attest));
   withOperatorKey(
     trust.add(
       'revoke',
@@ -41,7 +41,7 @@ export function addTrustCommands(program: CliCommand): void {
   )
     .argument('<node>', `${NODE_HELP}; or the full id of a peered cluster's bridge`)
     .examples('trust revoke gpu-1')
-    .action(operatorAction('revoke'));
+    .action(operatorAction(async () => (await import('./rulings.ts')).revoke));
   withOperatorKey(
     trust.add(
       'renew',
@@ -55,7 +55,7 @@ export function addTrustCommands(program: CliCommand): void {
       'also restore the levels that this removed operator or attestor had granted (name, number or key id)',
     )
     .examples('trust renew', 'trust renew --from 1 --key 2')
-    .action(operatorAction('renewTrust'));
+    .action(operatorAction(async () => (await import('./rulings.ts')).renewTrust));
   trust
     .add(
       'vouch',
@@ -72,7 +72,7 @@ export function addTrustCommands(program: CliCommand): void {
     .gatewayOptions()
     .addOption(new Option('--key <dir>', 'folder of your admin key, with --gateway').env('WATERSHED_KEY'))
     .examples('trust vouch my-node gpu-1', 'trust vouch my-node gpu-1 --withdraw')
-    .action(operatorAction('vouch'));
+    .action(operatorAction(async () => (await import('./vouch.ts')).vouch));
 }
 
 function lifetimeOption(): Option {

@@ -9,7 +9,7 @@ import { findNode } from '../../live/base/node-names.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { findOperator } from '../../live/client/change-text.ts';
 import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
-import type { ClusterOptions } from '../governance/cluster-client.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { AN_ID, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';

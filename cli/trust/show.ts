@@ -1,11 +1,11 @@
 /** `watershed trust show`, and the warnings for proposals that would demote nodes. */
-import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { EXPERIMENTAL, TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
-import type { ClusterOptions } from '../governance/cluster-client.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { alignColumns, COLUMNS, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { nameOfKey, openTrust, readTrust, type TrustContext } from './session.ts';
 

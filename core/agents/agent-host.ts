@@ -55,7 +55,7 @@ import { findJob, type StepTerms } from '../inference/jobs.ts';
 import { discardJob } from '../inference/stopping.ts';
 import { findPlanUpstreamFault } from '../inference/upstreams.ts';
 import { OVER_BUDGET } from '../schema/infer-failures.ts';
-import { diskFault } from '../pods/errors.ts';
+import { diskFault } from '../pods/base/errors.ts';
 import { findAdmissionFault, type PlanFault } from './agent-admission.ts';
 
 /** Retry delay after a step or a checkpoint write fails. */

@@ -15,10 +15,10 @@ import type { Feature } from '../feature/feature.ts';
 import { expelRemoved } from '../membership/expiry.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
-import { documentsIn, nameOfDocument, addDocument } from './documents/archive.ts';
+import { documentsIn, nameOfDocument, addDocument } from './log/archive.ts';
 import { extendChain, findCharterFault } from './log/chain.ts';
 import { beginHeight, resumeHeight } from './consensus/consensus.ts';
-import { isDiscussed } from './documents/validation.ts';
+import { isDiscussed } from './log/validation.ts';
 import { dropObsolete } from './log/decisions.ts';
 import {
   CLUSTER,
@@ -43,9 +43,9 @@ import {
   type Scopes,
 } from './state.ts';
 import { findDivergences, findGuidance } from './councils/guidance.ts';
-import { configure, findInForce } from './effects.ts';
+import { configure, findInForce } from './rules/effects.ts';
 import { noteDivergences, noteSettings } from './notes.ts';
-import { declareReadiness } from './councils/readiness.ts';
+import { declareReadiness } from './readiness.ts';
 import { isOfCluster, isOfCouncil, isOfRegion, type Joined } from './rules/scopes.ts';
 import { isProven } from './councils/seating.ts';
 import {
@@ -59,8 +59,8 @@ import {
   documentBatchShape,
   type GovernanceSync,
   type DocumentBatch,
-} from './documents/gossip.ts';
-import { onConsensusStored, onSigned, runValidator, UNSTORED } from './consensus/validator.ts';
+} from './gossip.ts';
+import { onConsensusStored, onSigned, runValidator, UNSTORED } from './validator.ts';
 import { revalidateAttestations } from '../directory/revalidation.ts';
 
 /** Anyone may submit signed documents, and may read all documents in pages. Each rejected document gets an error. */

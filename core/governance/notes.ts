@@ -1,12 +1,12 @@
 import { NOTE_CONTESTED, NOTE_DECIDED, NOTE_DIVERGED, NOTE_SETTING } from '../schema/notes.ts';
 import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
 import { noteWhy } from '../base/send.ts';
-import { CHANGES } from './rules/changes.ts';
+import { CHANGES } from './documents/changes.ts';
 import type { Governance, GovernanceStep } from './state.ts';
 import { doesCouncilApply, type Divergence } from './councils/guidance.ts';
-import type { InForce, DecidedSetting } from './effects.ts';
+import type { InForce, DecidedSetting } from './rules/effects.ts';
 import { isOfCluster } from './rules/scopes.ts';
-import type { Track } from './rules/tracks.ts';
+import type { Track } from './documents/tracks.ts';
 
 /** Consensus and gossip take a few seconds. A decision that arrives later than this is reported as late. */
 const LATE_US = 10_000_000;

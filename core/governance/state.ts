@@ -8,7 +8,7 @@ import {
   openArchive,
   type Archive,
   type ArchiveContext,
-} from './documents/archive.ts';
+} from './log/archive.ts';
 import { consensusShape } from './consensus/consensus.ts';
 import {
   CLUSTER,
@@ -17,10 +17,10 @@ import {
   type Entry,
   type GovernanceDocument,
 } from './documents/documents.ts';
-import { findInForce, inForceShape } from './effects.ts';
+import { findInForce, inForceShape } from './rules/effects.ts';
 import { noteEntries } from './notes.ts';
 import { isOfCluster } from './rules/scopes.ts';
-import { acceptDocument } from './documents/intake.ts';
+import { acceptDocument } from './log/intake.ts';
 
 /** A node's state for one decision log. It is created when the charter arrives. */
 const governanceShape = record({

@@ -7,7 +7,7 @@ import { onAffiliationStored } from '../membership/affiliation.ts';
 import { onMembershipStored } from '../membership/incarnation.ts';
 import { onModelSigned, onModelStored } from '../models/model-host.ts';
 import { onPodSigned, onPodStored } from '../pods/host.ts';
-import { onWitnessStored } from '../pods/metadata/witness.ts';
+import { onWitnessStored } from '../pods/client/witness.ts';
 import type { Signed, Stored } from '../schema/kinds.ts';
 import { onFeatureSigned, onFeatureStored } from './feature-steps.ts';
 import type { Node } from './node-state.ts';

@@ -1,6 +1,6 @@
 import { apiKeys } from '../economy/api-keys/api-keys.ts';
 import { documents } from '../documents/documents.ts';
-import { ledger } from '../economy/ledger/ledger.ts';
+import { ledger } from '../economy/ledger.ts';
 import { settlement } from '../economy/settlement/settlement.ts';
 import { usage } from '../economy/usage/metering.ts';
 import { storage } from '../economy/usage/storage-metering.ts';

@@ -7,7 +7,7 @@ import { bitOfType, isLiveState } from '../membership/member.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { dropMember } from '../directory/registry.ts';
 import { noteAbsentHost } from '../pods/metadata/lease.ts';
-import { witnessPodHost } from '../pods/metadata/witness.ts';
+import { witnessPodHost } from '../pods/client/witness.ts';
 import { indexNodesOf } from '../membership/members.ts';
 
 /** Handles a member's state change: announces this node to new index nodes, records pod hosts, updates the directory. */

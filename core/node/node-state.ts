@@ -15,7 +15,7 @@ import { gatewayShape } from '../requests/gateway.ts';
 import { indexNodeShape } from '../directory/index-node.ts';
 import { seedShape } from '../schema/admission-documents.ts';
 import { podClientShape } from '../pods/client/state.ts';
-import { podHostShape } from '../pods/state.ts';
+import { podHostShape } from '../pods/base/state.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import type { FeatureHooks, Features } from '../feature/node.ts';
 import { featuresShape, NO_FEATURES } from './feature-states.ts';

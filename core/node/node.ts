@@ -32,7 +32,7 @@ import * as computes from '../inference/compute.ts';
 import * as gateways from '../requests/gateway.ts';
 import * as indexes from '../directory/index-node.ts';
 import { onPodHostUnreached } from '../pods/client/client.ts';
-import { createPodHost } from '../pods/state.ts';
+import { createPodHost } from '../pods/base/state.ts';
 import { nextPodsUs, receiveKeys, receivePodRefusal, receivePods, wakePods } from './pods.ts';
 import {
   findAwaiting,

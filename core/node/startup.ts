@@ -11,8 +11,8 @@ import * as agents from '../agents/agent-host.ts';
 import * as bridges from '../requests/bridge.ts';
 import * as indexes from '../directory/index-node.ts';
 import * as podHosts from '../pods/host.ts';
-import { createPodHost } from '../pods/state.ts';
-import { restoreWitness } from '../pods/metadata/witness.ts';
+import { createPodHost } from '../pods/base/state.ts';
+import { restoreWitness } from '../pods/client/witness.ts';
 import { isRetryable, NOT_READY } from '../schema/outcomes.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import {

@@ -11,8 +11,8 @@ import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
 import { onPodOverride, QUARANTINED, reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
 import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './replication/replication.ts';
 import { onKeysDestroyed, onRepairAlarm } from './replication/repair.ts';
-import { classOfOperation, findSlot } from './capacity.ts';
-import { diskFault, fault, refuse } from './errors.ts';
+import { classOfOperation, findSlot } from './base/capacity.ts';
+import { diskFault, fault, refuse } from './base/errors.ts';
 import { onKeyed, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
 import {
   isPeerHost,
@@ -34,7 +34,7 @@ import {
   replyTask,
 } from './metadata/metadata.ts';
 import { removalsOf, watchOwnRemoval } from './metadata/removals.ts';
-import { resetCounters } from './replication/counters.ts';
+import { resetCounters } from './base/counters.ts';
 import {
   ABSENCE_KEY,
   KNOWN_HOSTS_KEY,
@@ -46,7 +46,7 @@ import {
   type PodMetadataTold,
   type PodRead,
 } from '../schema/pod-records.ts';
-import { onPodConsent } from './access/consent.ts';
+import { onPodConsent } from './operations/consent.ts';
 import { onPodDelete, onPodRead, onPodPolicy, onPodWrite } from './operations/requests.ts';
 import {
   contentsFingerprintOf,
@@ -60,13 +60,13 @@ import {
   type PodEntry,
   type PodHost,
   type Task,
-} from './state.ts';
+} from './base/state.ts';
 import {
   confirmationOf,
   finishMetadata,
   onConfirmation,
   onCertificateSigned,
-} from './metadata/confirmations.ts';
+} from './operations/confirmations.ts';
 import { displaceOperation, refuseOperation } from './operations/operations.ts';
 import { onReplicaAck, onOperationsAlarm, proceedOperation } from './operations/progress.ts';
 import { send } from '../base/send.ts';

@@ -3,7 +3,7 @@ import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import type { MembershipHooks } from '../membership/node.ts';
 import type { PodClient } from './client/state.ts';
-import type { PodHost } from './state.ts';
+import type { PodHost } from './base/state.ts';
 
 export interface Node extends peering.Node {
   readonly pods: PodHost | null;

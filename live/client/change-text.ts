@@ -4,9 +4,9 @@ import {
   numberOfChange,
   type Change,
   type ChangeName,
-} from '../../core/governance/rules/changes.ts';
+} from '../../core/governance/documents/changes.ts';
 import { placeOfSeat } from '../../core/governance/rules/scopes.ts';
-import { METHODS } from '../../core/governance/councils/seats.ts';
+import { METHODS } from '../../core/governance/voting/seats.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { HOUR_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';

@@ -1,5 +1,5 @@
 /** A charter that is collecting signatures. Operators pass one file around, or sign copies that are merged later. */
-import { NO_DOCUMENT } from '../../core/governance/documents/archive.ts';
+import { NO_DOCUMENT } from '../../core/governance/log/archive.ts';
 import { CLUSTER, documentShape, type Charter } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import {
@@ -7,7 +7,7 @@ import {
   CLUSTER_TRACKS,
   findTrackFault,
   type Track,
-} from '../../core/governance/rules/tracks.ts';
+} from '../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { trackFrom } from '../../formats/track-fields.ts';

@@ -1,9 +1,9 @@
 /** A cluster's decisions and open proposals, read from a node or a file and verified by the same rules as on a node. */
 import { tariffShape, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf as nameOfEntry } from '../../core/economy/ledger/names.ts';
-import { NO_DOCUMENT, openArchive, type Archive } from '../../core/governance/documents/archive.ts';
+import { NO_DOCUMENT, openArchive, type Archive } from '../../core/governance/log/archive.ts';
 import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/log/chain.ts';
-import { CHANGES } from '../../core/governance/rules/changes.ts';
+import { CHANGES } from '../../core/governance/documents/changes.ts';
 import {
   documentShape,
   type Decision,
@@ -12,8 +12,8 @@ import {
 } from '../../core/governance/documents/documents.ts';
 import { rivalsOf } from '../../core/governance/log/decisions.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { findInForce } from '../../core/governance/effects.ts';
-import { acceptDocument } from '../../core/governance/documents/intake.ts';
+import { findInForce } from '../../core/governance/rules/effects.ts';
+import { acceptDocument } from '../../core/governance/log/intake.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisShape, type Genesis } from '../../core/schema/admission-documents.ts';
 import { withOperatorTerms } from '../../core/trust/genesis.ts';

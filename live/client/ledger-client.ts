@@ -8,7 +8,7 @@ import {
   type Tariff,
 } from '../../core/economy/ledger/documents.ts';
 import { collectRecords, nameOfDocument, type Records } from '../../core/economy/ledger/records.ts';
-import type { TariffInForce } from '../../core/economy/billing/tariffs.ts';
+import type { TariffInForce } from '../../core/economy/ledger/tariffs.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';

@@ -1,8 +1,8 @@
 /** Signs an operator's governance documents locally and submits them to a node, which distributes them. */
-import { documentOf, KNOWN } from '../../core/governance/documents/archive.ts';
+import { documentOf, KNOWN } from '../../core/governance/log/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
-import { findChangeFault } from '../../core/governance/rules/change-validation.ts';
-import type { Change } from '../../core/governance/rules/changes.ts';
+import { findChangeFault } from '../../core/governance/log/change-validation.ts';
+import type { Change } from '../../core/governance/documents/changes.ts';
 import type { GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
 import {
   GOVERNANCE_SUBMIT,
@@ -10,7 +10,7 @@ import {
   type GovernanceSubmitted,
 } from '../../core/governance/governance.ts';
 import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
-import { doesDecide, type Track } from '../../core/governance/rules/tracks.ts';
+import { doesDecide, type Track } from '../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { signHash } from '../base/identity.ts';

@@ -37,7 +37,7 @@ import {
   qualifiedCertificateHash,
 } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy, type PolicyTerms } from '../../core/schema/pod-terms.ts';
-import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/base/receipts.ts';
 import * as records from '../../core/schema/pod-records.ts';
 import { onePerWrite, vectorOf, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { isContentOf } from '../devices/contents.ts';

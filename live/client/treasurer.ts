@@ -1,6 +1,6 @@
 /** Signs an operator's ledger documents locally and submits them to a node, which distributes them. */
 import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
-import { LEDGER_SUBMIT, LEDGER_SUBMITTED, type LedgerSubmitted } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_SUBMIT, LEDGER_SUBMITTED, type LedgerSubmitted } from '../../core/economy/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';

@@ -3,7 +3,7 @@ import type { Express } from 'express';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { tariffShape } from '../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
-import { documentsIn } from '../../core/governance/documents/archive.ts';
+import { documentsIn } from '../../core/governance/log/archive.ts';
 import { CLUSTER, documentShape } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';
 import { findDivergences, type Divergence } from '../../core/governance/councils/guidance.ts';

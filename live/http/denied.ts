@@ -1,7 +1,7 @@
 /** Refusals by the guard and by the limits of API keys, in the error format of the route that was called. */
 import type { Request, Response } from 'express';
 import { sendError } from './http-replies.ts';
-import { ApiError, sendApiError } from './openai/errors.ts';
+import { ApiError, sendApiError } from './openai-errors.ts';
 
 export class Denied extends Error {
   override readonly name = 'Denied';

@@ -1,6 +1,6 @@
 /** `POST /v1/envelopes`: passes one signed message of an operator or publisher to the core, and returns the reply. */
 import type { Express, Request, Response } from 'express';
-import { LEDGER_SUBMIT } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_SUBMIT } from '../../core/economy/ledger.ts';
 import { REMITTANCE } from '../../core/economy/settlement/remittances.ts';
 import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';

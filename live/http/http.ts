@@ -23,7 +23,7 @@ import type { GatewayUser } from './gateway-user.ts';
 import { callerOf, createGuard, isGuarded } from './guard.ts';
 import { sendError, sendRefused } from './http-replies.ts';
 import { describeBodyError, jsonReader } from './json-body.ts';
-import { OPENAI_PATH, openAiRouter } from './openai/router.ts';
+import { OPENAI_PATH, openAiRouter } from './openai-router.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { Metrics } from './metrics.ts';

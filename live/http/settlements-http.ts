@@ -1,7 +1,7 @@
 /** `GET /v1/settlements`: a bridge's record of debts between its cluster and others, for the cluster's operators only. */
 import type { Express } from 'express';
 import { isOperator } from '../../core/economy/ledger/accounts.ts';
-import type { Arrears, Statement } from '../../core/economy/settlement/documents.ts';
+import type { Arrears, Statement } from '../../core/economy/ledger/settlement-documents.ts';
 import {
   accountsOf,
   unsettledOf,

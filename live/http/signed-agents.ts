@@ -12,7 +12,7 @@ import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { decideUse } from '../../core/consent/authorisation.ts';
 import { planShape, type Plan } from '../../core/schema/agent-plan.ts';
 import { podsOfStep } from '../../core/consent/agent-proposal.ts';
-import { SEALED_FROM_AGENTS } from '../../core/pods/replication/exports.ts';
+import { SEALED_FROM_AGENTS } from '../../core/pods/access/exports.ts';
 import type { PodConsented } from '../../core/schema/pod-records.ts';
 import {
   CONSENT_REQUIRED,

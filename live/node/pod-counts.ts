@@ -1,8 +1,8 @@
 import type { Node } from '../../core/node/node-state.ts';
 import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
-import { eligiblePlaces } from '../../core/pods/replication/placement.ts';
-import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/state.ts';
-import { missingOf } from '../../core/pods/metadata/confirmations.ts';
+import { eligiblePlaces } from '../../core/pods/base/placement.ts';
+import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/base/state.ts';
+import { missingOf } from '../../core/pods/operations/confirmations.ts';
 
 export interface PodCounts {
   /** The number and total size of its replicas. */

@@ -1,4 +1,4 @@
-import type { Archive } from '../../core/governance/documents/archive.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';
 import type { LiveNode } from '../node/live-node.ts';

@@ -1,5 +1,5 @@
 /** Reports a node's view of its cluster's decisions to the dashboard. */
-import type { Archive } from '../../core/governance/documents/archive.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
 import { ProposalHistories } from '../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import { operatorLabel } from '../client/decision-log.ts';

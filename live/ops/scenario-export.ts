@@ -2,7 +2,7 @@
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { keyOfParameter } from '../../sim/scenario/parameters-schema.ts';
+import { keyOfParameter } from '../../sim/scenario/base/parameters-schema.ts';
 import { writeDuration, writeShare, writeSize } from '../../formats/write-quantities.ts';
 import { coordinatesOf } from './coordinates.ts';
 import { ExportLayout, toName, type PlacedNode } from './export-layout.ts';

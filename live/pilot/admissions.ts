@@ -1,7 +1,7 @@
 /** Signs the documents of `watershed live` as `cluster sign` does, with the operator keys in the federation's folder. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { findInForce } from '../../core/governance/effects.ts';
+import { findInForce } from '../../core/governance/rules/effects.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/log/chain.ts';
 import { governanceRecordShape } from '../../core/governance/state.ts';

@@ -1,4 +1,4 @@
-import { isExact, shareOf } from '../../core/economy/billing/amounts.ts';
+import { isExact, shareOf } from '../../core/economy/ledger/amounts.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { expectNumber } from '../extensions/guard.ts';
@@ -6,7 +6,7 @@ import { MAX_BOUGHT, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-ag
 import { defaultEconomy } from '../scenario/resolve-economy.ts';
 import type { ResolvedEconomy } from '../scenario/resolved-economy.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
-import { clamp, sumOf } from './arithmetic.ts';
+import { clamp, sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { Effects } from './effects.ts';
 import { capacityOf, isMemberAt } from './fleet.ts';

@@ -5,7 +5,7 @@ import {
   WITHDRAWN,
   type Candidate,
   type Election,
-} from '../../core/governance/councils/seats.ts';
+} from '../../core/governance/voting/seats.ts';
 import { SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
 import { elect } from '../../core/governance/voting/election-methods.ts';
 import { keyOfName } from '../engine/seeds.ts';

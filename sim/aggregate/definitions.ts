@@ -1,5 +1,5 @@
 /** The kinds of definition that aggregate mode takes from extensions. Amounts are in units of the currency. */
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import type { Definition, HookContext } from '../extensions/definition.ts';
 import type { InvariantResult } from '../extensions/invariant.ts';
 import type { MetricDefinition, MetricResult } from '../extensions/metric.ts';

@@ -1,5 +1,5 @@
 /** One subscriber's requests in a month, as the expected result of deciding request by request. */
-import type { TariffTerms } from '../../core/economy/billing/tariffs.ts';
+import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { HookContext } from '../extensions/definition.ts';
 import { MICROS, type RunContext } from './context.ts';
 import type { PriceResponse, PriceView, UseBehaviour } from './definitions.ts';

@@ -1,4 +1,4 @@
-import type { ChangeName } from '../../core/governance/rules/changes.ts';
+import type { ChangeName } from '../../core/governance/documents/changes.ts';
 import type { ResolvedChange } from '../scenario/resolved-governance.ts';
 
 interface Effect {

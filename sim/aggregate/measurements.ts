@@ -2,7 +2,7 @@ import { keyOfName } from '../engine/seeds.ts';
 import { expectMetric, metricValueOf } from '../extensions/measure.ts';
 import { count, fromExtension, mean, proportion, type Measurement } from '../record/measurement.ts';
 import { measureVotes } from '../record/vote-measurements.ts';
-import { sumOf } from './arithmetic.ts';
+import { sumOf } from '../base/arithmetic.ts';
 import type { RunContext } from './context.ts';
 import { Hook } from './hook.ts';
 import { sumsOver, type MonthRecord, type RunRecords, type VoteRecord } from './records.ts';

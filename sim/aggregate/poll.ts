@@ -1,13 +1,13 @@
 /** Casts and counts the ballots on one proposal, with the protocol's functions for delegation, quorum and elections. */
 import { countElection, type ElectionBallots } from '../../core/governance/councils/elections.ts';
 import { OUTCOMES } from '../../core/governance/documents/documents.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import { weighBallots, type WeightedBallot } from '../../core/governance/voting/delegation.ts';
 import { hasQuorum } from '../../core/governance/voting/tally.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import type { Opinions } from '../people/opinions.ts';
 import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
-import { sumOf } from './arithmetic.ts';
+import { sumOf } from '../base/arithmetic.ts';
 import type { Tally } from './definitions.ts';
 import type { Hook } from './hook.ts';
 import type { VoteRecord } from './records.ts';

@@ -1,5 +1,5 @@
 /** The results of an aggregate run. Amounts are in units of the scenario's currency, and requests are rounded. */
-import { sumOf } from './arithmetic.ts';
+import { sumOf } from '../base/arithmetic.ts';
 
 /** One month of one cluster. */
 export interface MonthRecord {
@@ -102,21 +102,3 @@ type NumericField<Row> = { [Key in keyof Row]: Row[Key] extends number ? Key : n
 
 /** A cluster's recent outcomes, as shares from 0. */
 export type Experience = Readonly<Record<'failed' | 'deficit' | 'churn', number>>;
-
-/** Returns the share of requests that failed, of spending that was not covered, and of subscribers who left. */
-export function experienceOf(months: readonly MonthRecord[]): Experience {
-  let [sent, answered, spent, received, left, most] = [0, 0, 0, 0, 0, 0];
-  for (const month of months) {
-    sent += month.sent;
-    answered += month.answered;
-    spent += month.spent;
-    received += month.revenue + month.fromOthers;
-    left += month.left;
-    most = Math.max(most, month.subscribers);
-  }
-  return {
-    failed: sent === 0 ? 0 : 1 - answered / sent,
-    deficit: spent <= received ? 0 : 1 - received / spent,
-    churn: most === 0 ? 0 : left / most,
-  };
-}

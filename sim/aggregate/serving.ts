@@ -1,6 +1,6 @@
 /** Computes the share of each group's requests that is answered in a month, from the load, the nodes and the faults. */
 import type { ResolvedPeering } from '../scenario/resolved.ts';
-import { clamp, sumOf } from './arithmetic.ts';
+import { clamp, sumOf } from '../base/arithmetic.ts';
 import type { Cluster } from './cluster.ts';
 import type { RunContext } from './context.ts';
 import { canServe, capacityOf, Conditions, isMemberAt, type NodeState, type Outages } from './fleet.ts';

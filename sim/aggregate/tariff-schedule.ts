@@ -1,5 +1,5 @@
-import { shareOf } from '../../core/economy/billing/amounts.ts';
-import { findTariffFault, type TariffInForce, type TariffTerms } from '../../core/economy/billing/tariffs.ts';
+import { shareOf } from '../../core/economy/ledger/amounts.ts';
+import { findTariffFault, type TariffInForce, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ResolvedEconomy } from '../scenario/resolved-economy.ts';
 

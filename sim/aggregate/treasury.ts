@@ -1,5 +1,5 @@
-import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/billing/amounts.ts';
-import type { TariffTerms } from '../../core/economy/billing/tariffs.ts';
+import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/ledger/amounts.ts';
+import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Purpose } from '../../core/economy/ledger/documents.ts';
 import { sharePpmOf, usualPurposes } from '../people/spending.ts';
 import type { ResolvedSpending } from '../scenario/resolved-economy.ts';

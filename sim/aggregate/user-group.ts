@@ -1,6 +1,6 @@
 import { valueAtQuantile } from '../engine/seeds.ts';
 import type { QuantileTable, ResolvedAsk, ResolvedModel, ResolvedWorkload } from '../scenario/resolved.ts';
-import { sumOf } from './arithmetic.ts';
+import { sumOf } from '../base/arithmetic.ts';
 
 /** The priority classes of requests, in the order in which the protocol serves them. */
 export const LIFELINE = 0;

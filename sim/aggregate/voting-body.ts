@@ -1,6 +1,6 @@
-import { TRANSFERABLE } from '../../core/governance/councils/seats.ts';
+import { TRANSFERABLE } from '../../core/governance/voting/seats.ts';
 import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
-import { changeTrack, type Track } from '../../core/governance/rules/tracks.ts';
+import { changeTrack, type Track } from '../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';
 import { expectNumber } from '../extensions/guard.ts';
@@ -17,7 +17,8 @@ import { CouncilSeats } from './council-seats.ts';
 import { Effects } from './effects.ts';
 import { Hook } from './hook.ts';
 import { Poll, type PollResult } from './poll.ts';
-import { experienceOf, type VoteRecord } from './records.ts';
+import type { VoteRecord } from './records.ts';
+import { experienceOf } from '../extensions/built-in-aggregate.ts';
 import { scalePrices, type NamedTariff } from './tariff-schedule.ts';
 
 /** The number of months behind the `experience` of voter behaviours. */

@@ -14,7 +14,7 @@ import { RecoveryWatch } from './recovery-watch.ts';
 import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';
 import { createInvariants } from '../invariants/all.ts';
-import type { Violation, Invariant, Tier } from '../invariants/invariant.ts';
+import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
 import { sampleHealth } from '../invariants/support/node-conditions.ts';
 import { Lineage } from './lineage.ts';
 import { RestartConsistency } from './restart-determinism.ts';

@@ -3,7 +3,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_BEGUN, AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
-import { CHANGES } from '../../core/governance/rules/changes.ts';
+import { CHANGES } from '../../core/governance/documents/changes.ts';
 import { OUTCOMES, PASSED } from '../../core/governance/documents/documents.ts';
 import { ORDER_KINDS } from '../scenario/orders/order-schema.ts';
 import type { World } from '../world/world.ts';

@@ -1,4 +1,4 @@
-import type { Archive } from '../../core/governance/documents/archive.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
 import { beginChain, extendChain, type Chain } from '../../core/governance/log/chain.ts';
 import { OUTCOMES, type Entry } from '../../core/governance/documents/documents.ts';
 import { isElection } from '../../core/governance/councils/elections.ts';

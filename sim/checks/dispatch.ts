@@ -1,7 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
-import type { Invariant, Subject, Watches } from '../invariants/invariant.ts';
+import type { Invariant, Subject, Watches } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

@@ -1,5 +1,5 @@
 import { dayOf, startOfDay } from '../../core/economy/billing/calendar.ts';
-import { findTariff } from '../../core/economy/billing/tariffs.ts';
+import { findTariff } from '../../core/economy/ledger/tariffs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -1,4 +1,4 @@
-import { shareOf } from '../../core/economy/billing/amounts.ts';
+import { shareOf } from '../../core/economy/ledger/amounts.ts';
 import { balanceOf, billsOf, type Bill } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
@@ -15,7 +15,7 @@ import type { Treasurer } from '../people/treasurer.ts';
 import type { MoneyWitness } from '../scenario/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 import { findLifelines } from './lifelines.ts';
-import { INDEFINITE } from '../invariants/invariant.ts';
+import { INDEFINITE } from '../invariants/support/invariant.ts';
 
 /** One cluster's finances for one month. Amounts are in millionths of the currency. */
 export interface MoneyReport {

@@ -1,4 +1,4 @@
-import type { Archive } from '../../core/governance/documents/archive.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
 import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { EXTENDED, OUTCOMES } from '../../core/governance/documents/documents.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';

@@ -1,6 +1,6 @@
 import { GONE } from '../../core/membership/affiliation.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import { isInMinority } from '../invariants/pods/replication/record-order.ts';
+import { isInMinority } from '../invariants/pods/support/record-order.ts';
 import type { Machine } from '../world/machine.ts';
 import { openOperations, type Operation } from './open-operations.ts';
 import { missingTestimony } from './unmet-trust.ts';

@@ -1,6 +1,6 @@
 import { DEADLINE_EXCEEDED, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { conditionsOf, type Condition } from './recovery-conditions.ts';
-import { isCovered } from '../invariants/invariant.ts';
+import { isCovered } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import { debtorsOf } from './unmet-money.ts';
 import { countOldJobs, isMember } from './unmet.ts';

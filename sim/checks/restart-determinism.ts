@@ -8,7 +8,7 @@ import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';
 import { CLOCKS_APART_US, healthyForUs } from '../invariants/support/node-conditions.ts';
-import { hadFullDisk, InternalCheck, mayLoseData } from '../invariants/invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { persistentFacts, PARTLY } from './persistent-facts.ts';

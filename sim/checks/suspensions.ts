@@ -1,4 +1,4 @@
-import type { Invariant } from '../invariants/invariant.ts';
+import type { Invariant } from '../invariants/support/invariant.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** Which invariants a run checks: all of them, or only the guarantees that users rely on. */

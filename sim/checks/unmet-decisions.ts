@@ -9,7 +9,7 @@ import {
   SEATED,
   UNSEATED,
 } from '../invariants/governance/decision-logs.ts';
-import { hadFullDisk, mayLoseData } from '../invariants/invariant.ts';
+import { hadFullDisk, mayLoseData } from '../invariants/support/invariant.ts';
 import { reachableClusters } from './peered.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';

@@ -2,20 +2,15 @@ import type { Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock } from '../base/clocks.ts';
 import { parameterRangesOf } from '../invariants/support/node-conditions.ts';
-import { mayLackPolicies, copyOn } from '../invariants/pods/replication/record-order.ts';
-import { allows, applicablePolicies } from '../invariants/pods/policy/data-residency.ts';
-import { mayBeExpired } from '../invariants/pods/policy/retention-period.ts';
+import { mayLackPolicies, copyOn } from '../invariants/pods/support/record-order.ts';
+import { allows, applicablePolicies } from '../invariants/pods/support/policies.ts';
+import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
 import type { Machine } from '../world/machine.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { hasKey } from '../invariants/pods/policy/stored-data.ts';
-import {
-  mayFillUp,
-  isDurable,
-  mayBePrimary,
-  bytesOf,
-} from '../invariants/pods/replication/replica-counts.ts';
+import { hasKey } from '../invariants/pods/support/stored-data.ts';
+import { mayFillUp, isDurable, mayBePrimary, bytesOf } from '../invariants/pods/support/replica-counts.ts';
 import { trustOf } from '../invariants/trust/attested-trust.ts';
 
 /** The minimum trust level for holding keys (R8.1-2). */

@@ -1,5 +1,5 @@
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
-import { isCovered, mayRegress } from '../invariants/invariant.ts';
+import { isCovered, mayRegress } from '../invariants/support/invariant.ts';
 import {
   countAhead,
   findDue,
@@ -8,9 +8,9 @@ import {
   memoryFor,
 } from '../invariants/models/expected-versions.ts';
 import { hasRoomFor } from '../invariants/models/disk-space.ts';
-import { countCopies, lastSafeWrite } from '../invariants/pods/replication/replica-counts.ts';
-import { mayLackPolicies } from '../invariants/pods/replication/record-order.ts';
-import { mayBeExpired } from '../invariants/pods/policy/retention-period.ts';
+import { countCopies, lastSafeWrite } from '../invariants/pods/support/replica-counts.ts';
+import { mayLackPolicies } from '../invariants/pods/support/record-order.ts';
+import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ALIVE, SUSPECT } from '../../core/membership/member.ts';
 import type { Now } from '../../core/kernel/time.ts';

@@ -1,4 +1,4 @@
-import type { Timings } from '../scenario/profile-schema.ts';
+import type { Timings } from '../scenario/base/profile-schema.ts';
 import { decodeUs, prefillUs } from './profile-times.ts';
 
 /** One request in a batch. */

@@ -1,5 +1,5 @@
 /** Looks up times in an accelerator profile. The results are whole microseconds. */
-import type { Curve } from '../scenario/profile-schema.ts';
+import type { Curve } from '../scenario/base/profile-schema.ts';
 
 /** Returns the time of one pass over prompts with `tokens` in total. Beyond the last point, the throughput stays constant. */
 export function prefillUs(curve: Curve, tokens: number): number {

@@ -2,7 +2,7 @@
 import { Tracer, type EnvelopeLine } from '../record/tracer.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { World } from '../world/world.ts';
-import { planRecoveryPhase } from './generators/recovery-phase.ts';
+import { planRecoveryPhase } from './generators/base/recovery-phase.ts';
 
 export interface RetraceOptions {
   /** The range of times whose lines are wanted. */

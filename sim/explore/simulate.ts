@@ -1,4 +1,4 @@
-import { planRecoveryPhase } from './generators/recovery-phase.ts';
+import { planRecoveryPhase } from './generators/base/recovery-phase.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
 import { CheckerFirst } from '../checks/checker-first.ts';
 import { withChecks, type Checks } from '../checks/suspensions.ts';

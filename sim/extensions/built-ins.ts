@@ -1,4 +1,3 @@
-/* eslint-disable @typescript-eslint/no-restricted-imports -- This table lists definitions that live in later layers. */
 import type { Definitions, Kind } from './kinds.ts';
 import {
   CHURN_BEHAVIOURS,
@@ -6,8 +5,8 @@ import {
   OPINION_BEHAVIOURS,
   USE_BEHAVIOURS,
   VOTING_RULES,
-} from '../aggregate/built-ins.ts';
-import { VOTER_BEHAVIOURS } from '../people/voter-behaviours.ts';
+} from './built-in-aggregate.ts';
+import { VOTER_BEHAVIOURS } from './built-in-voters.ts';
 import { DEFAULT_DEMAND, SAMPLED } from './demand-model.ts';
 import { DEFAULT_ROUTING, TWO_CHOICES } from './routing-policy.ts';
 

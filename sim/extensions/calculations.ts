@@ -1,8 +1,8 @@
 /** The protocol's vote count, election and bill as functions of plain values. They check their input and call the core. */
 import { addTokens, createMeter, totalOf } from '../../core/economy/billing/meter.ts';
-import { STANDS, TRANSFERABLE } from '../../core/governance/councils/seats.ts';
+import { STANDS, TRANSFERABLE } from '../../core/governance/voting/seats.ts';
 import { NO, OUTCOMES, YES } from '../../core/governance/documents/documents.ts';
-import { CLUSTER_TRACKS, POLICY_TRACK } from '../../core/governance/rules/tracks.ts';
+import { CLUSTER_TRACKS, POLICY_TRACK } from '../../core/governance/documents/tracks.ts';
 import { elect } from '../../core/governance/voting/election-methods.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
 import { PARTS } from '../../core/governance/voting/transferable-vote.ts';

@@ -64,7 +64,7 @@ import { DirectoryMergeCheck } from './discovery/directory-merge.ts';
 import { DirectoryAntiEntropyCheck } from './discovery/directory-anti-entropy.ts';
 import { GracefulLeaveCheck } from './membership/graceful-leave.ts';
 import { JoinAndLeaveCheck } from './membership/join-and-leave.ts';
-import type { Invariant } from './invariant.ts';
+import type { Invariant } from './support/invariant.ts';
 import { MessageConservationCheck } from './runtime/message-conservation.ts';
 import { FalseDeathCheck } from './membership/false-death.ts';
 import { SingleCrossingCheck } from './federation/single-crossing.ts';

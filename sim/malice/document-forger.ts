@@ -1,10 +1,10 @@
 import { LEDGER_GOSSIP } from '../../core/economy/ledger/gossip.ts';
 import { SETTLEMENT_STATUS } from '../../core/economy/settlement/messages.ts';
 import { USES_PUSH } from '../../core/economy/usage/replication.ts';
-import { documentOf } from '../../core/governance/documents/archive.ts';
+import { documentOf } from '../../core/governance/log/archive.ts';
 import { entryShape, type Offer } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { CLUSTER_NEWS, EVIDENCE, MODEL_NEWS } from '../../core/schema/kinds.ts';

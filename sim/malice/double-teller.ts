@@ -1,6 +1,6 @@
 import type { Offer, Poll, Vote } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 

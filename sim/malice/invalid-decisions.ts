@@ -1,7 +1,7 @@
-import { CLUSTER_TRACKS, doesDecide } from '../../core/governance/rules/tracks.ts';
+import { CLUSTER_TRACKS, doesDecide } from '../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import { documentOf } from '../../core/governance/documents/archive.ts';
-import { CHANGES, type Change, type ChangeName } from '../../core/governance/rules/changes.ts';
+import { documentOf } from '../../core/governance/log/archive.ts';
+import { CHANGES, type Change, type ChangeName } from '../../core/governance/documents/changes.ts';
 import type { Charter, GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
 import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';

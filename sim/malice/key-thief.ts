@@ -1,9 +1,9 @@
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { LEDGER_GOSSIP, type LedgerGossip as LedgerTold } from '../../core/economy/ledger/gossip.ts';
-import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_SUBMIT, LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import { GOVERNANCE_SUBMIT, GOVERNANCE_SUBMITTED } from '../../core/governance/governance.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { pick } from './alterations.ts';

@@ -1,7 +1,7 @@
 import { balanceOf } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import type { Payment, Spending, Subscription, Use } from '../../core/economy/ledger/documents.ts';
-import { LEDGER_QUERY } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_QUERY } from '../../core/economy/ledger.ts';
 import { mergeUses, type Records } from '../../core/economy/ledger/records.ts';
 import { USES_QUERY, USES_PAGE, type UsesQuery, type UsesPage } from '../../core/economy/usage/queries.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';

@@ -13,7 +13,7 @@ import {
   type Withdrawal,
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
-import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/base/receipts.ts';
 import type { PodConsented, Receipt } from '../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

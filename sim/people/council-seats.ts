@@ -1,7 +1,7 @@
-import { findChangeFault } from '../../core/governance/rules/change-validation.ts';
+import { findChangeFault } from '../../core/governance/log/change-validation.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
-import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
-import { SEATS_TRACK } from '../../core/governance/rules/tracks.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { SEATS_TRACK } from '../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 
 /** Returns the regional decisions that an operator must submit to the council: its own election and, once seated, recalls. */

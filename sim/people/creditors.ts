@@ -4,7 +4,7 @@ import {
   type RemittanceResult,
 } from '../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
-import type { Account, Statement } from '../../core/economy/settlement/documents.ts';
+import type { Account, Statement } from '../../core/economy/ledger/settlement-documents.ts';
 import {
   SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,

@@ -1,4 +1,4 @@
-import { nameOfDocument } from '../../core/governance/documents/archive.ts';
+import { nameOfDocument } from '../../core/governance/log/archive.ts';
 import { beginChain, extendChain, isCounted, type Chain } from '../../core/governance/log/chain.ts';
 import type { Entry, Proposal } from '../../core/governance/documents/documents.ts';
 import type { Page } from '../../core/governance/governance.ts';

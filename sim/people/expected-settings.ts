@@ -1,8 +1,8 @@
 import type { Chain } from '../../core/governance/log/chain.ts';
-import { numberOfChange, type Change } from '../../core/governance/rules/changes.ts';
+import { numberOfChange, type Change } from '../../core/governance/documents/changes.ts';
 import { PASSED } from '../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../core/governance/state.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

@@ -1,4 +1,4 @@
-import { KNOWN } from '../../core/governance/documents/archive.ts';
+import { KNOWN } from '../../core/governance/log/archive.ts';
 import {
   GOVERNANCE_QUERY,
   GOVERNANCE_SUBMIT,

@@ -1,5 +1,5 @@
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import type { LedgerSubmitted } from '../../core/economy/ledger/ledger.ts';
+import type { LedgerSubmitted } from '../../core/economy/ledger.ts';
 import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 

@@ -1,4 +1,4 @@
-import { roundUp } from '../../core/economy/billing/amounts.ts';
+import { roundUp } from '../../core/economy/ledger/amounts.ts';
 import { dayOf, monthOf, type Billing } from '../../core/economy/billing/calendar.ts';
 import type { Tariff } from '../../core/economy/ledger/documents.ts';
 import { addTokens, createMeter, totalOf } from '../../core/economy/billing/meter.ts';

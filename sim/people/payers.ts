@@ -1,7 +1,7 @@
 import { tariffsOf } from '../../core/economy/ledger/accounts.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../../core/economy/ledger/names.ts';
-import { findTariff, type TariffInForce } from '../../core/economy/billing/tariffs.ts';
+import { findTariff, type TariffInForce } from '../../core/economy/ledger/tariffs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -5,7 +5,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { READING_USE } from '../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
-import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/base/receipts.ts';
 import type { PodDeleted, PodFound, PodWritten } from '../../core/schema/pod-records.ts';
 import { vectorOf, type Dot } from '../../core/schema/pod-version.ts';
 import {

@@ -1,4 +1,4 @@
-import { documentOf } from '../../core/governance/documents/archive.ts';
+import { documentOf } from '../../core/governance/log/archive.ts';
 import type {
   Appointment,
   Charter,

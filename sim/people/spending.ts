@@ -1,7 +1,7 @@
-import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/billing/amounts.ts';
+import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/ledger/amounts.ts';
 import { startOfMonth } from '../../core/economy/billing/calendar.ts';
 import type { Purpose, Spending } from '../../core/economy/ledger/documents.ts';
-import { findTariff, type TariffTerms } from '../../core/economy/billing/tariffs.ts';
+import { findTariff, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import { OK, STAGES } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ResolvedSpending } from '../scenario/resolved-economy.ts';

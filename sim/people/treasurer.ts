@@ -15,7 +15,7 @@ import {
   LEDGER_SUBMITTED,
   type Page,
   type LedgerSubmitted,
-} from '../../core/economy/ledger/ledger.ts';
+} from '../../core/economy/ledger.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';

@@ -1,7 +1,7 @@
 import { findOtherSeat } from '../../core/governance/log/appointments.ts';
 import { seatOf, timesOf, trackOf } from '../../core/governance/log/chain.ts';
 import { isDeclaration } from '../../core/governance/councils/rfcs.ts';
-import { SEATS_TRACK } from '../../core/governance/rules/tracks.ts';
+import { SEATS_TRACK } from '../../core/governance/documents/tracks.ts';
 import { EXTENDED, NO, YES, type Proposal } from '../../core/governance/documents/documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';

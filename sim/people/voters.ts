@@ -1,4 +1,4 @@
-import { numberOfChange, type Change } from '../../core/governance/rules/changes.ts';
+import { numberOfChange, type Change } from '../../core/governance/documents/changes.ts';
 import { CLUSTER, type Proposal } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';

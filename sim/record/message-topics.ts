@@ -1,7 +1,7 @@
 /** Determines which request, deletion or proposal a message concerns, and summarises its content. */
 import type { GovernanceDocument, Entry, Proposal } from '../../core/governance/documents/documents.ts';
 import { NO, OUTCOMES, YES } from '../../core/governance/documents/documents.ts';
-import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';

@@ -1,6 +1,6 @@
 import type { Node } from '../../core/feature/node.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
-import type { Archive } from '../../core/governance/documents/archive.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
 import {
   beginChain,
   extendChain,
@@ -25,7 +25,7 @@ import {
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import { countBallots, findNeeded } from '../../core/governance/voting/tally.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import type {
   Decisions,
   ProposalHistory,

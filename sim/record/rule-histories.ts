@@ -1,7 +1,7 @@
 import { quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
-import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { keyOf, rulesAt, type Effect, type Rules } from '../../core/governance/rules/rules.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';

@@ -13,7 +13,7 @@ import {
   textField,
 } from '../../formats/fields.ts';
 import { moneyField } from '../../formats/money.ts';
-import { operatorsField } from './word-fields.ts';
+import { operatorsField } from './base/word-fields.ts';
 
 const MOST_TOKENS = 1_000_000_000;
 

@@ -2,7 +2,7 @@
 import { decodeUs, prefillUs } from '../devices/profile-times.ts';
 import { DataError } from './data/data-error.ts';
 import type { TimingRow } from './data/timing-table.ts';
-import { MAX_POINTS, type Curve, type Timings } from './profile-schema.ts';
+import { MAX_POINTS, type Curve, type Timings } from './base/profile-schema.ts';
 import { writeDuration } from '../../formats/write-quantities.ts';
 import { groupBy } from '../base/group-by.ts';
 

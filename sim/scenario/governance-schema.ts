@@ -18,10 +18,10 @@ import {
   REGION,
   wordField,
 } from '../../formats/fields.ts';
-import { useField } from './extension-use.ts';
-import { parametersSchema } from './parameters-schema.ts';
+import { useField } from './base/extension-use.ts';
+import { parametersSchema } from './base/parameters-schema.ts';
 import { nodesField } from './places/place-fields.ts';
-import { operatorField } from './word-fields.ts';
+import { operatorField } from './base/word-fields.ts';
 import { trackSchema, trackFields } from '../../formats/track-fields.ts';
 
 const coordinate = numberField('A number.', -10, 10);

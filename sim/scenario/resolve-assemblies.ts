@@ -1,8 +1,8 @@
 import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
-import { COUNCIL_TRACKS, REGION_TRACKS } from '../../core/governance/rules/tracks.ts';
+import { COUNCIL_TRACKS, REGION_TRACKS } from '../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
-import { MAX_VOTERS } from './aggregate/resolved-aggregate.ts';
+import { MAX_VOTERS } from './base/word-fields.ts';
 import type { ResolveContext } from './faults/fault-context.ts';
 import type { FederationGovernance, WrittenScope } from './governance-schema.ts';
 import type { VotingBody } from './resolve-operators.ts';

@@ -1,6 +1,6 @@
-import type { ChangeName } from '../../core/governance/rules/changes.ts';
+import type { ChangeName } from '../../core/governance/documents/changes.ts';
 import type { WrittenProposal } from './governance-schema.ts';
-import { readParameters } from './parameters-schema.ts';
+import { readParameters } from './base/parameters-schema.ts';
 import type { ResolvedChange } from './resolved-governance.ts';
 import { readTrackFields } from '../../formats/track-fields.ts';
 

@@ -1,9 +1,9 @@
-import { CLUSTER_TRACKS } from '../../core/governance/rules/tracks.ts';
+import { CLUSTER_TRACKS } from '../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { ResolveContext } from './faults/fault-context.ts';
 import type { FederationGovernance } from './governance-schema.ts';
 import { findScopes, resolveAssemblies } from './resolve-assemblies.ts';
-import { resolveNodeWords } from './faults/resolve-node-faults.ts';
+import { resolveNodeWords } from './places/resolve-node-words.ts';
 import type { VotingBody } from './resolve-operators.ts';
 import { resolveScope, type Written } from './resolve-scope.ts';
 import type { ResolvedEconomy } from './resolved-economy.ts';

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import type { MovingModel, ResolvedRollout } from './resolved.ts';
-import type { WorkloadContext } from './resolve-users.ts';
+import type { WorkloadContext } from './places/workload-context.ts';
 import type { rolloutSchema } from './rollout-schema.ts';
 import type { Model } from './schema.ts';
 import type { Item } from './sections.ts';

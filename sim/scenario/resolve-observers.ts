@@ -1,7 +1,7 @@
 import type { ResolvedUse } from '../extensions/definition.ts';
 import { KINDS } from '../extensions/kinds.ts';
 import { listDefinitions } from '../extensions/registry.ts';
-import { resolveUse, useField } from './extension-use.ts';
+import { resolveUse, useField } from './base/extension-use.ts';
 import type { Problems } from './problems.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import type { SectionReader } from './sections.ts';

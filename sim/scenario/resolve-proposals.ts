@@ -1,6 +1,11 @@
-import { numberOfChange } from '../../core/governance/rules/changes.ts';
+import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import { MAX_CHANGES } from '../../core/governance/documents/documents.ts';
-import { doesDecide, MEMBERSHIP_TRACK, SEATS_TRACK, type Track } from '../../core/governance/rules/tracks.ts';
+import {
+  doesDecide,
+  MEMBERSHIP_TRACK,
+  SEATS_TRACK,
+  type Track,
+} from '../../core/governance/documents/tracks.ts';
 import { readTrigger } from './aggregate/aggregate-schema.ts';
 import type { WrittenProposal } from './governance-schema.ts';
 import { changesOf } from './resolve-changes.ts';

@@ -4,10 +4,10 @@ import {
   findTrackFault,
   POLICY_TRACK,
   type Track,
-} from '../../core/governance/rules/tracks.ts';
+} from '../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import { VOTER_BEHAVIOURS } from '../people/voter-behaviours.ts';
-import { resolveUse } from './extension-use.ts';
+import { VOTER_BEHAVIOURS } from '../extensions/built-in-voters.ts';
+import { resolveUse } from './base/extension-use.ts';
 import type { ResolveContext } from './faults/fault-context.ts';
 import type { FederationGovernance, WrittenPeople, WrittenProposal } from './governance-schema.ts';
 import { resolveOperators, type VotingBody } from './resolve-operators.ts';

@@ -1,35 +1,23 @@
 import type { Problems } from './problems.ts';
-import { checkSelector } from './places/resolve-network.ts';
 import { trustOf } from './places/resolve-nodes.ts';
-import { placeOfWord, resolvePlaces } from './places/resolve-places.ts';
-import type { QuantileTable, ResolvedAsk, ResolvedNode, ResolvedWorkload } from './resolved.ts';
-import { MAX_DURATION_US, type Cluster, type Demand, type Model, type Region, type Users } from './schema.ts';
-import type { Item, Items } from './sections.ts';
+import { resolvePlaces } from './places/resolve-places.ts';
+import type { QuantileTable, ResolvedAsk, ResolvedWorkload } from './resolved.ts';
+import { MAX_DURATION_US, type Users } from './schema.ts';
+import type { Item } from './sections.ts';
 import type { SourcePath } from '../../formats/source.ts';
 import { formatDuration } from '../../formats/units.ts';
-import { resolveUse } from './extension-use.ts';
+import { resolveUse } from './base/extension-use.ts';
+import {
+  checkGateway,
+  resolveRegions,
+  usersStopUs,
+  type WorkloadContext,
+  DEADLINE_US,
+} from './places/workload-context.ts';
 
 const FROM_US = 10_000_000;
-const DEADLINE_US = 30_000_000;
-/** Default margin between the last deadline and the end of the run, so that the last requests can time out. */
-const REST_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
 const CANCEL_WITHIN_US = 5_000_000;
-
-export interface WorkloadContext {
-  readonly durationUs: number;
-  readonly regions: Items<Region>;
-  readonly models: Items<Model>;
-  readonly demands: Items<Demand>;
-  readonly clusters: Items<Cluster>;
-  readonly nodes: ReadonlyMap<string, readonly ResolvedNode[] | null>;
-  readonly problems: Problems;
-}
-
-/** Returns the default time at which users stop, which is early enough for all requests to finish. */
-export function usersStopUs(durationUs: number, deadlineUs = DEADLINE_US): number {
-  return Math.max(0, durationUs - deadlineUs - REST_US);
-}
 
 export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContext): ResolvedWorkload[] {
   if (value === null) return [];
@@ -104,19 +92,6 @@ function resolveStreaming(users: Users): Pick<ResolvedWorkload, 'streaming'> {
   };
 }
 
-export function checkGateway(
-  name: string,
-  place: SourcePath,
-  words: readonly string[],
-  town: WorkloadContext,
-): void {
-  const nodes = town.nodes.get(name) ?? null;
-  if (nodes === null || nodes.some(({ types }) => types.includes('gateway'))) return;
-  const i = words.indexOf(name);
-  const at = placeOfWord(place, words, Math.max(0, i));
-  town.problems.add(at, `${name} has users but no gateway`, 'a node of type gateway in it');
-}
-
 function checkTimes(
   place: SourcePath,
   users: Users,
@@ -167,19 +142,6 @@ function resolveAsk(
     allowedRegions: resolveRegions(regions, place.at('regions'), cluster, town),
     ...(pods > 0 ? { pods } : {}),
   };
-}
-
-/** Returns the regions in which a cluster's requests may be computed. The default is the cluster's own region. */
-export function resolveRegions(
-  regions: readonly string[] | 'home' | 'anywhere' | undefined,
-  place: SourcePath,
-  cluster: string,
-  town: WorkloadContext,
-): string[] {
-  if (regions === 'anywhere') return [...new Set([...town.regions.keys()].map((path) => path.split('/')[0]))];
-  if (regions === undefined || regions === 'home') return [town.clusters.get(cluster)?.value?.region ?? ''];
-  regions.forEach((selector, i) => checkSelector(place.at(i), selector, town.regions, town.problems));
-  return [...regions];
 }
 
 /** Scales a table to a mean of 1,000,000 ppm, so that its shape does not affect the rate. Returns null if all zero. */

@@ -1,7 +1,7 @@
-import { readParameters, parametersSchema } from './parameters-schema.ts';
+import { readParameters, parametersSchema } from './base/parameters-schema.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
 import { MAX_MODELS } from '../../core/schema/manifest.ts';
-import { checkAggregateLevel, checkMessageLevel } from './aggregate/fidelity-checks.ts';
+import { checkAggregateLevel, checkMessageLevel } from './fidelity-checks.ts';
 import { resolveAggregate } from './aggregate/resolve-aggregate.ts';
 import { faultSchema } from './faults/fault-schema.ts';
 import { MODEL, NAME, oneOf, REGION } from '../../formats/fields.ts';
@@ -35,7 +35,7 @@ import { agentsSchema } from './agents/agents-schema.ts';
 import { resolveAgents } from './agents/resolve-agents.ts';
 import { peeringsSchema } from './places/peering-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
-import { profileSchema } from './profile-schema.ts';
+import { profileSchema } from './base/profile-schema.ts';
 import { resolvePods } from './pods/resolve-pods.ts';
 import type {
   ResolvedCluster,
@@ -64,7 +64,7 @@ import {
 import { SectionReader, type Items } from './sections.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
-import { resolveUse } from './extension-use.ts';
+import { resolveUse } from './base/extension-use.ts';
 import { resolveObservers } from './resolve-observers.ts';
 
 type Operators = NonNullable<Cluster['operators']>;

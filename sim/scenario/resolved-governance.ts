@@ -1,5 +1,5 @@
-import type { ChangeName } from '../../core/governance/rules/changes.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { ChangeName } from '../../core/governance/documents/changes.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import type { ResolvedUse } from '../extensions/definition.ts';
 import type { ResolvedTrigger } from './aggregate/resolved-aggregate.ts';
 import type { BEHAVIOURS, EXTRA_HABITS } from './governance-schema.ts';

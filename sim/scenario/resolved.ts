@@ -1,5 +1,5 @@
 import type { ResolvedTopology, ResolvedTrace } from './data/resolved-data.ts';
-import type { ResolvedProfile } from './profile-schema.ts';
+import type { ResolvedProfile } from './base/profile-schema.ts';
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ExtensionId, ResolvedUse } from '../extensions/definition.ts';

@@ -1,6 +1,6 @@
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import { choiceField, countField, durationField, mapField, REGION, wordField } from '../../formats/fields.ts';
-import { modelName } from './word-fields.ts';
+import { modelName } from './base/word-fields.ts';
 
 const MAX_VERSIONS = 16;
 

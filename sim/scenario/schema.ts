@@ -6,12 +6,11 @@ import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts';
-import { MAX_VOTERS } from './aggregate/resolved-aggregate.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { computerSchema, costsField } from './places/computer-schema.ts';
 import { economySchema } from './economy-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
-import { profileSchema } from './profile-schema.ts';
+import { profileSchema } from './base/profile-schema.ts';
 import { calmSchema, expectSchema } from './expect-schema.ts';
 import {
   bandwidthField,
@@ -47,9 +46,16 @@ import { vouchSchema } from './trust/vouch-schema.ts';
 import { START_KINDS } from './resolved.ts';
 import { rolloutSchema } from './rollout-schema.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
-import { modelName, regionsField, requestFields, TRUST_LEVELS, trustLevel } from './word-fields.ts';
-import { parametersSchema } from './parameters-schema.ts';
-import { useField } from './extension-use.ts';
+import {
+  modelName,
+  regionsField,
+  requestFields,
+  TRUST_LEVELS,
+  trustLevel,
+  MAX_VOTERS,
+} from './base/word-fields.ts';
+import { parametersSchema } from './base/parameters-schema.ts';
+import { useField } from './base/extension-use.ts';
 import { observerSchema } from './resolve-observers.ts';
 
 /** The zod schemas of the scenario language. They validate single fields, and `resolve.ts` checks the rest. */

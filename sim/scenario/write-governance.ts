@@ -1,6 +1,6 @@
-import type { ChangeName } from '../../core/governance/rules/changes.ts';
-import { CHANGES } from '../../core/governance/rules/changes.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { ChangeName } from '../../core/governance/documents/changes.ts';
+import { CHANGES } from '../../core/governance/documents/changes.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { METHODS } from './resolve-changes.ts';
 import { FOLLOWING } from './resolve-scope.ts';

@@ -3,7 +3,7 @@ import { ACCELERATOR } from '../../core/kernel/peers.ts';
 import { INFERRED, PIECE, type Infer, type Inferred } from '../../core/schema/kinds.ts';
 import { PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
-import type { Timings } from '../scenario/profile-schema.ts';
+import type { Timings } from '../scenario/base/profile-schema.ts';
 import type { Machine } from './machine.ts';
 import { ARRIVE } from './transport.ts';
 import type { World } from './world.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isReachable, keyFolder } from '../../cli/governance/cluster-client.ts';
+import { isReachable, keyFolder } from '../../cli/connection/cluster-client.ts';
 
 describe('the key of an operator, by its number', () => {
   it('is found where its federation runs, or has run', () => {

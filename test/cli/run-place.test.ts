@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RunDestination } from '../../cli/simulation/run-folder.ts';
+import { RunDestination } from '../../cli/terminal/run-folder.ts';
 
 describe('the folder of a run', () => {
   let parent: string;

@@ -13,7 +13,7 @@ import {
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { decideUse } from '../../core/consent/authorisation.ts';
-import { mergeReceipts, nextReceiptDot, acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
+import { mergeReceipts, nextReceiptDot, acknowledgeReceipts } from '../../core/pods/base/receipts.ts';
 import type { PodCopy, Receipt } from '../../core/schema/pod-records.ts';
 import { permit, signPattern, signWithdrawal, signWord } from '../../sim/people/signed-consent.ts';
 import { Cast } from '../cast.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { elect } from '../../core/governance/voting/election-methods.ts';
-import { METHODS, STANDS, TRANSFERABLE, type Candidate } from '../../core/governance/councils/seats.ts';
+import { METHODS, STANDS, TRANSFERABLE, type Candidate } from '../../core/governance/voting/seats.ts';
 import type { WeightedBallot } from '../../core/governance/voting/delegation.ts';
 import { law } from './law.ts';
 

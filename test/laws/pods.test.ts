@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { mergeReceipts } from '../../core/pods/access/receipts.ts';
+import { mergeReceipts } from '../../core/pods/base/receipts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { allowsStorage, compilePolicy, findPolicyFault } from '../../core/schema/location-policy.ts';
 import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
 import { mergeMetadata } from '../../core/pods/metadata/metadata.ts';
-import { desiredHolders } from '../../core/pods/replication/placement.ts';
-import type { PeerHosts } from '../../core/pods/state.ts';
+import { desiredHolders } from '../../core/pods/base/placement.ts';
+import type { PeerHosts } from '../../core/pods/base/state.ts';
 import { COMMUNITY, PEER } from '../../core/trust/attestation.ts';
 import type { PodDeleted, PodMetadata } from '../../core/schema/pod-records.ts';
 import {

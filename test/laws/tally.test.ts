@@ -7,7 +7,7 @@ import {
   type Delegation,
 } from '../../core/governance/documents/documents.ts';
 import { countBallots, countPolls, isCertainToPass } from '../../core/governance/voting/tally.ts';
-import type { Track } from '../../core/governance/rules/tracks.ts';
+import type { Track } from '../../core/governance/documents/tracks.ts';
 import { ballot, delegate, no, operators, poll, trackOf, yes } from '../core/governance/said.ts';
 import { law } from './law.ts';
 

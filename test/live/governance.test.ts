@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openOf } from '../../core/governance/documents/archive.ts';
+import { openOf } from '../../core/governance/log/archive.ts';
 import { NO, YES, type Proposal, type Vote } from '../../core/governance/documents/documents.ts';
 import { makeRoster } from '../../core/governance/log/entries.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';

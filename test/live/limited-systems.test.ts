@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { RunDestination } from '../../cli/simulation/run-folder.ts';
+import { RunDestination } from '../../cli/terminal/run-folder.ts';
 import { recordOf } from '../../core/schema/disk-records.ts';
 import { writeDurably, writeOnceDurably } from '../../live/base/durable-file.ts';
 import { withLock } from '../../live/base/file-lock.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { balanceOf } from '../../core/economy/billing/bill.ts';
-import { LEDGER_QUERY, LEDGER_PAGE } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_QUERY, LEDGER_PAGE } from '../../core/economy/ledger.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { LiveIds, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';

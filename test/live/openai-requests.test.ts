@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { ApiError } from '../../live/http/openai/errors.ts';
+import { ApiError } from '../../live/http/openai-errors.ts';
 import {
   readChatRequest,
   readCompletionRequest,
   readEmbeddingRequest,
-} from '../../live/http/openai/requests.ts';
+} from '../../live/http/openai-requests.ts';
 
 const CHAT = { model: 'a/b', messages: [{ role: 'user', content: 'Hello' }] };
 

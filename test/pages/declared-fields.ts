@@ -12,7 +12,7 @@ const SOURCES = [
   'sim/checks/lifelines.ts',
   'sim/checks/money.ts',
   'sim/checks/checker.ts',
-  'sim/invariants/invariant.ts',
+  'sim/invariants/support/invariant.ts',
   'sim/record/files.ts',
   'sim/record/tracer.ts',
   'sim/world/watcher.ts',

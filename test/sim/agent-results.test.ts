@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { SEALED_AT_HOST } from '../../core/pods/replication/exports.ts';
+import { SEALED_AT_HOST } from '../../core/pods/access/exports.ts';
 import { simulate } from '../../sim/index.ts';
 import { loadScenarioText } from '../../sim/explore/load.ts';
 

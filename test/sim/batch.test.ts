@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { Batch, Sequence } from '../../sim/devices/batch.ts';
 import { decodeUs, prefillUs } from '../../sim/devices/profile-times.ts';
-import type { Curve, Timings } from '../../sim/scenario/profile-schema.ts';
+import type { Curve, Timings } from '../../sim/scenario/base/profile-schema.ts';
 
 const upTo = (max: number, min = 0) => fc.integer({ min, max });
 const curves = (step: number) =>

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { OK } from '../../core/schema/outcomes.ts';
-import { planRecoveryPhase } from '../../sim/explore/generators/recovery-phase.ts';
+import { planRecoveryPhase } from '../../sim/explore/generators/base/recovery-phase.ts';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
 import { runSeed } from '../../sim/explore/fuzz.ts';
 import { underStorm } from '../../sim/explore/generators/storm.ts';

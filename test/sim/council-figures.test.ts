@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { beginChain } from '../../core/governance/log/chain.ts';
-import { lotOf } from '../../core/governance/log/lottery.ts';
+import { lotOf } from '../../core/governance/councils/lottery.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { measure } from '../../sim/study/measures.ts';
 import { World } from '../../sim/world/world.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { documentOf, type Archive } from '../../core/governance/documents/archive.ts';
+import { documentOf, type Archive } from '../../core/governance/log/archive.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { acceptDocument } from '../../core/governance/documents/intake.ts';
+import { acceptDocument } from '../../core/governance/log/intake.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';

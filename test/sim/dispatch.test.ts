@@ -5,7 +5,7 @@ import { selectInvariants, dispatchOf } from '../../sim/checks/dispatch.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { createInvariants } from '../../sim/invariants/all.ts';
-import type { Watches } from '../../sim/invariants/invariant.ts';
+import type { Watches } from '../../sim/invariants/support/invariant.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { World } from '../../sim/world/world.ts';

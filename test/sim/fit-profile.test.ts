@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { errorOf, holdOut, simulateBatch } from '../../bench/profiles.ts';
 import { readTimingTable } from '../../sim/scenario/data/timing-table.ts';
 import { fitProfile, formatProfile, median } from '../../sim/scenario/fit-profile.ts';
-import { profileSchema } from '../../sim/scenario/profile-schema.ts';
+import { profileSchema } from '../../sim/scenario/base/profile-schema.ts';
 
 const TABLE = new URL('../../../shared/data/gpu-timings.csv', import.meta.url);
 const SHIPPED = parse(readFileSync(new URL('../../scenarios/gpus.yaml', import.meta.url), 'utf8')).profiles;

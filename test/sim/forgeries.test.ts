@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { LEDGER_SUBMITTED } from '../../core/economy/ledger/ledger.ts';
+import { LEDGER_SUBMITTED } from '../../core/economy/ledger.ts';
 import { GOVERNANCE_SUBMITTED, type GovernanceSubmitted } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { integer, list, record, text } from '../../core/kernel/shape.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CHANGES } from '../../core/governance/rules/changes.ts';
+import { CHANGES } from '../../core/governance/documents/changes.ts';
 import { drawAgendas } from '../../sim/explore/generators/governance/agendas.ts';
 import { drawFork } from '../../sim/explore/generators/governance/forks.ts';
 import { swarmOf, underStorm } from '../../sim/explore/generators/storm.ts';

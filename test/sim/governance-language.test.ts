@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { findNeeded } from '../../core/governance/voting/tally.ts';
-import { CLUSTER_TRACKS } from '../../core/governance/rules/tracks.ts';
+import { CLUSTER_TRACKS } from '../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { tracksWith } from '../../live/client/charter-draft.ts';
 import type { ResolvedGovernance } from '../../sim/scenario/resolved-governance.ts';

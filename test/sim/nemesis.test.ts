@@ -10,10 +10,10 @@ import {
   type MaliciousRole,
 } from '../../sim/explore/generators/storm.ts';
 import { drawAbsence } from '../../sim/explore/generators/membership/absences.ts';
-import { STREAM_KEYS } from '../../sim/explore/generators/random-streams.ts';
+import { STREAM_KEYS } from '../../sim/explore/generators/base/random-streams.ts';
 import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import { runSeed, runUnder } from '../../sim/explore/fuzz.ts';
-import { arbitraries, checkProperty } from '../../sim/explore/property.ts';
+import { arbitraries, checkProperty } from '../../sim/explore/shrinking/property.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { tinyScenario, tinyAgents } from './tiny-scenario.ts';
 import { drawHabits } from '../../sim/explore/generators/workload/habits.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { canRead, hasKey } from '../../sim/invariants/pods/policy/stored-data.ts';
+import { canRead, hasKey } from '../../sim/invariants/pods/support/stored-data.ts';
 import type { InvariantName } from '../../sim/invariants/all.ts';
 import type { MaliciousRole } from '../../sim/scenario/malice/resolved-malice.ts';
 import type { ResolvedPods } from '../../sim/scenario/pods/resolved-pods.ts';

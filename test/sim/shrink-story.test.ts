@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { planRecoveryPhase } from '../../sim/explore/generators/recovery-phase.ts';
+import { planRecoveryPhase } from '../../sim/explore/generators/base/recovery-phase.ts';
 import { findFailure } from '../../sim/explore/first-failure.ts';
 import { shrinkScenario } from '../../sim/explore/shrinking/shrink-scenario.ts';
 import { writeUnderStorm } from '../../sim/explore/shrinking/write-storm.ts';

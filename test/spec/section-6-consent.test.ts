@@ -13,7 +13,7 @@ import {
   type Proposal,
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
-import { acknowledgeReceipts } from '../../core/pods/access/receipts.ts';
+import { acknowledgeReceipts } from '../../core/pods/base/receipts.ts';
 import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
   KEPT,

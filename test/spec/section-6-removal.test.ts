@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { GOVERNANCE_GOSSIP, GOVERNANCE_SYNC } from '../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP, GOVERNANCE_SYNC } from '../../core/governance/gossip.ts';
 import { ALIVE } from '../../core/membership/member.ts';
 import { memberStateOf } from '../../core/membership/members.ts';
 import { hasLease } from '../../core/pods/metadata/lease.ts';

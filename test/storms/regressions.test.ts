@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { runUnder } from '../../sim/explore/fuzz.ts';
 import type { Storm } from '../../sim/explore/generators/storm.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
-import { usersStopUs } from '../../sim/scenario/resolve-users.ts';
+import { usersStopUs } from '../../sim/scenario/places/workload-context.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';

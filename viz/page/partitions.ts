@@ -1,7 +1,7 @@
 import { group } from 'd3';
 import type { FrameHeader, PlannedFault } from '../../sim/record/frame.ts';
 import { labelOfCluster, shortOf } from '../words/sentences.ts';
-import { listOf, plainText } from './overview/sentence.ts';
+import { listOf, plainText } from './sentence.ts';
 
 /** Returns true if the fault is active at any time between `fromUs` and `untilUs`. */
 export function overlaps(fault: PlannedFault, fromUs: number, untilUs = fromUs): boolean {

@@ -16,7 +16,7 @@ import { findChanges, modelsOfNode } from '../data/standings.ts';
 import { isOfPods, PLACES, podSeriesOf } from '../words/outcomes.ts';
 import { labelOfCluster, shortOf } from '../words/sentences.ts';
 import type { Clock } from './clock.ts';
-import type { Target } from './overview/sentence.ts';
+import type { Target } from './sentence.ts';
 import { namePartition } from './partitions.ts';
 import type { RunData, Source } from './source/source.ts';
 import type { TimeWindow } from './time-window.ts';

@@ -5,7 +5,7 @@ import type { PodOwner } from '../../../live/client/pod-owner.ts';
 import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.ts';
 import { dateOf } from './access-log.ts';
 import { findExpiry } from './policy-options.ts';
-import { checkPodIsKnown } from '../owner.ts';
+import { checkPodIsKnown } from '../../connection/owner.ts';
 import { TRY_AGAIN } from '../../terminal/usage.ts';
 
 const REFUSED = 1;

@@ -1,7 +1,7 @@
 /** Explains errors for pods that were never written. Each host redirects to another host, so retrying cannot help. */
 import { GatewayRefused, type PodOwner, type ReplicaState } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
-import { checkPodIsKnown } from '../owner.ts';
+import { checkPodIsKnown } from '../../connection/owner.ts';
 
 function placesOf(owner: PodOwner, number: number): Promise<ReplicaState[]> {
   return owner.where(number).catch(() => []);

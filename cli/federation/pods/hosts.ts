@@ -11,8 +11,8 @@ import { AdminError } from '../../../live/folder/admin-socket.ts';
 import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
 import { printError, counted, printLine } from '../../terminal/lines.ts';
-import { gatewaysAt } from '../owner.ts';
-import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../places.ts';
+import { gatewaysAt } from '../../connection/owner.ts';
+import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../../connection/places.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 import { reword } from '../../../viz/words/reword.ts';
 

@@ -30,7 +30,7 @@ import { showOrSetPolicy } from './policy.ts';
 import { explainUnwritten, warnOfGrant } from './empty-pods.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from '../../terminal/files.ts';
 import { dateOf, showLog } from './access-log.ts';
-import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../owner.ts';
+import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../../connection/owner.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 import { reword } from '../../../viz/words/reword.ts';
 

@@ -13,7 +13,7 @@ import {
   printWithTerms,
   type PolicyOptions,
 } from './policy-options.ts';
-import { checkPodIsKnown } from '../owner.ts';
+import { checkPodIsKnown } from '../../connection/owner.ts';
 import { TRY_AGAIN } from '../../terminal/usage.ts';
 
 const REFUSED = 1;

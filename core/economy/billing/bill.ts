@@ -1,10 +1,10 @@
 import type { Peer } from '../../kernel/peers.ts';
-import { addCost, isExact, roundUp } from './amounts.ts';
+import { addCost, isExact, roundUp } from '../ledger/amounts.ts';
 import { dayOf, monthOf, startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Tariff, type Use } from '../ledger/documents.ts';
 import { isEnding, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
 import { addTokens, createMeter, totalOf, type BillTotal } from './meter.ts';
-import { findTariff } from './tariffs.ts';
+import { findTariff } from '../ledger/tariffs.ts';
 
 /** The charge for one usage record. Storage records have no tokens. */
 export interface BillLine {

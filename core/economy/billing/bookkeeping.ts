@@ -1,11 +1,11 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
-import { isExact, shareOf } from './amounts.ts';
+import { isExact, shareOf } from '../ledger/amounts.ts';
 import { billsOf, type Bill } from './bill.ts';
 import { startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Payment, type Spending } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { BillTotal } from './meter.ts';
-import type { TariffTerms } from './tariffs.ts';
+import type { TariffTerms } from '../ledger/tariffs.ts';
 import type { Records } from '../ledger/records.ts';
 
 /** A posting to an account. As in plain-text accounting, liabilities and income are negative. */

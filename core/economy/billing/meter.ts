@@ -1,5 +1,5 @@
-import { NO_COST, roundUp, type Cost } from './amounts.ts';
-import { chargeTokens, type TariffTerms } from './tariffs.ts';
+import { NO_COST, roundUp, type Cost } from '../ledger/amounts.ts';
+import { chargeTokens, type TariffTerms } from '../ledger/tariffs.ts';
 
 /**
  * One subscriber's running totals for a month, without the free lifeline requests. Under one tariff, the result does not

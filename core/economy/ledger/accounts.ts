@@ -5,7 +5,7 @@ import type { Ledger } from './state.ts';
 import { buildCache, mergeBacklog, type RecordCache } from './record-cache.ts';
 import { subscriptionAt, type Records } from './records.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
-import { findTariff } from '../billing/tariffs.ts';
+import { findTariff } from './tariffs.ts';
 
 const NO_RECORDS: Records = {
   ...{ tariffs: [], subscriptions: new Map(), payments: [], spendings: [], uses: new Map() },

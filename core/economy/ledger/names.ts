@@ -13,7 +13,7 @@ import {
   tariffTermsShape,
   useTermsShape,
 } from './documents.ts';
-import { remittanceTermsShape, statementTermsShape } from '../settlement/documents.ts';
+import { remittanceTermsShape, statementTermsShape } from './settlement-documents.ts';
 
 /** Returns a document's name: the hash that is signed. */
 export const nameOf = nameBy({

@@ -12,7 +12,7 @@ import {
   type Use,
 } from './documents.ts';
 import { nameOf } from './names.ts';
-import type { TariffInForce } from '../billing/tariffs.ts';
+import type { TariffInForce } from './tariffs.ts';
 
 /** A cluster's billing documents, deduplicated and sorted independently of arrival order. */
 export interface Records {

@@ -5,7 +5,7 @@ import type { Genesis } from '../../schema/admission-documents.ts';
 import type { DecidedTariffs } from '../../schema/config.ts';
 import { genesisHash, termAt, termsOf } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
-import { isExact } from '../billing/amounts.ts';
+import { isExact } from './amounts.ts';
 import { recordsOf, tariffsOf, totalOf } from './accounts.ts';
 import {
   ENTRY_KINDS,
@@ -23,7 +23,7 @@ import {
   subscriberOf,
   type Records,
 } from './records.ts';
-import { findTariffFault } from '../billing/tariffs.ts';
+import { findTariffFault } from './tariffs.ts';
 
 /**
  * Validates a document from any source, and returns the error or null. The result does not depend on the clock: by

@@ -2,7 +2,7 @@ import type { Now } from '../../kernel/time.ts';
 import type { Parameters } from '../../schema/parameters.ts';
 import { endOfMonth } from '../billing/calendar.ts';
 import { minorUnitOf } from '../billing/currencies.ts';
-import type { Arrears, Remittance, Statement } from './documents.ts';
+import type { Arrears, Remittance, Statement } from '../ledger/settlement-documents.ts';
 import { unsettledOf, type AccountState } from './state.ts';
 
 /** Number of recent statements whose volume determines the tolerated debt. */

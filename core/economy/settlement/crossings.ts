@@ -6,7 +6,7 @@ import type { AnsweredRequest, Crossed } from '../../requests/node.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import type { Answer } from '../../schema/request-bodies.ts';
 import { nameOfRequest } from '../ledger/names.ts';
-import { accountShape, crossingId, type Account } from './documents.ts';
+import { accountShape, crossingId, type Account } from '../ledger/settlement-documents.ts';
 import {
   accountBetween,
   batchShape,

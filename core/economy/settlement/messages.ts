@@ -15,7 +15,7 @@ import {
   type Account,
   type Item,
   type Statement,
-} from './documents.ts';
+} from '../ledger/settlement-documents.ts';
 import {
   rankBridges,
   signerOf,

@@ -3,7 +3,7 @@ import type { Node } from '../../feature/node.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import { termsOf } from '../../trust/genesis.ts';
 import { nameOf } from '../ledger/names.ts';
-import type { Account, Remittance, Statement } from './documents.ts';
+import type { Account, Remittance, Statement } from '../ledger/settlement-documents.ts';
 import type { SettlementStep } from './state.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
 

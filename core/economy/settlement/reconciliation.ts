@@ -2,7 +2,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { monthOf, startOfMonth } from '../billing/calendar.ts';
-import { MAX_ITEMS, type Account, type Item, type Statement } from './documents.ts';
+import { MAX_ITEMS, type Account, type Item, type Statement } from '../ledger/settlement-documents.ts';
 import { requestPage, sendStatus, type SettlementPage } from './messages.ts';
 import { isSignedByBoth } from './parties.ts';
 import {

@@ -5,7 +5,7 @@ import { findArrears } from './arrears.ts';
 import { storeRecord } from './crossings.ts';
 import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
-import type { Arrears, Remittance } from './documents.ts';
+import type { Arrears, Remittance } from '../ledger/settlement-documents.ts';
 import { broadcastStatus } from './messages.ts';
 import { isOperatorOf, findRemittanceFault } from './parties.ts';
 import { keyOf, type AccountState, type SettlementStep } from './state.ts';

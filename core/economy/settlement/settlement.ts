@@ -35,7 +35,7 @@ import {
   type EntriesAck,
 } from './crossings.ts';
 import { onStatement, nextPeriodUs, onSigned, reconcile, onPage } from './reconciliation.ts';
-import { remittanceShape, type Account, type Remittance } from './documents.ts';
+import { remittanceShape, type Account, type Remittance } from '../ledger/settlement-documents.ts';
 import {
   SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,

@@ -27,7 +27,7 @@ import {
   type Account,
   type Item,
   type Statement,
-} from './documents.ts';
+} from '../ledger/settlement-documents.ts';
 
 /** A bridge's own record of a crossing (an answer served between clusters). */
 const entryShape = record({

@@ -2,7 +2,7 @@ import { NOTE_SETTLED } from '../../schema/notes.ts';
 import { dropBatches, storeRecord } from './crossings.ts';
 import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
-import type { Item, Statement, StatementTerms } from './documents.ts';
+import type { Item, Statement, StatementTerms } from '../ledger/settlement-documents.ts';
 import { hashItems, PERIODS, type AccountState, type SettlementStep } from './state.ts';
 
 /**

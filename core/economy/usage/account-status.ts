@@ -6,7 +6,7 @@ import { balanceOf } from '../billing/bill.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import type { Subscription } from '../ledger/documents.ts';
 import { subscriptionAt } from '../ledger/records.ts';
-import { findTariff } from '../billing/tariffs.ts';
+import { findTariff } from '../ledger/tariffs.ts';
 import { gatewaysOf, keepersOf, recordsOfSubscriber, requestsOf, type Usage } from './state.ts';
 
 /** An account's status, as computed by a keeper (a gateway that stores the subscriber's usage records). */

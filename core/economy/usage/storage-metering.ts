@@ -1,7 +1,7 @@
 import { Step, type Feature } from '../../feature/feature.ts';
 import { integer, record, type Of } from '../../kernel/shape.ts';
 import { HOUR_US } from '../../kernel/time.ts';
-import { bytesOf, entriesInOrder, type PodEntry } from '../../pods/state.ts';
+import { bytesOf, entriesInOrder, type PodEntry } from '../../pods/base/state.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';

@@ -1,7 +1,7 @@
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import { bytesOf } from '../../pods/state.ts';
+import { bytesOf } from '../../pods/base/state.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 
 /**

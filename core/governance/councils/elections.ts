@@ -1,14 +1,14 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import type { Chain } from '../log/chain.ts';
-import { CHANGES, numberOfChange, type Change } from '../rules/changes.ts';
+import { CHANGES, numberOfChange, type Change } from '../documents/changes.ts';
 import { NO_QUORUM, PASSED, REJECTED, type Count, type Poll, type Proposal } from '../documents/documents.ts';
 import { elect } from '../voting/election-methods.ts';
-import { lotOf } from '../log/lottery.ts';
+import { lotOf } from './lottery.ts';
 import type { Effect, Rules } from '../rules/rules.ts';
 import { controllerOfSeat, regionsOf, SEATS_OF_REGION } from '../rules/scopes.ts';
-import { SITS, STANDS, WITHDRAWN, type Candidate } from './seats.ts';
+import { SITS, STANDS, WITHDRAWN, type Candidate } from '../voting/seats.ts';
 import { hasQuorum, listedIn, type CountedBallots } from '../voting/tally.ts';
-import type { Track } from '../rules/tracks.ts';
+import type { Track } from '../documents/tracks.ts';
 import { weighBallots, type WeightedBallot } from '../voting/delegation.ts';
 
 /** A region's election to its council (R8.2-9). The proposal lists candidates, and ballots rank them by index. */

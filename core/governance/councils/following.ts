@@ -1,4 +1,4 @@
-import { CHANGES, type Change } from '../rules/changes.ts';
+import { CHANGES, type Change } from '../documents/changes.ts';
 import { CLUSTER } from '../documents/documents.ts';
 import type { Governance, Scopes } from '../state.ts';
 import { isOfRegion, joinedBy, type Joined } from '../rules/scopes.ts';

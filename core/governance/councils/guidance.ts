@@ -1,8 +1,8 @@
-import { CHANGES, numberOfChange, type ChangeName } from '../rules/changes.ts';
+import { CHANGES, numberOfChange, type ChangeName } from '../documents/changes.ts';
 import { CLUSTER } from '../documents/documents.ts';
 import { followedOf } from './following.ts';
 import type { Scopes } from '../state.ts';
-import { clampToLimit, type InForce, type DecidedSetting } from '../effects.ts';
+import { clampToLimit, type InForce, type DecidedSetting } from '../rules/effects.ts';
 import { releaseOf } from './model-reviews.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
 

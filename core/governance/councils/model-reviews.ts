@@ -1,8 +1,8 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import type { Chain } from '../log/chain.ts';
-import { CHANGES, numberOfChange, type Change } from '../rules/changes.ts';
+import { CHANGES, numberOfChange, type Change } from '../documents/changes.ts';
 import type { Proposal } from '../documents/documents.ts';
-import { drawOrder } from '../log/lottery.ts';
+import { drawOrder } from './lottery.ts';
 import type { Effect } from '../rules/rules.ts';
 
 /** A council approves a model version by a vote of randomly drawn reviewers and a trial in one region (R8.2-1). */

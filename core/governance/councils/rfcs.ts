@@ -1,7 +1,7 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import type { Chain } from '../log/chain.ts';
-import { CHANGES, numberOfChange, type Change, type ChangeName } from '../rules/changes.ts';
+import { CHANGES, numberOfChange, type Change, type ChangeName } from '../documents/changes.ts';
 import { PASSED, REJECTED, type Count, type Proposal } from '../documents/documents.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { inOrder, type Effect, type Rules } from '../rules/rules.ts';

@@ -1,5 +1,5 @@
 import type { Chain } from '../log/chain.ts';
-import { CHANGES, type Change } from '../rules/changes.ts';
+import { CHANGES, type Change } from '../documents/changes.ts';
 import { PASSED, type Entry, type Proposal } from '../documents/documents.ts';
 import { followedOf } from './following.ts';
 import type { Governance, Scopes } from '../state.ts';

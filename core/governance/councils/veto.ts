@@ -1,9 +1,9 @@
 import { listedIn, type CountedBallots } from '../voting/tally.ts';
 import type { Chain } from '../log/chain.ts';
-import { CHANGES, type Change, type ChangeName } from '../rules/changes.ts';
+import { CHANGES, type Change, type ChangeName } from '../documents/changes.ts';
 import { NO, type Poll, type Proposal } from '../documents/documents.ts';
 import { isOfCouncil, regionsOf } from '../rules/scopes.ts';
-import type { Track } from '../rules/tracks.ts';
+import type { Track } from '../documents/tracks.ts';
 import { weighBallots } from '../voting/delegation.ts';
 
 /** Changes that affect a cluster's sovereignty: its exports and its peers. */

@@ -12,8 +12,8 @@ import {
   type Shape,
 } from '../../kernel/shape.ts';
 import { MAX_OPERATORS, operatorSignatureShape } from '../../schema/admission-documents.ts';
-import { changeShape } from '../rules/changes.ts';
-import { trackShape } from '../rules/tracks.ts';
+import { changeShape } from './changes.ts';
+import { trackShape } from './tracks.ts';
 
 /** Documents signed by operators and their validators (tellers). They are merged by set union, in any order. */
 

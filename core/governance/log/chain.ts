@@ -3,8 +3,8 @@ import { NEVER_US } from '../../kernel/time.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
 import { genesisHash } from '../../trust/genesis.ts';
 import { countSigners } from '../../trust/signatures.ts';
-import { findChangeFault } from '../rules/change-validation.ts';
-import { CHANGES } from '../rules/changes.ts';
+import { findChangeFault } from './change-validation.ts';
+import { CHANGES } from '../documents/changes.ts';
 import { EXTENDED, PASSED, type Charter, type Decision, type Proposal } from '../documents/documents.ts';
 import {
   fillSeats,
@@ -30,7 +30,7 @@ import {
 } from '../rules/rules.ts';
 import { findScopeFault, isOfCluster, isOfCouncil, SEATS_OF_REGION } from '../rules/scopes.ts';
 import { isSeating } from '../councils/seating.ts';
-import { findTrackFault, type Track } from '../rules/tracks.ts';
+import { findTrackFault, type Track } from '../documents/tracks.ts';
 
 /** The immutable state derived from one scope's decision log (R8.2-5). */
 export interface Chain extends Founding {

@@ -9,10 +9,10 @@ import {
   storeDocument,
   type Archive,
   type ArchiveContext,
-} from '../documents/archive.ts';
+} from './archive.ts';
 import { beginChain, extendChain, isCounted, type Chain } from './chain.ts';
 import { EXTENDED, type Decision, type GovernanceDocument } from '../documents/documents.ts';
-import { FORGED, isDiscussed, isPollTimely } from '../documents/validation.ts';
+import { FORGED, isDiscussed, isPollTimely } from './validation.ts';
 import { findProposalFault, isSignedByValidator, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { findEquivocations } from '../consensus/vote-groups.ts';

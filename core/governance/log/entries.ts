@@ -1,5 +1,5 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
-import { findChangeFault } from '../rules/change-validation.ts';
+import { findChangeFault } from './change-validation.ts';
 import { isCounted, quorumOfChain, seatOf, timesOf, trackOf, type Chain } from './chain.ts';
 import {
   PASSED,

@@ -1,11 +1,11 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import { MAX_OPERATORS } from '../../schema/admission-documents.ts';
-import { CHANGES, type Change, type ChangeName } from './changes.ts';
+import { CHANGES, type Change, type ChangeName } from '../documents/changes.ts';
 import type { Appointment, Charter } from '../documents/documents.ts';
 import { placeOfJoined, placeOfSeat, seatAt } from './scopes.ts';
-import { TRANSFERABLE, type Election } from '../councils/seats.ts';
-import { changeTrack, type Track } from './tracks.ts';
+import { TRANSFERABLE, type Election } from '../voting/seats.ts';
+import { changeTrack, type Track } from '../documents/tracks.ts';
 
 /** A decided change and the period in which it applies. */
 export interface Effect {

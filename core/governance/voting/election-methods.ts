@@ -1,5 +1,5 @@
 import { mixInteger } from '../../kernel/rng.ts';
-import { PLURALITY, Seats, TRANSFERABLE, type Candidate, type Election } from '../councils/seats.ts';
+import { PLURALITY, Seats, TRANSFERABLE, type Candidate, type Election } from './seats.ts';
 import { firstOf, NOBODY, TransferCount, type Stage } from './transferable-vote.ts';
 import type { WeightedBallot } from './delegation.ts';
 

@@ -9,7 +9,7 @@ import {
   type Count,
   type Poll,
 } from '../documents/documents.ts';
-import type { Track } from '../rules/tracks.ts';
+import type { Track } from '../documents/tracks.ts';
 import {
   isSameChoice,
   weighBallots,

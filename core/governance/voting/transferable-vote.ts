@@ -1,4 +1,4 @@
-import type { Seats } from '../councils/seats.ts';
+import type { Seats } from './seats.ts';
 import type { WeightedBallot } from './delegation.ts';
 
 /** Fixed-point units per vote. Remainders are discarded, as in Scottish council elections. */

@@ -27,8 +27,8 @@ import {
   OVERLOADED,
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { mayExport } from '../replication/exports.ts';
-import { diskFault, fault, GONE, refuse, type Fault } from '../errors.ts';
+import { mayExport } from './exports.ts';
+import { diskFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
 import { mayAcceptReplica } from '../metadata/lease.ts';
 import { findUseFault, foundFor } from './reads.ts';
 import {
@@ -38,7 +38,7 @@ import {
   NO_CONSENT_LOG,
   save,
 } from '../metadata/metadata.ts';
-import { placesOfPeerHosts, mayHaveKey, mayHold, ownPlace, type Place } from '../replication/placement.ts';
+import { placesOfPeerHosts, mayHaveKey, mayHold, ownPlace, type Place } from '../base/placement.ts';
 import { currentVersionsOf } from '../../schema/pod-version.ts';
 import {
   ALL_VERSIONS,
@@ -62,8 +62,8 @@ import {
   type KeyRequest,
   type PodEntry,
   type PodHost,
-} from '../state.ts';
-import { findWriterFault, openPod } from '../operations/write-checks.ts';
+} from '../base/state.ts';
+import { findWriterFault, openPod } from './write-checks.ts';
 import { send } from '../../base/send.ts';
 import { replyTo, replyAddressOf, type ReplyAddress } from '../../base/reply-address.ts';
 

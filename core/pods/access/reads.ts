@@ -24,13 +24,13 @@ import {
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { confirmedTime, QUARANTINED } from '../metadata/absence.ts';
-import { hasCiphertext, SEALED_AT_HOST } from '../replication/exports.ts';
-import { fault, GONE, type Fault } from '../errors.ts';
+import { hasCiphertext, SEALED_AT_HOST } from './exports.ts';
+import { fault, GONE, type Fault } from '../base/errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
 import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
-import { numberReceipt } from '../replication/counters.ts';
-import { sharersOf } from '../replication/placement.ts';
-import { canCount, hasRoom, shareOf, spentAt } from './receipts.ts';
+import { numberReceipt } from '../base/counters.ts';
+import { sharersOf } from '../base/placement.ts';
+import { canCount, hasRoom, shareOf, spentAt } from '../base/receipts.ts';
 import type {
   PodCheck,
   PodChecked,
@@ -40,7 +40,7 @@ import type {
   PodRead,
   Receipt,
 } from '../../schema/pod-records.ts';
-import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
+import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { currentVersionsOf, type Version } from '../../schema/pod-version.ts';
 
 export interface Asker {

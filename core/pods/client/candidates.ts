@@ -3,7 +3,7 @@ import { POD_WRITE } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { compilePolicy, isDurablePlace } from '../../schema/location-policy.ts';
 import { NO_ELIGIBLE_NODE, NOT_READY, TRUST_TOO_LOW } from '../../schema/outcomes.ts';
-import { fault, type Fault } from '../errors.ts';
+import { fault, type Fault } from '../base/errors.ts';
 import {
   countUnreported,
   placesOfPeerHosts,
@@ -13,9 +13,9 @@ import {
   ownPlace,
   rankPlaces,
   type Place,
-} from '../replication/placement.ts';
+} from '../base/placement.ts';
 import type { PodWrite } from '../../schema/pod-records.ts';
-import type { PeerHosts } from '../state.ts';
+import type { PeerHosts } from '../base/state.ts';
 
 /** Returns the hosts to try, in order. A write goes only to hosts that its policy allows (R6.1-3). */
 export function candidatesFor(

@@ -25,8 +25,8 @@ import {
   type PendingRequest,
   type PodClient,
 } from './state.ts';
-import { classOfRequest, displacedFault, findSlot } from '../capacity.ts';
-import { fault, refuse, type Fault } from '../errors.ts';
+import { classOfRequest, displacedFault, findSlot } from '../base/capacity.ts';
+import { fault, refuse, type Fault } from '../base/errors.ts';
 import { updatePeerHost, renewLeases } from '../metadata/lease.ts';
 import { forgetRemovedHosts, isUnawareOfRemoval } from '../metadata/removals.ts';
 import type {
@@ -41,7 +41,7 @@ import type {
 } from '../../schema/pod-records.ts';
 import { requestDecrypt, requestEncrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
 import { isStray, mergeFound } from '../replication/strays.ts';
-import { findWriterFault } from '../operations/write-checks.ts';
+import { findWriterFault } from '../access/write-checks.ts';
 
 /** Retry delay after every host has rejected the request. */
 const ROUND_US = 500_000;

@@ -4,7 +4,7 @@ import { agreementKey } from '../../schema/key-kinds.ts';
 import { ERROR_CODES } from '../../schema/outcomes.ts';
 import { MAX_DETAIL } from '../../schema/request-bodies.ts';
 import { MAX_KNOWN_HOSTS } from '../../schema/pod-records.ts';
-import { peerHostsShape } from '../state.ts';
+import { peerHostsShape } from '../base/state.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { MAX_VERSIONS } from '../../schema/pod-version.ts';
 

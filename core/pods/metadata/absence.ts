@@ -10,8 +10,8 @@ import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import type { Node } from '../node.ts';
-import { fault, refuse } from '../errors.ts';
-import type { PodHost } from '../state.ts';
+import { fault, refuse } from '../base/errors.ts';
+import type { PodHost } from '../base/state.ts';
 
 /**
  * Long absences and clock jumps (R6.2-2). A host cannot tell one from the other: both appear as a gap between its wall clock and the

@@ -19,7 +19,7 @@ import {
   type Lease,
   type Leased,
 } from '../../schema/pod-records.ts';
-import { createReplicaPeer, type PeerHost, type PeerHosts, type PodHost } from '../state.ts';
+import { createReplicaPeer, type PeerHost, type PeerHosts, type PodHost } from '../base/state.ts';
 
 /**
  * Returns true if this host holds a policy lease (R6.1-3).

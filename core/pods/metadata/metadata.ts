@@ -11,9 +11,9 @@ import { expiryOf } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { CLOCK_UNCONFIRMED, confirmedTime } from './absence.ts';
-import { GONE, type Fault } from '../errors.ts';
-import { noteStored } from '../notes.ts';
-import { saveCounters } from '../replication/counters.ts';
+import { GONE, type Fault } from '../base/errors.ts';
+import { noteStored } from '../base/notes.ts';
+import { saveCounters } from '../base/counters.ts';
 import { EMPTY_COPY, metadataKey, pastKey, podKey, type PodMetadata } from '../../schema/pod-records.ts';
 import {
   contentsFingerprintOf,
@@ -22,7 +22,7 @@ import {
   type PodEntry,
   type PodHost,
   type Task,
-} from '../state.ts';
+} from '../base/state.ts';
 import { send } from '../../base/send.ts';
 
 /** Applies signed metadata from any source at once, and stores it later. Returns null if it is invalid or does not fit. */

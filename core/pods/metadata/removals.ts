@@ -12,7 +12,7 @@ import type { Now } from '../../kernel/time.ts';
 import type { Leased } from '../../schema/pod-records.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import type { Node } from '../node.ts';
-import type { PeerHosts, PodHost, Removals } from '../state.ts';
+import type { PeerHosts, PodHost, Removals } from '../base/state.ts';
 import { beginQuarantine, markChanged } from './absence.ts';
 
 export function isRemovedHost({ config }: Node, peer: Peer): boolean {

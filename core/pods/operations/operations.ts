@@ -3,9 +3,9 @@ import type { Envelope, Outbox } from '../../kernel/envelope.ts';
 import { REFUSED } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
-import { displacedFault } from '../capacity.ts';
-import type { Fault } from '../errors.ts';
-import { noteSpread, READING, WRITING, type PodHost, type Operation } from '../state.ts';
+import { displacedFault } from '../base/capacity.ts';
+import type { Fault } from '../base/errors.ts';
+import { noteSpread, READING, WRITING, type PodHost, type Operation } from '../base/state.ts';
 
 export function createOperation(
   pods: PodHost,

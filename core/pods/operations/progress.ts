@@ -6,18 +6,12 @@ import { LEFT } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { NOT_READY, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import { pushEntry } from '../replication/replication.ts';
-import { fault } from '../errors.ts';
+import { fault } from '../base/errors.ts';
 import { findUseFault } from '../access/reads.ts';
 import { sendFound } from '../access/keys.ts';
 import { isDeletedOrExpired, queueTask, save } from '../metadata/metadata.ts';
-import { notePending } from '../notes.ts';
-import {
-  eligiblePlaces,
-  isAlive,
-  mayBeSecond,
-  receiptHoldersFor,
-  type Place,
-} from '../replication/placement.ts';
+import { notePending } from '../base/notes.ts';
+import { eligiblePlaces, isAlive, mayBeSecond, receiptHoldersFor, type Place } from '../base/placement.ts';
 import type { PodDeleted, PodRead } from '../../schema/pod-records.ts';
 import { seenAfter, type Version } from '../../schema/pod-version.ts';
 import {
@@ -32,9 +26,9 @@ import {
   type PodEntry,
   type PodHost,
   type Operation,
-} from '../state.ts';
+} from '../base/state.ts';
 import { end, addressOf, refuseOperation, awaitsCopy } from './operations.ts';
-import { spreadMetadata, missingOf, finishMetadata } from '../metadata/confirmations.ts';
+import { spreadMetadata, missingOf, finishMetadata } from './confirmations.ts';
 
 /** Continues an operation after its local write has completed. */
 export function proceedOperation(

@@ -9,13 +9,13 @@ import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import { HOSTS_UNKNOWN } from '../client/candidates.ts';
-import { mergeReplicas } from '../replication/merge.ts';
-import { hasCiphertext, isFullyEncrypted } from '../replication/exports.ts';
-import { fault, findPrimaryFault, GONE, noRoom, refuse, type Fault } from '../errors.ts';
+import { mergeReplicas } from '../base/merge.ts';
+import { hasCiphertext, isFullyEncrypted } from '../access/exports.ts';
+import { fault, findPrimaryFault, GONE, noRoom, refuse, type Fault } from '../base/errors.ts';
 import { authoriseRead, receiptFor, receiptOf } from '../access/reads.ts';
 import { findDecryptFault, sendFound } from '../access/keys.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
-import { baseOf, numberWrite } from '../replication/counters.ts';
+import { baseOf, numberWrite } from '../base/counters.ts';
 import {
   countUnreported,
   eligiblePlaces,
@@ -23,7 +23,7 @@ import {
   ownPlace,
   placesOf,
   type Place,
-} from '../replication/placement.ts';
+} from '../base/placement.ts';
 import {
   EMPTY_COPY,
   MAX_KNOWN_HOSTS,
@@ -34,7 +34,7 @@ import {
   type PodRule,
   type PodWrite,
 } from '../../schema/pod-records.ts';
-import { addUse } from '../access/receipts.ts';
+import { addUse } from '../base/receipts.ts';
 import {
   bytesOf,
   DELETING,
@@ -47,7 +47,7 @@ import {
   type PodEntry,
   type PodHost,
   type Operation,
-} from '../state.ts';
+} from '../base/state.ts';
 import {
   MAX_OPEN_SIBLINGS,
   MAX_VERSIONS,
@@ -58,7 +58,7 @@ import {
 } from '../../schema/pod-version.ts';
 import { createOperation } from './operations.ts';
 import { continueWhenStored, isAloneWith } from './progress.ts';
-import { findLegalHoldFault, findNewPodFault, findWriterFault, openPod } from './write-checks.ts';
+import { findLegalHoldFault, findNewPodFault, findWriterFault, openPod } from '../access/write-checks.ts';
 import { replyAddressOf } from '../../base/reply-address.ts';
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */

@@ -3,7 +3,7 @@ import type { Outbox } from '../../kernel/envelope.ts';
 import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { noteWhy } from '../../base/send.ts';
-import { entriesInOrder, type PodEntry } from '../state.ts';
+import { entriesInOrder, type PodEntry } from '../base/state.ts';
 
 /** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
 export function movePods({ pods }: Node, now: Now): void {

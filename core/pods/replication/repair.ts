@@ -6,9 +6,9 @@ import type { Node } from '../node.ts';
 import { confirmedTime } from '../metadata/absence.ts';
 import { hasLease } from '../metadata/lease.ts';
 import { isDeletedOrExpired, dropReplica, save } from '../metadata/metadata.ts';
-import { noteMisplaced, notePlacement } from '../notes.ts';
-import { holdersFor } from './placement.ts';
-import { entriesInOrder, holdersRuleOf, hasLegalHold, type PodEntry, type PodHost } from '../state.ts';
+import { noteMisplaced, notePlacement } from '../base/notes.ts';
+import { holdersFor } from '../base/placement.ts';
+import { entriesInOrder, holdersRuleOf, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
 import { currentVersionsOf } from '../../schema/pod-version.ts';
 import { RESEND_US, mayDropReplica, pushEntry } from './replication.ts';
 

@@ -10,7 +10,7 @@ import { reply, send } from '../../base/send.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { isFullyEncrypted, awaitsEncryption, mayExport, mayOffer, waitingUntil } from './exports.ts';
+import { isFullyEncrypted, awaitsEncryption, mayExport, mayOffer, waitingUntil } from '../access/exports.ts';
 import { keysOf, pushKeys } from '../access/keys.ts';
 import { hasLease, mayAcceptReplica } from '../metadata/lease.ts';
 import {
@@ -22,8 +22,8 @@ import {
   save,
   replyTask,
 } from '../metadata/metadata.ts';
-import { baseOf } from './counters.ts';
-import { noteDeclined } from '../notes.ts';
+import { baseOf } from '../base/counters.ts';
+import { noteDeclined } from '../base/notes.ts';
 import {
   eligiblePlaces,
   placesOfPeerHosts,
@@ -37,7 +37,7 @@ import {
   ownPlace,
   receiptHoldersFor,
   type Place,
-} from './placement.ts';
+} from '../base/placement.ts';
 import {
   KEPT,
   NOT_KEPT,
@@ -59,8 +59,8 @@ import {
   usedBytes,
   type PodEntry,
   type PodHost,
-} from '../state.ts';
-import { mergeReplicas } from './merge.ts';
+} from '../base/state.ts';
+import { mergeReplicas } from '../base/merge.ts';
 import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
 
 /** Retry interval for an unacknowledged replica or offer. */

@@ -1,7 +1,7 @@
 import { ALL_VERSIONS, type PodFound, type PodRead } from '../../schema/pod-records.ts';
 import type { Node } from '../node.ts';
-import { isFullyEncrypted } from './exports.ts';
-import { mergeReplicas } from './merge.ts';
+import { isFullyEncrypted } from '../access/exports.ts';
+import { mergeReplicas } from '../base/merge.ts';
 
 /**
  * Returns true for a stray replica: plaintext under a policy that requires encryption. It cannot be replicated or

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { ParameterName, Parameters } from '../../../core/schema/parameters.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { randomStream } from './random-streams.ts';
+import { randomStream } from './base/random-streams.ts';
 
 /** Table sizes, budgets and timeouts so small that a short run of a small federation reaches them. */
 const TIGHT_RANGES: Readonly<Partial<Record<ParameterName, readonly [number, number]>>> = {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { drawAbsence } from './membership/absences.ts';
-import { planRecoveryPhase } from './recovery-phase.ts';
+import { planRecoveryPhase } from './base/recovery-phase.ts';
 import { SUSPENDED_INVARIANTS } from './suspended-invariants.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
@@ -15,7 +15,7 @@ import { drawLongPartition } from './membership/partitions.ts';
 import { drawHabits, type Habits } from './workload/habits.ts';
 import { drawRequiredRegions } from './pods/required-regions.ts';
 import { DOCUMENT_ROLES, withForgers } from './adversaries/forgers.ts';
-import { faultTargetsOf, type FaultGenerator, type Focus, type FaultTargets } from './fault-targets.ts';
+import { faultTargetsOf, type FaultGenerator, type Focus, type FaultTargets } from './base/fault-targets.ts';
 import { drawHardware, type Hardware } from './hardware.ts';
 import { drawAccountKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
 import { LINK_FAULT_GENERATORS } from './faults/link-faults.ts';
@@ -28,7 +28,7 @@ import { drawFullDisks, drawMoney, withMoney, type Economies } from './economy/b
 import { NODE_FAULT_GENERATORS } from './faults/node-faults.ts';
 import { ordersOver } from './workload/orders.ts';
 import { drawPlannedFaults } from './faults/planned-faults.ts';
-import { drawParameters } from './parameters.ts';
+import { drawParameters } from './base/parameters.ts';
 import { drawPlots } from './membership/plots.ts';
 import { drawReleases } from './models/releases.ts';
 import { drawSettlementFaults } from './economy/settlement-faults.ts';

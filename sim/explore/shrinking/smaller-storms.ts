@@ -1,6 +1,7 @@
 import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { Storm } from '../generators/storm.ts';
+import { without } from '../generators/base/sampling.ts';
 
 const LEAST_US = 1_000_000;
 
@@ -77,8 +78,4 @@ function* smallerFaults(fault: ResolvedFault): Generator<ResolvedFault> {
   if (!('untilUs' in fault) || fault.untilUs === null) return;
   const lengthUs = fault.untilUs - fault.atUs;
   if (lengthUs > 1_000) yield { ...fault, untilUs: fault.atUs + Math.floor(lengthUs / 2) };
-}
-
-export function without<T extends object>(whole: T, field: string): T {
-  return Object.fromEntries(Object.entries(whole).filter(([name]) => name !== field)) as T;
 }

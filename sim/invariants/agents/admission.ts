@@ -6,7 +6,7 @@ import type { World } from '../../world/world.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { mayBeShut } from './status-reports.ts';
 import { isHonest, SECOND_US } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered, labelOf } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
 import {
   BEGUN,
   CONSENT_REQUIRED,

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { INFER, type Infer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 
 /** Checks that agents run only with their owners' consent (R4-6, R6.2-4). */
 export class AgentConsentCheck extends Guarantee {

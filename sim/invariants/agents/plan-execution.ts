@@ -6,7 +6,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
-import { Guarantee, labelOf, losesSyncedWrites } from '../invariant.ts';
+import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
 import { BEGUN, FAILED, SKEW_US, RETRYABLE } from '../support/constants.ts';
 
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */

@@ -7,7 +7,7 @@ import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
-import { InternalCheck, labelOf } from '../invariant.ts';
+import { InternalCheck, labelOf } from '../support/invariant.ts';
 import { BEGUN, CONSENT_REQUIRED, FAILED } from '../support/constants.ts';
 
 /** Agent states, as encoded on the wire. */

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT, STEP_RESULT } from '../../../core/schema/kinds.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, losesSyncedWrites, labelOf } from '../invariant.ts';
+import { Guarantee, losesSyncedWrites, labelOf } from '../support/invariant.ts';
 
 interface Released {
   readonly hash: string;

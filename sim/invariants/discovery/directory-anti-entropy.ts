@@ -5,7 +5,7 @@ import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 type Index = NonNullable<Machine['node']['index']>;

@@ -13,7 +13,7 @@ import {
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 
 /** A directory is the CRDT merge of all the announcements that its index node has received (R3-2). */
 export class DirectoryMergeCheck extends InternalCheck {

@@ -10,7 +10,7 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, ownPeerOf } from '../support/node-conditions.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { Announced } from './manifest-authenticity.ts';
 
 /** Checks that an index node stops listing a node that signed two manifests with one version, until it restarts (R4-3). */

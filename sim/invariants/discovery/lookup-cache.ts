@@ -7,7 +7,7 @@ import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 
 /** Slack for timing checks. Faults are observed only once a second, and a node runs late for a while after a fault. */

@@ -7,7 +7,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
 
 /** Maximum numbers of compute nodes and bridges in one lookup result. */

@@ -3,7 +3,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { MANIFEST, type Announcement } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { losesSyncedWrites, Guarantee } from '../invariant.ts';
+import { losesSyncedWrites, Guarantee } from '../support/invariant.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;

@@ -5,7 +5,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered, labelOf } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
 import { NO_ELIGIBLE_NODE } from '../support/constants.ts';
 
 /** `NOBODY` lists the error codes that mean there was no node to call. `NOBODY_ASKED` adds those that a called node returns. */

@@ -5,7 +5,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 import { OVERLOADED } from '../support/constants.ts';
 

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { PEERING, RUN } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 import { KnownPeerings } from './peering-history.ts';
 
 /** Checks cross-cluster requests against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */

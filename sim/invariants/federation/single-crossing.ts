@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, FIND, RUN, WORKING, type Cross } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 
 /** Checks that a request crosses at most one border between clusters (R5.2-4). */
 export class SingleCrossingCheck extends Guarantee {

@@ -1,7 +1,7 @@
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, exceedsFaultBound, type Holding } from './decision-logs.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 
 /** The first entry seen after a given predecessor, and the node that held it. */
 interface First {

@@ -1,6 +1,6 @@
 import type { Ballot, Decision, Entry, Proposal } from '../../../core/governance/documents/documents.ts';
-import type { DocumentBatch } from '../../../core/governance/documents/gossip.ts';
-import type { Track } from '../../../core/governance/rules/tracks.ts';
+import type { DocumentBatch } from '../../../core/governance/gossip.ts';
+import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ids, Peer } from '../../../core/kernel/peers.ts';
 import type { World } from '../../world/world.ts';
@@ -19,7 +19,7 @@ import {
   UNSEATED,
   type Holding,
 } from './decision-logs.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { findUnsigned, isQuorum, outcomeOf, recount } from './recount.ts';
 import { MILLION } from '../support/constants.ts';
 

@@ -1,8 +1,8 @@
-import type { ChangeName } from '../../../core/governance/rules/changes.ts';
-import type { Track } from '../../../core/governance/rules/tracks.ts';
+import type { ChangeName } from '../../../core/governance/documents/changes.ts';
+import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { World } from '../../world/world.ts';
 import { decidingNodes, type Holding } from './decision-logs.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** The changes that have a period of validity, by wire code. */

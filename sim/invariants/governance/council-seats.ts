@@ -1,9 +1,9 @@
-import type { Change } from '../../../core/governance/rules/changes.ts';
+import type { Change } from '../../../core/governance/documents/changes.ts';
 import type { Entry } from '../../../core/governance/documents/documents.ts';
 import type { Effect } from '../../../core/governance/rules/rules.ts';
 import type { World } from '../../world/world.ts';
 import { decidingNodes, ELECTED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 const SEATS = 3;

@@ -1,6 +1,6 @@
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
-import type { GovernanceSync, DocumentBatch } from '../../../core/governance/documents/gossip.ts';
+import type { GovernanceSync, DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { kindOf, JOINED, NOTE_DEAD, NOTE_EXPIRED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -8,7 +8,7 @@ import type { World } from '../../world/world.ts';
 import { bordersOf } from '../federation/session-terms.ts';
 import { healthyForUs, isHonest, acceptsFrom, SECOND_US } from '../support/node-conditions.ts';
 import { BROUGHT, decidingNodes, decisionsOf, isFollowedBy, TOLD, type Holding } from './decision-logs.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /** The anti-entropy message. Nodes exchange a checksum, then document names in both directions. */

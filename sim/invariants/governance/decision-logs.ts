@@ -7,7 +7,7 @@ import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
-import { losesSyncedWrites, mayLoseData } from '../invariant.ts';
+import { losesSyncedWrites, mayLoseData } from '../support/invariant.ts';
 
 /** The message in which an operator submits governance documents. */
 export const BROUGHT = kindOf('REQUEST', 10);

@@ -1,6 +1,6 @@
 import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
-import type { DocumentBatch } from '../../../core/governance/documents/gossip.ts';
+import type { DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Scope } from '../../people/scopes.ts';
@@ -20,7 +20,7 @@ import {
   TOLD,
   type Holding,
 } from './decision-logs.ts';
-import { hadFullDisk, InternalCheck, mayLoseData } from '../invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData } from '../support/invariant.ts';
 
 /** Limits per operator: open proposals, and conflicting versions of any other document. */
 const MOST_PROPOSALS = 8;

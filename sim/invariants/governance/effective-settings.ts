@@ -15,7 +15,7 @@ import {
   PEERED,
   RELEASED,
 } from './decision-logs.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 
 /** Time allowed for a node to apply a decision after it arrives or takes effect. */
 const GRACE_US = 2_000_000;

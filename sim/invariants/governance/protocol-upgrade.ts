@@ -1,4 +1,4 @@
-import type { Change } from '../../../core/governance/rules/changes.ts';
+import type { Change } from '../../../core/governance/documents/changes.ts';
 import type { Rfc } from '../../../core/governance/councils/rfcs.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs } from '../support/node-conditions.ts';
@@ -12,7 +12,7 @@ import {
   PASSED,
   type Holding,
 } from './decision-logs.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** Time allowed for a node to apply the latest entry. */

@@ -1,5 +1,5 @@
 import type { Ballot, Count, Entry, Poll } from '../../../core/governance/documents/documents.ts';
-import type { Track } from '../../../core/governance/rules/tracks.ts';
+import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { EXTENDED, NO, NO_QUORUM, PASSED, REJECTED, YES } from './decision-logs.ts';
 import { MILLION } from '../support/constants.ts';

@@ -1,5 +1,5 @@
 import type { Proposal, Vote } from '../../../core/governance/documents/documents.ts';
-import type { Track } from '../../../core/governance/rules/tracks.ts';
+import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';

@@ -2,7 +2,7 @@ import type { Appointment, Proposal } from '../../../core/governance/documents/d
 import type { World } from '../../world/world.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decision-logs.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { isQuorum, delegationKeyOf, ballotKeyOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';

@@ -5,7 +5,7 @@ import type {
   Vote,
 } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
-import type { DocumentBatch } from '../../../core/governance/documents/gossip.ts';
+import type { DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
@@ -13,7 +13,7 @@ import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DECLARED, decidingNodes, EXTENDED, exceedsFaultBound, NONE, TOLD } from './decision-logs.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { isQuorum } from './recount.ts';
 
 /** The one-second interval at which nodes are observed, plus slack. */

@@ -5,7 +5,7 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { GONE, ownPeerOf } from '../support/node-conditions.ts';
-import { hadFullDisk, Guarantee } from '../invariant.ts';
+import { hadFullDisk, Guarantee } from '../support/invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 
 /** Messages that only members exchange. */

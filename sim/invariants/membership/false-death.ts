@@ -3,7 +3,7 @@ import { NOTE_DEAD, type Noted } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { GONE, SECOND_US } from '../support/node-conditions.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 
 /** The highest packet loss under which the invariant applies. */
 const MOST_LOSS_PPM = 20_000;

@@ -7,7 +7,7 @@ import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING, STORE } from '../../../core/s
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAdmissionValidAt, SUSPECT, updatesOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 /** Number of updates sampled from a long message. The sample varies by event. */

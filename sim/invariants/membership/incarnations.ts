@@ -4,7 +4,7 @@ import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/schema/k
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../invariant.ts';
+import { InternalCheck, mayLoseData } from '../support/invariant.ts';
 
 /** Checks how members raise their incarnation numbers and refute suspicions (R5.2-2). */
 export class IncarnationsCheck extends InternalCheck {

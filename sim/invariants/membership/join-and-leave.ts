@@ -15,7 +15,7 @@ import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, GONE, isAdmissionValidAt, isHonest, LATE_US } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 import { CLUSTER_UNREACHABLE, NOT_READY } from '../support/constants.ts';
 

@@ -6,7 +6,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, healthyForUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** Relays for indirect probes are sampled randomly, so a node occasionally finds too few. */

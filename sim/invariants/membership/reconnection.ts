@@ -3,7 +3,7 @@ import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, healthyForUs, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 
 /** An isolated node contacts this many nodes at once. Its backoff grows by a factor of at most `LONGEST_REST`. */
 const ASKED_AT_ONCE = 3;

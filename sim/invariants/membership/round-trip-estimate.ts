@@ -5,7 +5,7 @@ import { ACK, CROSS, PING, RUN, SESSION, WORKING } from '../../../core/schema/ki
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 
 /** Tolerance for rounded averages and for clock drift while the peer holds a message. */
 const SLACK_US = 5_000;

@@ -5,7 +5,7 @@ import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, isHonest, parameterRangesOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 
 /** The core truncates logarithms to thousandths and times to milliseconds. */
 const ROUNDING_US = 30_000;

@@ -26,7 +26,7 @@ import type { CurrentRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../support/invariant.ts';
 import {
   liveMembersOf,
   findDue,

@@ -11,7 +11,7 @@ import {
   ownPeerOf,
   parameterRangesOf,
 } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { bordersOf, isExportedBy } from '../federation/session-terms.ts';
 import { liveMembersOf, modelsOf } from './expected-versions.ts';
 import { PerBoot } from '../support/per-boot.ts';

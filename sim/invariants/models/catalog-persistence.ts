@@ -5,7 +5,7 @@ import type { ModelRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, healthyForUs, ownPeerOf, READY } from '../support/node-conditions.ts';
-import { hadFullDisk, InternalCheck, mayLoseData } from '../invariant.ts';
+import { hadFullDisk, InternalCheck, mayLoseData } from '../support/invariant.ts';
 
 /** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;

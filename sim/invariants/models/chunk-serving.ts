@@ -4,7 +4,7 @@ import type { FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, acceptsFrom, ownPeerOf, parameterRangesOf } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../support/invariant.ts';
 import { bordersOf, isExportedBy, type Border } from '../federation/session-terms.ts';
 import { isCompleteAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';

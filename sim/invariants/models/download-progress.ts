@@ -11,7 +11,7 @@ import {
   parameterRangesOf,
   SECOND_US,
 } from '../support/node-conditions.ts';
-import { hadFullDisk, InternalCheck, isCovered, mayLoseData } from '../invariant.ts';
+import { hadFullDisk, InternalCheck, isCovered, mayLoseData } from '../support/invariant.ts';
 import { liveMembersOf, labelOfVersion, modelsOf } from './expected-versions.ts';
 import { PerBoot } from '../support/per-boot.ts';
 

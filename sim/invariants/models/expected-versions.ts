@@ -2,7 +2,7 @@ import type { ModelHost } from '../../../core/models/model-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest, ownPeerOf, SECOND_US, SUSPECT } from '../support/node-conditions.ts';
-import { isCovered } from '../invariant.ts';
+import { isCovered } from '../support/invariant.ts';
 import { PEER } from '../support/constants.ts';
 
 // Derives what a node should do from its own model catalog. `models-remembered` checks the catalog itself.

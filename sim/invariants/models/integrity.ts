@@ -20,7 +20,7 @@ import type {
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
 /** Checks against the simulator's own chunks that an incomplete model is never used or offered (R7.2-1). */

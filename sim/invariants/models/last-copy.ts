@@ -1,7 +1,7 @@
 import type { ModelCatalogue } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, isCovered, mayLoseData } from '../invariant.ts';
+import { Guarantee, isCovered, mayLoseData } from '../support/invariant.ts';
 
 /** Checks that nodes never remove the last copy in a region that must keep one (R7.2-1). Lost or corrupt disks are exempt. */
 export class LastCopyCheck extends Guarantee {

@@ -4,7 +4,7 @@ import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { LOADED, memoryFor } from './expected-versions.ts';
 
 /** Time for a node to notice that a version is unused. */

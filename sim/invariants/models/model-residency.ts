@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { CHUNK, PEERING } from '../../../core/schema/kinds.ts';
 import type { ChunkBrought } from '../../../core/schema/model-bodies.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, isCovered } from '../invariant.ts';
+import { Guarantee, isCovered } from '../support/invariant.ts';
 import { KnownPeerings } from '../federation/peering-history.ts';
 
 /** Checks where model chunks go against the publisher's regions and the signed peerings (R7.2-1, R5.2-4). */

@@ -4,7 +4,7 @@ import type { FindHolders, Holder, ModelOrder, ModelState } from '../../../core/
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered } from '../invariant.ts';
+import { InternalCheck, isCovered } from '../support/invariant.ts';
 import {
   CHECK,
   liveMembersOf,

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 
 export class AnswerProvenanceCheck extends Guarantee {
   readonly name = 'answers-derived';

@@ -3,8 +3,8 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Run } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck, labelOf } from '../invariant.ts';
-import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
+import { InternalCheck, labelOf } from '../support/invariant.ts';
+import { NO_ACCOUNT } from '../economy/support/accounts.ts';
 import { isEligible } from './rejection-cause.ts';
 
 /** Wire code for a candidate that was skipped because its circuit breaker is open. */

@@ -6,8 +6,8 @@ import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { parameterRangesOf, searchersOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
-import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
+import { InternalCheck } from '../support/invariant.ts';
+import { NO_ACCOUNT } from '../economy/support/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 import { NO_CAPABLE_NODE } from '../support/constants.ts';
 

@@ -3,7 +3,7 @@ import { CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, lastFaultUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 
 /** After a fault, a job orphaned by an earlier attempt is cancelled through its keep-alives, hop by hop. */
 const AFTER_FAULT_US = 10 * SECOND_US;

@@ -5,7 +5,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
-import { InternalCheck, isCovered, labelOf, trustFor } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
 import {
   CLUSTER_UNREACHABLE,
   COMMUNITY,

@@ -5,7 +5,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
-import { InternalCheck, labelOf, trustFor } from '../invariant.ts';
+import { InternalCheck, labelOf, trustFor } from '../support/invariant.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
 const SEARCHING = 0;

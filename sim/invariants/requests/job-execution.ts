@@ -11,9 +11,9 @@ import {
 import type { PodFound } from '../../../core/schema/pod-records.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { isWithinNode } from '../pods/access/consent.ts';
+import { isWithinNode } from '../pods/support/envelopes.ts';
 import { isHonest, worldPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 

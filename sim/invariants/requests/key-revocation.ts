@@ -1,6 +1,6 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee } from '../invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;

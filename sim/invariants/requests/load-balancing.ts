@@ -5,8 +5,8 @@ import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck } from '../invariant.ts';
-import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
+import { InternalCheck } from '../support/invariant.ts';
+import { NO_ACCOUNT } from '../economy/support/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 
 /** The half-life of a reported queue length. The next constant is the service time assumed for a node without history. */

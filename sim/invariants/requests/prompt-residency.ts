@@ -5,7 +5,7 @@ import type { ContentOrigin } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { refsIn } from '../../base/contents.ts';
-import { Guarantee, isCovered, labelOf } from '../invariant.ts';
+import { Guarantee, isCovered, labelOf } from '../support/invariant.ts';
 
 /** Network messages that can refer to a blob. */
 const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>

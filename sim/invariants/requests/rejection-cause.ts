@@ -4,7 +4,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered, labelOf, trustFor } from '../invariant.ts';
+import { InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL } from '../support/constants.ts';
 
 /** Errors for having no node: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW. */

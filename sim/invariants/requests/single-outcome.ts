@@ -3,7 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf, OK } from '../invariant.ts';
+import { Guarantee, labelOf, OK } from '../support/invariant.ts';
 import { NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The most requests that one node receives in two minutes in any bundled scenario. */

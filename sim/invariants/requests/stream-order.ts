@@ -2,8 +2,8 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
-import { RECEIPT } from '../economy/usage/accounts.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
+import { RECEIPT } from '../economy/support/accounts.ts';
 import { NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The part of a stream that one gateway has sent during its current boot. */

@@ -4,7 +4,7 @@ import type { Search } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { SURELY_UNEXPIRED } from '../support/constants.ts';
 
 /** A call in progress. `heardUs` is the time of the call or its last keep-alive. */

@@ -1,6 +1,6 @@
 import { countMissing } from '../../base/tally.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 
 /** Interval between checks. Each check scans all messages in flight. */
 const PERIOD_US = 10_000_000;

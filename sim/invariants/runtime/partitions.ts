@@ -5,7 +5,7 @@ import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { LinkFault } from '../../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { TopologyPartitions } from './topology-partitions.ts';
 
 /** One side of a partition: clusters and single nodes, by index. */

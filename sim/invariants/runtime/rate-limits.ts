@@ -3,8 +3,9 @@ import { REFUSED, RUN, WORKING, type Refused } from '../../../core/schema/kinds.
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { OVERLOADED, PEER } from '../support/constants.ts';
+import { isPublic } from '../support/public-requests.ts';
 
 /** Tolerance for clock drift. */
 const SLACK_US = 20_000;
@@ -71,10 +72,6 @@ export class RateLimitsCheck extends InternalCheck {
       if (!isFull) this.violate(world, `${spec.name} rejects a public request below its rate limit`);
     }
   }
-}
-
-export function isPublic({ minTrust, pods }: RequestSpec): boolean {
-  return minTrust === PEER && pods.length === 0;
 }
 
 function keyOf(asker: number, { origin, originBoot, n, attempt }: Envelope): string {

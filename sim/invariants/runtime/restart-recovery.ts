@@ -8,7 +8,7 @@ import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, GONE } from '../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../invariant.ts';
+import { InternalCheck, mayLoseData } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** A healthy disk completes a write within this time. */

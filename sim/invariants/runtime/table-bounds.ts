@@ -2,7 +2,7 @@ import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { searchersOf } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 
 /** Maximum sessions per bridge, however many bridges the cluster records name. */
 const MAX_SESSIONS = 256;

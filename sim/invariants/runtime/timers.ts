@@ -16,7 +16,7 @@ import {
   READY,
   searchersOf,
 } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** Checks that a node's single alarm covers all its timers, because a timer that the alarm misses never fires. */

@@ -4,7 +4,7 @@ import { CROSS, POD_COPY, POD_KEY_COPY, POD_WRITE, RUN, type Cross } from '../..
 import type { PodCopied } from '../../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, trustFor } from '../invariant.ts';
+import { Guarantee, trustFor } from '../support/invariant.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
 /** A node that has learned of a demotion enforces it, whatever the demoted node and the index nodes say (R8.1-5). */

@@ -13,7 +13,7 @@ import {
   parameterRangesOf,
   worldPeerOf,
 } from '../support/node-conditions.ts';
-import { InternalCheck } from '../invariant.ts';
+import { InternalCheck } from '../support/invariant.ts';
 import { auditsOf } from './trust-history.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 

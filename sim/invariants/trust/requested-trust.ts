@@ -2,7 +2,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, TESTIMONY } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 
 /** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */

@@ -3,7 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
 import { ownLevelOf } from './attested-trust.ts';
-import { Guarantee, labelOf } from '../invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 

@@ -1,7 +1,7 @@
 import type { Agents } from './agents-schema.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
-import { checkGateway, resolveRegions, type WorkloadContext } from '../resolve-users.ts';
+import { checkGateway, resolveRegions, type WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedAgents } from './resolved-agents.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';

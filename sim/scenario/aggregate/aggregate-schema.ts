@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { useField } from '../extension-use.ts';
+import { useField } from '../base/extension-use.ts';
 import {
   chanceField,
   choiceField,

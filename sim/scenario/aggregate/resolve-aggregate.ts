@@ -2,7 +2,7 @@ import { HOUR_US } from '../../../core/kernel/time.ts';
 import { BUILT_INS } from '../../extensions/built-ins.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
 import { listDefinitions } from '../../extensions/registry.ts';
-import { resolveUse } from '../extension-use.ts';
+import { resolveUse } from '../base/extension-use.ts';
 import type { Problems } from '../problems.ts';
 import { CURRENCY } from '../../../formats/default-tariff.ts';
 import type { ResolvedGovernance } from '../resolved-governance.ts';

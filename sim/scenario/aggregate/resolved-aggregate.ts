@@ -2,7 +2,6 @@ import type { ResolvedUse } from '../../extensions/definition.ts';
 
 /** The limits of aggregate mode. */
 export const MAX_MONTHS = 1_200;
-export const MAX_VOTERS = 1_000;
 export const MAX_PEOPLE = 2_000_000;
 /** The nodes that one cluster can buy. */
 export const MAX_BOUGHT = 10_000;

@@ -3,7 +3,7 @@ import { routeLatencies } from '../../base/routes.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
 import type { Problems } from '../problems.ts';
-import type { WorkloadContext } from '../resolve-users.ts';
+import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedRegion, ResolvedWorkload } from '../resolved.ts';
 import type { Region } from '../schema.ts';
 import type { Items, SectionReader } from '../sections.ts';

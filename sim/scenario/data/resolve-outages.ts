@@ -3,7 +3,7 @@ import { coversRegion } from '../../../core/schema/regions.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
 import { prefixesOf } from '../places/resolve-network.ts';
-import type { WorkloadContext } from '../resolve-users.ts';
+import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import { isMissing, isNumber } from './csv-numbers.ts';

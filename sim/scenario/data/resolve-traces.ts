@@ -1,7 +1,12 @@
 /** Turns request traces into workloads, one for each trace and cluster. */
 import { trustOf } from '../places/resolve-nodes.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
-import { checkGateway, resolveRegions, usersStopUs, type WorkloadContext } from '../resolve-users.ts';
+import {
+  checkGateway,
+  resolveRegions,
+  usersStopUs,
+  type WorkloadContext,
+} from '../places/workload-context.ts';
 import type { ResolvedWorkload } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';

@@ -1,5 +1,5 @@
 /** Reads a CSV table of measured inference times, in the columns of Splitwise's `perf_model.csv`. */
-import { MAX_POINT_SIZE, MAX_POINT_US } from '../profile-schema.ts';
+import { MAX_POINT_SIZE, MAX_POINT_US } from '../base/profile-schema.ts';
 import { numberColumn, type DecimalMark } from './csv-numbers.ts';
 import { findColumn, nameKey, readCsv, requireColumn, unitOf, type CsvTable } from './csv.ts';
 import { DataError, listed, quoted } from './data-error.ts';

@@ -1,10 +1,9 @@
 import { WIRE_VERSION } from '../../../core/node/codec.ts';
 import type { Fault } from './fault-schema.ts';
-import type { ResolveContext, ResolveEffects, FaultContext } from './fault-context.ts';
-import { placeOfWord } from '../places/resolve-places.ts';
+import type { ResolveEffects, FaultContext } from './fault-context.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
-import { groupOf } from '../places/node-group.ts';
+import { resolveNodeWords } from '../places/resolve-node-words.ts';
 
 type Written<K extends keyof Fault> = NonNullable<Fault[K]>;
 type NodesKind = {
@@ -77,28 +76,3 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
     { kind: 'wrongAccelerator', ppm: written.chance, nodes: nodesOf(written, place, stage) },
   ],
 };
-
-/** Expands names of nodes, groups and clusters into node names. */
-export function resolveNodeWords(
-  words: readonly string[],
-  place: SourcePath,
-  { nodes, problems }: Pick<ResolveContext, 'nodes' | 'problems'>,
-): string[] {
-  const found = new Set<string>();
-  words.forEach((word, i) => {
-    const cluster = word.split('/')[0];
-    const ofCluster = nodes.get(cluster);
-    if (ofCluster === null) return;
-    const inside = (ofCluster ?? []).filter(
-      ({ name }) => word === cluster || name === word || groupOf(name) === word,
-    );
-    for (const { name } of inside) found.add(name);
-    if (inside.length > 0) return;
-    const known =
-      ofCluster === undefined
-        ? [...nodes.keys()].flatMap((name) => [name, `${name}${word.slice(cluster.length)}`])
-        : ofCluster.flatMap(({ name }) => [name, groupOf(name)]);
-    problems.addUnknown(placeOfWord(place, words, i), 'node', word, new Set(known));
-  });
-  return [...found];
-}

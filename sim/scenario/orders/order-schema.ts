@@ -10,9 +10,9 @@ import {
 } from '../../../formats/fields.ts';
 import { priceField } from '../places/peering-schema.ts';
 import { nodesField, pairField, placesField } from '../places/place-fields.ts';
-import { parametersSchema } from '../parameters-schema.ts';
+import { parametersSchema } from '../base/parameters-schema.ts';
 import { policyFields } from '../pods/pods-schema.ts';
-import { modelName, trustLevel } from '../word-fields.ts';
+import { modelName, trustLevel } from '../base/word-fields.ts';
 
 const EXACT_PODS = "a pod, e.g. france/pod-3 or p3 for the scenario's third pod, or a list of pods";
 const podsField = (about: string) =>

@@ -1,13 +1,13 @@
 import { PARAMETERS, type ParameterName, type Parameters } from '../../../core/schema/parameters.ts';
-import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import { podNamesOf } from '../../people/pod-names.ts';
 import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-import { keyOfParameter } from '../parameters-schema.ts';
+import { keyOfParameter } from '../base/parameters-schema.ts';
 import { writeExports, writePrice } from '../places/write-peerings.ts';
 import { writeNodes, writeWords } from '../places/write-places.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
-import { TRUST_LEVELS } from '../word-fields.ts';
+import { TRUST_LEVELS } from '../base/word-fields.ts';
+import { writePolicy } from '../pods/write-pods.ts';
 
 /** Converts orders and protocol parameters back to scenario syntax. This is the inverse of `resolve-orders.ts`. */
 
@@ -78,18 +78,6 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
 function writePods(numbers: readonly string[], { pods }: OrderTargets): string | string[] {
   const names = podNamesOf(pods ?? []);
   return writeWords(numbers.map((number) => names[Number(number.slice(1)) - 1]?.name ?? number));
-}
-
-export function writePolicy(policy: DataLocationPolicy): Record<string, unknown> {
-  const { allowedRegions, requiredRegion, crossBorderAllowed, encryptionRequired, retention } = policy;
-  return {
-    ...(allowedRegions.length === 0 ? {} : { allowed: [...allowedRegions] }),
-    ...(requiredRegion === null ? {} : { required: requiredRegion }),
-    ...(crossBorderAllowed ? { crossing: true } : {}),
-    ...(encryptionRequired ? { sealed: true } : {}),
-    ...(retention.maxDays === null ? {} : { maxDays: retention.maxDays }),
-    ...(retention.legalHold ? { legalHold: true } : {}),
-  };
 }
 
 export function writeParameters(parameters: Partial<Parameters>): Record<string, unknown> {

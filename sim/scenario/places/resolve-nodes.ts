@@ -1,9 +1,9 @@
 import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
-import type { Profile } from '../profile-schema.ts';
+import type { Profile } from '../base/profile-schema.ts';
 import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
-import { type Cluster, type Group, type Model, type Template } from '../schema.ts';
-import { TRUST_LEVELS, type TrustLevel } from '../word-fields.ts';
+import type { Cluster, Group, Model, Template } from '../schema.ts';
+import { TRUST_LEVELS, type TrustLevel } from '../base/word-fields.ts';
 import type { Item, Items } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 

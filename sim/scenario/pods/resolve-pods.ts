@@ -1,7 +1,7 @@
 import { findPolicyFault, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import type { PodPolicyWritten, Pods } from './pods-schema.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
-import { checkGateway, type WorkloadContext } from '../resolve-users.ts';
+import { checkGateway, type WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';

@@ -2,9 +2,9 @@ import type { PodHabits, ResolvedConsent, ResolvedPods } from './resolved-pods.t
 import type { ResolvedWorkload, ResolvedNode } from '../resolved.ts';
 import type { AgentHabits } from '../agents/resolved-agents.ts';
 import { writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
-import { writePolicy } from '../orders/write-orders.ts';
-import { TRUST_LEVELS } from '../word-fields.ts';
+import { TRUST_LEVELS } from '../base/word-fields.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
+import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 
 /** Converts pod usage settings back to fields of a `pods` entry. This is the inverse of `resolve-pods.ts`. */
 export function writePodHabits({
@@ -104,5 +104,17 @@ export function writePodHost({ types, region, attestedTrust, podStorage, joinsUs
     maxPod: writeSize(maxPodBytes),
     encryption,
     ...(joinsUs === undefined ? {} : { joins: writeDuration(joinsUs) }),
+  };
+}
+
+export function writePolicy(policy: DataLocationPolicy): Record<string, unknown> {
+  const { allowedRegions, requiredRegion, crossBorderAllowed, encryptionRequired, retention } = policy;
+  return {
+    ...(allowedRegions.length === 0 ? {} : { allowed: [...allowedRegions] }),
+    ...(requiredRegion === null ? {} : { required: requiredRegion }),
+    ...(crossBorderAllowed ? { crossing: true } : {}),
+    ...(encryptionRequired ? { sealed: true } : {}),
+    ...(retention.maxDays === null ? {} : { maxDays: retention.maxDays }),
+    ...(retention.legalHold ? { legalHold: true } : {}),
   };
 }

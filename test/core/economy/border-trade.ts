@@ -5,7 +5,7 @@ import {
   type RemittanceResult,
 } from '../../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
-import type { Remittance, Statement } from '../../../core/economy/settlement/documents.ts';
+import type { Remittance, Statement } from '../../../core/economy/ledger/settlement-documents.ts';
 import {
   unsettledOf,
   rankBridges,

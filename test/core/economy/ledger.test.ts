@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { LedgerDocument, Payment, Tariff } from '../../../core/economy/ledger/documents.ts';
-import { LEDGER_SUBMITTED } from '../../../core/economy/ledger/ledger.ts';
+import { LEDGER_SUBMITTED } from '../../../core/economy/ledger.ts';
 import { LEDGER_SYNC, LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
 import { recordsOf, subscriptionOf as accountOf, tariffAt } from '../../../core/economy/ledger/accounts.ts';
 import { collectRecords, nameOfDocument } from '../../../core/economy/ledger/records.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { bytesOf } from '../../../core/pods/state.ts';
+import { bytesOf } from '../../../core/pods/base/state.ts';
 import { POD_DELETED, POD_RULED, POD_WRITE, POD_WRITTEN, REFUSED } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { law } from '../../laws/law.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Tariff } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { collectRecords } from '../../../core/economy/ledger/records.ts';
-import { findTariffFault, findTariff } from '../../../core/economy/billing/tariffs.ts';
+import { findTariffFault, findTariff } from '../../../core/economy/ledger/tariffs.ts';
 import { HOUR_US, MINUTE_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { at, blocksOf, cast, documentOf, tariffOf } from './money.ts';

@@ -6,7 +6,7 @@ import {
   LEDGER_SUBMITTED,
   type Page,
   type LedgerSubmitted,
-} from '../../../core/economy/ledger/ledger.ts';
+} from '../../../core/economy/ledger.ts';
 import { LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { nameOfDocument } from '../../../core/economy/ledger/records.ts';

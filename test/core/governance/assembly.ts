@@ -1,5 +1,5 @@
-import { NO_DOCUMENT } from '../../../core/governance/documents/archive.ts';
-import { numberOfChange, type Change, type ChangeName } from '../../../core/governance/rules/changes.ts';
+import { NO_DOCUMENT } from '../../../core/governance/log/archive.ts';
+import { numberOfChange, type Change, type ChangeName } from '../../../core/governance/documents/changes.ts';
 import {
   CLUSTER,
   NO,
@@ -15,7 +15,7 @@ import {
 } from '../../../core/governance/governance.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
-import { CLUSTER_TRACKS, type Track } from '../../../core/governance/rules/tracks.ts';
+import { CLUSTER_TRACKS, type Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 

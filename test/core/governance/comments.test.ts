@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { openOf } from '../../../core/governance/documents/archive.ts';
+import { openOf } from '../../../core/governance/log/archive.ts';
 import { Assembly, change } from './assembly.ts';
 
 describe('comments on a proposal', () => {

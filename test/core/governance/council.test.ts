@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { findChangeFault } from '../../../core/governance/rules/change-validation.ts';
-import type { Change } from '../../../core/governance/rules/changes.ts';
+import { findChangeFault } from '../../../core/governance/log/change-validation.ts';
+import type { Change } from '../../../core/governance/documents/changes.ts';
 import { CLUSTER, PASSED, REJECTED } from '../../../core/governance/documents/documents.ts';
 import { findDivergences } from '../../../core/governance/councils/guidance.ts';
 import type { Scopes } from '../../../core/governance/state.ts';
 import { drawReviewers } from '../../../core/governance/councils/model-reviews.ts';
 import { keyOf, type Effect } from '../../../core/governance/rules/rules.ts';
-import { COUNCIL_TRACKS, REGION_TRACKS } from '../../../core/governance/rules/tracks.ts';
+import { COUNCIL_TRACKS, REGION_TRACKS } from '../../../core/governance/documents/tracks.ts';
 import type { Noted } from '../../../core/schema/kinds.ts';
 import { NOTE_SETTING } from '../../../core/schema/notes.ts';
 import { SECOND_US } from '../../rig.ts';

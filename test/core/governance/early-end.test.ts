@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { PASSED } from '../../../core/governance/documents/documents.ts';
-import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/gossip.ts';
 import { Assembly, change } from './assembly.ts';
 
 describe('a ballot that may end early', () => {

@@ -9,7 +9,7 @@ import {
   WITHDRAWN,
   type Candidate,
   type Election,
-} from '../../../core/governance/councils/seats.ts';
+} from '../../../core/governance/voting/seats.ts';
 import { PARTS } from '../../../core/governance/voting/transferable-vote.ts';
 import { PUBLISHED_ELECTIONS, readPapers } from './published-elections.ts';
 

@@ -7,7 +7,7 @@ import {
   type GovernanceDocument,
 } from '../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
-import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/gossip.ts';
 import { Assembly, change } from './assembly.ts';
 
 /** Three operators vote. The third signs `first` in time, and `more` once all tellers have said what they have, before they hear one another. */

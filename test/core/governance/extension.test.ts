@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { EXTENDED, PASSED } from '../../../core/governance/documents/documents.ts';
-import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/gossip.ts';
 import { SECOND_US } from '../../rig.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
 

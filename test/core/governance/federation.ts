@@ -1,5 +1,5 @@
-import { documentOf } from '../../../core/governance/documents/archive.ts';
-import type { Change } from '../../../core/governance/rules/changes.ts';
+import { documentOf } from '../../../core/governance/log/archive.ts';
+import type { Change } from '../../../core/governance/documents/changes.ts';
 import {
   CLUSTER,
   NO,
@@ -14,7 +14,7 @@ import {
 } from '../../../core/governance/governance.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
-import type { Track } from '../../../core/governance/rules/tracks.ts';
+import type { Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 import { change, QUICK } from './assembly.ts';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { tariffAt } from '../../../core/economy/ledger/accounts.ts';
 import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
-import { openOf } from '../../../core/governance/documents/archive.ts';
-import type { Change, ChangeName } from '../../../core/governance/rules/changes.ts';
+import { openOf } from '../../../core/governance/log/archive.ts';
+import type { Change, ChangeName } from '../../../core/governance/documents/changes.ts';
 import { PASSED, REJECTED, type Decision } from '../../../core/governance/documents/documents.ts';
 import { makeRoster } from '../../../core/governance/log/entries.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { openOf } from '../../../core/governance/documents/archive.ts';
+import { openOf } from '../../../core/governance/log/archive.ts';
 import { PASSED } from '../../../core/governance/documents/documents.ts';
-import { REGION_TRACKS } from '../../../core/governance/rules/tracks.ts';
+import { REGION_TRACKS } from '../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../rig.ts';
 import { change, QUICK } from './assembly.ts';
 import { Federation } from './federation.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Chain } from '../../../core/governance/log/chain.ts';
-import type { Change } from '../../../core/governance/rules/changes.ts';
+import type { Change } from '../../../core/governance/documents/changes.ts';
 import { CLUSTER, PASSED, type Proposal } from '../../../core/governance/documents/documents.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import {
@@ -11,7 +11,7 @@ import {
   type Rfc,
 } from '../../../core/governance/councils/rfcs.ts';
 import { keyOf, type Effect } from '../../../core/governance/rules/rules.ts';
-import { COUNCIL_TRACKS } from '../../../core/governance/rules/tracks.ts';
+import { COUNCIL_TRACKS } from '../../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 import { Cast } from '../../cast.ts';
 import { SECOND_US } from '../../rig.ts';

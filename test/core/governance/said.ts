@@ -6,7 +6,7 @@ import {
   type Delegation,
   type Poll,
 } from '../../../core/governance/documents/documents.ts';
-import { CLUSTER_TRACKS, type Track } from '../../../core/governance/rules/tracks.ts';
+import { CLUSTER_TRACKS, type Track } from '../../../core/governance/documents/tracks.ts';
 
 /** What is counted is signed before: nobody looks at signatures here. */
 const SIGNED = { signature: '' };

@@ -15,7 +15,7 @@ import {
   listedIn,
   isCertainToPass,
 } from '../../../core/governance/voting/tally.ts';
-import { CLUSTER_TRACKS, MAJORITY_PPM, type Track } from '../../../core/governance/rules/tracks.ts';
+import { CLUSTER_TRACKS, MAJORITY_PPM, type Track } from '../../../core/governance/documents/tracks.ts';
 import { abstain, ballot, delegate, no, operators, poll, sumsOf, trackOf, yes } from './said.ts';
 
 const [MEMBERSHIP, POLICY, EMERGENCY] = CLUSTER_TRACKS;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DISPLACED } from '../../../core/pods/capacity.ts';
+import { DISPLACED } from '../../../core/pods/base/capacity.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { mergeReplicas } from '../../../core/pods/replication/merge.ts';
+import { mergeReplicas } from '../../../core/pods/base/merge.ts';
 import { MAX_RECENT, type PodCopy } from '../../../core/schema/pod-records.ts';
 
 const node = { pure: { rank: (peer: number) => peer } } as never;

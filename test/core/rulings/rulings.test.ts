@@ -14,7 +14,7 @@ import { AT_HOME, holdersOf, podCluster, PodOwner, signPolicy } from '../../pods
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 import { vouchFor } from '../../vouches.ts';
 import { listedLevel, restart, send, signRuling, submit } from './attestors.ts';
-import { sharersOf } from '../../../core/pods/replication/placement.ts';
+import { sharersOf } from '../../../core/pods/base/placement.ts';
 import { compilePolicy } from '../../../core/schema/location-policy.ts';
 
 const FRANCE = FEDERATION.slice(0, 3).map((spec) => ({ ...spec, peered: [] }));

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { isOperator } from '../../../core/economy/ledger/accounts.ts';
-import type { Change } from '../../../core/governance/rules/changes.ts';
+import type { Change } from '../../../core/governance/documents/changes.ts';
 import { mayCommand } from '../../../core/membership/affiliation.ts';
 import { createNode } from '../../../core/node/node-state.ts';
 import * as kinds from '../../../core/schema/kinds.ts';

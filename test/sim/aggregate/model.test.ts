@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { exp, log } from '../../../sim/aggregate/arithmetic.ts';
+import { exp, log } from '../../../sim/base/arithmetic.ts';
 import { answeredShare } from '../../../sim/aggregate/queue.ts';
 import { AggregateSimulation } from '../../../sim/aggregate/simulation.ts';
 import { zoomIn } from '../../../sim/aggregate/zoom.ts';

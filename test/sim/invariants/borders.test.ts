@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { CROSS, RUN } from '../../../core/schema/kinds.ts';
 import { ExportedModelsCheck } from '../../../sim/invariants/federation/exported-models.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { SingleCrossingCheck } from '../../../sim/invariants/federation/single-crossing.ts';
 import { ClusterRecordsCheck } from '../../../sim/invariants/federation/cluster-records.ts';
 import type { ResolvedPeering } from '../../../sim/scenario/resolved.ts';

@@ -25,7 +25,7 @@ import { createStandingLog } from '../../../core/trust/standing-log.ts';
 import { BridgeSessionsCheck } from '../../../sim/invariants/federation/bridge-sessions.ts';
 import { LoadBalancingCheck } from '../../../sim/invariants/requests/load-balancing.ts';
 import { LookupResultsCheck } from '../../../sim/invariants/discovery/lookup-results.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { LevelEvidenceCheck } from '../../../sim/invariants/trust/level-evidence.ts';
 import { RejectionCodesCheck } from '../../../sim/invariants/requests/error-codes.ts';
 import { RejectionCauseCheck } from '../../../sim/invariants/requests/rejection-cause.ts';

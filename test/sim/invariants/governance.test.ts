@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { documentOf } from '../../../core/governance/documents/archive.ts';
+import { documentOf } from '../../../core/governance/log/archive.ts';
 import { beginHeight } from '../../../core/governance/consensus/consensus.ts';
 import type { Decision, GovernanceDocument, Vote } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
-import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/gossip.ts';
 import { STORE } from '../../../core/schema/kinds.ts';
 import type { Seat } from '../../../core/governance/rules/rules.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';

@@ -11,7 +11,7 @@ import { LEFT, updatesOf } from '../../../sim/invariants/support/node-conditions
 import { CountersCheck } from '../../../sim/invariants/runtime/counters/counters.ts';
 import { BridgeRetriesCheck } from '../../../sim/invariants/federation/bridge-retries.ts';
 import { DirectoryAntiEntropyCheck } from '../../../sim/invariants/discovery/directory-anti-entropy.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { GracefulLeaveCheck } from '../../../sim/invariants/membership/graceful-leave.ts';
 import { LevelAssignmentCheck } from '../../../sim/invariants/trust/level-assignment.ts';
 import { ReconnectionCheck } from '../../../sim/invariants/membership/reconnection.ts';

@@ -18,7 +18,7 @@ import type { Search } from '../../../core/requests/search-state.ts';
 import { DEADLINE_EXCEEDED } from '../../../core/schema/outcomes.ts';
 import { TimersCheck } from '../../../sim/invariants/runtime/timers.ts';
 import { CountersCheck } from '../../../sim/invariants/runtime/counters/counters.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { ReconnectionCheck } from '../../../sim/invariants/membership/reconnection.ts';
 import { ProbingCheck } from '../../../sim/invariants/membership/probing.ts';
 import { SuspicionTimeoutCheck } from '../../../sim/invariants/membership/suspicion-timeout.ts';

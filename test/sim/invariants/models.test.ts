@@ -20,7 +20,7 @@ import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { newsOf } from '../../publisher.ts';
 import { wipeDisk } from '../../../sim/devices/disk.ts';
 import { ContentReferencesCheck } from '../../../sim/invariants/runtime/content-references.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { ModelResidencyCheck } from '../../../sim/invariants/models/model-residency.ts';
 import { LastCopyCheck } from '../../../sim/invariants/models/last-copy.ts';
 import { MemoryLimitCheck } from '../../../sim/invariants/models/memory-limit.ts';

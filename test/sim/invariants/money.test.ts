@@ -1,11 +1,6 @@
 import { expect } from 'chai';
 import type { LedgerDocument, Spending, Tariff, Use } from '../../../core/economy/ledger/documents.ts';
-import {
-  LEDGER_QUERY,
-  LEDGER_SUBMIT,
-  LEDGER_PAGE,
-  LEDGER_SUBMITTED,
-} from '../../../core/economy/ledger/ledger.ts';
+import { LEDGER_QUERY, LEDGER_SUBMIT, LEDGER_PAGE, LEDGER_SUBMITTED } from '../../../core/economy/ledger.ts';
 import { LEDGER_SYNC } from '../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
@@ -17,7 +12,7 @@ import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priori
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { missingLedgerEntries } from '../../../sim/checks/unmet-money.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { LedgerVisibilityCheck } from '../../../sim/invariants/economy/ledger/visibility.ts';
 import { LedgerAntiEntropyCheck } from '../../../sim/invariants/economy/ledger/anti-entropy.ts';
 import { LedgerReplicationCheck } from '../../../sim/invariants/economy/ledger/replication.ts';

@@ -21,7 +21,7 @@ import type { Node } from '../../../core/node/node-state.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import { MemberAdmissionCheck } from '../../../sim/invariants/membership/admission.ts';
 import { AdmissionProtocolCheck } from '../../../sim/invariants/membership/admission-protocol.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { GracefulLeaveCheck } from '../../../sim/invariants/membership/graceful-leave.ts';
 import { PeeringUpdatesCheck } from '../../../sim/invariants/federation/peering-updates.ts';
 import { RateLimitsCheck } from '../../../sim/invariants/runtime/rate-limits.ts';

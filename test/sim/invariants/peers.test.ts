@@ -20,7 +20,7 @@ import type { Target } from '../../../core/requests/breaker.ts';
 import { BreakerTransitionsCheck } from '../../../sim/invariants/requests/breaker-state.ts';
 import { DirectoryMergeCheck } from '../../../sim/invariants/discovery/directory-merge.ts';
 import { ServiceTimeEstimateCheck } from '../../../sim/invariants/requests/service-time-estimate.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { envelopeOf } from '../../rig.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from './stage.ts';
 

@@ -23,7 +23,7 @@ import { DISK } from '../../../core/kernel/peers.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { misplacedReplicas } from '../../../sim/checks/unmet-pods.ts';
 import { DeletionProtocolCheck } from '../../../sim/invariants/pods/policy/deletion-protocol.ts';
-import { copyOn } from '../../../sim/invariants/pods/replication/record-order.ts';
+import { copyOn } from '../../../sim/invariants/pods/support/record-order.ts';
 import { PolicyEnforcementCheck } from '../../../sim/invariants/pods/policy/policy-enforcement.ts';
 import { ReadResultsCheck } from '../../../sim/invariants/pods/access/read-results.ts';
 import { UsagePrivacyCheck } from '../../../sim/invariants/pods/access/usage-privacy.ts';

@@ -11,11 +11,11 @@ import {
   STORE,
   POD_KEPT,
 } from '../../../core/schema/kinds.ts';
-import { createReplicaPeer } from '../../../core/pods/state.ts';
+import { createReplicaPeer } from '../../../core/pods/base/state.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
-import { copyOn, podHostsOf, policiesOn } from '../../../sim/invariants/pods/replication/record-order.ts';
+import { copyOn, podHostsOf, policiesOn } from '../../../sim/invariants/pods/support/record-order.ts';
 import { DataResidencyCheck } from '../../../sim/invariants/pods/policy/data-residency.ts';
 import { StorageQuotaCheck } from '../../../sim/invariants/pods/replication/storage-quota.ts';
 import { ReplicaRepairCheck } from '../../../sim/invariants/pods/replication/replica-repair.ts';

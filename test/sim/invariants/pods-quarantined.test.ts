@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { PodHost } from '../../../core/pods/state.ts';
+import type { PodHost } from '../../../core/pods/base/state.ts';
 import { Simulation } from '../../../sim/explore/simulate.ts';
 import type { ResolvedFault } from '../../../sim/scenario/faults/resolved-faults.ts';
 import { drawPodAbsences } from '../../../sim/explore/generators/pods/long-absences.ts';

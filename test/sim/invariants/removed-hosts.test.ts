@@ -5,7 +5,7 @@ import { Lineage } from '../../../sim/checks/lineage.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { DeletionCertificatesCheck } from '../../../sim/invariants/pods/policy/deletion-certificates.ts';
-import { hasCopy } from '../../../sim/invariants/pods/policy/stored-data.ts';
+import { hasCopy } from '../../../sim/invariants/pods/support/stored-data.ts';
 import { envelopeOf } from '../../rig.ts';
 
 describe('deletions after a pod host was removed', () => {

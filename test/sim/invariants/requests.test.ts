@@ -25,7 +25,7 @@ import {
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import { BreakerEjectionLimitCheck } from '../../../sim/invariants/requests/breaker-ejection-limit.ts';
 import { DeadlinesCheck } from '../../../sim/invariants/requests/deadlines.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { SingleOutcomeCheck } from '../../../sim/invariants/requests/single-outcome.ts';
 import { RejectionCauseCheck } from '../../../sim/invariants/requests/rejection-cause.ts';
 import { DuplicateExecutionCheck } from '../../../sim/invariants/requests/duplicate-execution.ts';

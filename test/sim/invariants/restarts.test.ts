@@ -19,7 +19,7 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { REJECTED_BUSY } from '../../../core/schema/outcomes.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { LookupCacheCheck } from '../../../sim/invariants/discovery/lookup-cache.ts';
 import { RejectionCodesCheck } from '../../../sim/invariants/requests/error-codes.ts';
 import { RestartRecoveryCheck } from '../../../sim/invariants/runtime/restart-recovery.ts';

@@ -8,7 +8,7 @@ import { ORDER_CHECK, ORDER_REMOVE } from '../../../core/schema/model-bodies.ts'
 import { modelRecordOf, type CurrentRecord, type ModelRecord } from '../../../core/schema/model-record.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { ChunkServingCheck } from '../../../sim/invariants/models/chunk-serving.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { ModelOperatorOrdersCheck } from '../../../sim/invariants/models/operator-orders.ts';
 import { CatalogGossipCheck } from '../../../sim/invariants/models/catalog-gossip.ts';
 import { DownloadProgressCheck } from '../../../sim/invariants/models/download-progress.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../core/economy/settlement/messages.ts';
-import type { Item } from '../../../core/economy/settlement/documents.ts';
+import type { Item } from '../../../core/economy/ledger/settlement-documents.ts';
 import type { Settlement } from '../../../core/economy/settlement/state.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED } from '../../../core/schema/kinds.ts';

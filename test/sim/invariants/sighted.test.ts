@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
 import { createInvariants, INVARIANTS } from '../../../sim/invariants/all.ts';
-import { Invariant } from '../../../sim/invariants/invariant.ts';
+import { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 
 const OWN = 'sighted.test.ts';
@@ -33,7 +33,7 @@ describe('every invariant', () => {
     let classes = 0;
     for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
       // invariant.ts has only the abstract base classes.
-      if (!file.endsWith('.ts') || file === 'invariant.ts') continue;
+      if (!file.endsWith('.ts') || file.endsWith('support/invariant.ts')) continue;
       const exported = (await import(new URL(file, folder).href)) as Readonly<Record<string, unknown>>;
       for (const [name, value] of Object.entries(exported)) {
         if (typeof value !== 'function' || !(value.prototype instanceof Invariant)) continue;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { CancellationCheck } from '../../../sim/invariants/requests/cancellation.ts';
-import { RECEIPT } from '../../../sim/invariants/economy/usage/accounts.ts';
+import { RECEIPT } from '../../../sim/invariants/economy/support/accounts.ts';
 import { StreamOrderCheck } from '../../../sim/invariants/requests/stream-order.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, type Stage } from './stage.ts';
 

@@ -7,7 +7,7 @@ import { OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID } from '../../../core/schema/priority.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import type { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { BillAmountsCheck } from '../../../sim/invariants/economy/usage/bills.ts';
 import { LedgerDoubleEntryCheck } from '../../../sim/invariants/economy/ledger/double-entry.ts';
 import { PriorityOrderCheck } from '../../../sim/invariants/economy/usage/priority-order.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { documentOf } from '../../../core/governance/documents/archive.ts';
+import { documentOf } from '../../../core/governance/log/archive.ts';
 import { DecisionReader } from '../../../sim/people/decision-reader.ts';
 import { Assembly, change } from '../../core/governance/assembly.ts';
 

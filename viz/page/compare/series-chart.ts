@@ -17,7 +17,7 @@ import { drawDownloads, originOf } from '../download/downloads.ts';
 import type { LegendEntry } from '../download/standalone-svg.ts';
 import { element, swatchOf } from '../elements.ts';
 import type { Store } from '../store.ts';
-import { drawAxis, TIME_AXIS } from '../timeline.ts';
+import { drawAxis, TIME_AXIS } from '../playback/timeline.ts';
 
 type Layer = Selection<SVGGElement, unknown, null, undefined>;
 

@@ -1,7 +1,7 @@
 /** Shows one run, or two runs on one clock below their differences. */
 import type { Comparison, Divergence } from '../../pair/comparison.ts';
 import { Clock } from '../clock.ts';
-import { mountDashboard, type Dashboard } from '../dashboard.ts';
+import { mountDashboard, type Dashboard } from '../app/dashboard.ts';
 import { element } from '../elements.ts';
 import { showOpening } from '../overview/panel.ts';
 import type { Source } from '../source/source.ts';

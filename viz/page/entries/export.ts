@@ -1,5 +1,5 @@
 /** The dashboard of a run that is embedded in the HTML file. */
-import { showFullPage } from '../full-page.ts';
+import { showFullPage } from '../app/full-page.ts';
 import { readEmbeddedFiles } from '../source/embedded-files.ts';
 import { memorySource } from '../source/memory-source.ts';
 

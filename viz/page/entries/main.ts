@@ -1,5 +1,5 @@
 /** The dashboard of a run or live federation on a server. */
-import { showFullPage } from '../full-page.ts';
+import { showFullPage } from '../app/full-page.ts';
 import { serverSource } from '../source/server-source.ts';
 
 void showFullPage(serverSource());

@@ -6,7 +6,7 @@ import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { describeConditions } from '../protocol-changes.ts';
 import { explainCourse } from '../overview/decisions.ts';
-import { plainText } from '../overview/sentence.ts';
+import { plainText } from '../sentence.ts';
 import { paragraphOf } from './members.ts';
 import { element } from '../elements.ts';
 

@@ -1,7 +1,7 @@
 import { formatCount } from '../../words/clock.ts';
 import { element, headingOf, messageOf, textOf } from '../elements.ts';
 import { drawEvent } from '../event-rows.ts';
-import { amountOf } from '../overview/sentence.ts';
+import { amountOf } from '../sentence.ts';
 import type { RunSummary, Store } from '../store.ts';
 import { paragraphOf } from './members.ts';
 

@@ -4,7 +4,7 @@ import { affects, overlaps } from '../partitions.ts';
 import type { TimelineEvent } from '../store.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
-import { amountOf, listOf, nodeLink, say, timeLink, timesOf, type Phrase, type Topic } from './sentence.ts';
+import { amountOf, listOf, nodeLink, say, timeLink, timesOf, type Phrase, type Topic } from '../sentence.ts';
 
 function eventsOf({ happenings }: Evidence, kind: TimelineEvent['kind']): TimelineEvent[] {
   return happenings.filter((event) => event.kind === kind);

@@ -6,7 +6,7 @@ import { findDecidingEntry, findRules, findStatus, isVotedOn, votingDeadline } f
 import { describeConditions } from '../protocol-changes.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
-import { amountOf, listOf, say, timeLink, type Phrase, type Topic } from './sentence.ts';
+import { amountOf, listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
 
 /** Counting normally takes a few seconds. A longer wait needs an explanation. */
 const LATE_US = 15_000_000;

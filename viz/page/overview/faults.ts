@@ -6,7 +6,7 @@ import { findIsolated } from '../partitions.ts';
 import type { ShownFault } from '../store.ts';
 import { reword } from '../../words/reword.ts';
 import type { Evidence } from './evidence.ts';
-import { amountOf, listOf, nodeLink, say, timesOf, type Phrase, type Topic } from './sentence.ts';
+import { amountOf, listOf, nodeLink, say, timesOf, type Phrase, type Topic } from '../sentence.ts';
 
 /** A fault's link seeks to this long after its start, when its effects are visible. */
 const VISIBLE_US = 1_000_000;

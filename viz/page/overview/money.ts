@@ -4,7 +4,7 @@ import { describeMonthLength, formatMoney } from '../../words/money.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Evidence } from './evidence.ts';
 import { exampleLink } from './requests.ts';
-import { amountOf, clusterLink, listOf, say, timeLink, type Phrase, type Topic } from './sentence.ts';
+import { amountOf, clusterLink, listOf, say, timeLink, type Phrase, type Topic } from '../sentence.ts';
 
 /** A gap between refusals that is shorter than this does not count as a pause. */
 const PAUSE_US = 5_000_000;

@@ -7,7 +7,7 @@ import { byzantineTopic, faultsTopic } from './faults.ts';
 import { debtTopic, moneyTopic } from './money.ts';
 import { podsTopic } from './pods.ts';
 import { hasNotableFailures, requestsTopic } from './requests.ts';
-import { say, type Phrase, type Target, type Topic } from './sentence.ts';
+import { say, type Phrase, type Target, type Topic } from '../sentence.ts';
 import { describeChecks, verdictTopic } from './verdict.ts';
 
 export interface Overview {

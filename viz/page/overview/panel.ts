@@ -5,7 +5,7 @@ import { rovingFocus } from '../roving-focus.ts';
 import type { Store } from '../store.ts';
 import { gatherEvidence } from './evidence.ts';
 import { composeOverview } from './overview.ts';
-import type { Link, Phrase, Target } from './sentence.ts';
+import type { Link, Phrase, Target } from '../sentence.ts';
 
 /** Fills the overview below the header, and keeps the opening and the loaded data in the store. */
 export async function drawOverview(store: Store, root: HTMLElement): Promise<void> {

@@ -6,7 +6,16 @@ import { reword } from '../../words/reword.ts';
 import type { Deletion, Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import { exampleLink } from './requests.ts';
-import { amountOf, listOf, nodeLink, say, timeLink, type Link, type Phrase, type Topic } from './sentence.ts';
+import {
+  amountOf,
+  listOf,
+  nodeLink,
+  say,
+  timeLink,
+  type Link,
+  type Phrase,
+  type Topic,
+} from '../sentence.ts';
 
 const POD_LIST = { view: 'map', options: { tab: 'pods' } };
 

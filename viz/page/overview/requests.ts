@@ -15,7 +15,7 @@ import {
   type Link,
   type Phrase,
   type Topic,
-} from './sentence.ts';
+} from '../sentence.ts';
 
 /** Requests that end this soon after a fault still count as failing during it. */
 const RECOVERY_US = 10_000_000;

@@ -5,7 +5,7 @@ import { describeViolation } from '../../words/reword.ts';
 import { overlaps } from '../partitions.ts';
 import type { Evidence } from './evidence.ts';
 import { describeByzantine, nameFault } from './faults.ts';
-import { listOf, nodeLink, say, timeLink, timesOf, type Link, type Phrase, type Topic } from './sentence.ts';
+import { listOf, nodeLink, say, timeLink, timesOf, type Link, type Phrase, type Topic } from '../sentence.ts';
 
 export const VERDICT = { kind: 'verdict', name: 'all' };
 

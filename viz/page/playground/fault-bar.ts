@@ -1,7 +1,7 @@
 /** The bar that offers to crash the selected node or cluster, or to cut the selected link, at the current time. */
 import { writeDuration } from '../../../formats/write-quantities.ts';
 import { formatClock } from '../../words/clock.ts';
-import type { Dashboard } from '../dashboard.ts';
+import type { Dashboard } from '../app/dashboard.ts';
 import { buttonOf, element } from '../elements.ts';
 import type { Subject } from '../store.ts';
 import { placeNear } from './place-near.ts';

@@ -1,6 +1,6 @@
 import type { MaliciousRole, ResolvedMalice } from '../../../scenario/malice/resolved-malice.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 
 /** Only `withForgers` adds these roles to a fault schedule. The general sampling of adversaries omits them. */
 export const DOCUMENT_ROLES: readonly MaliciousRole[] = ['document-forger', 'key-thief'];

@@ -6,8 +6,8 @@ import {
   type ResolvedMalice,
 } from '../../../scenario/malice/resolved-malice.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
-import { momentOf, ppmOf, type FaultTargets } from '../fault-targets.ts';
+import { randomStream } from '../base/random-streams.ts';
+import { momentOf, ppmOf, type FaultTargets } from '../base/fault-targets.ts';
 import { takesPlots } from '../membership/plots.ts';
 
 /** Samples an adversary with the given role. Returns null if no node can play it. */

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import { groupOf } from '../membership/variants.ts';
 
 /** Time for a wiped gateway to recover all usage records. Anti-entropy runs every minute and skips the last three minutes. */

@@ -1,5 +1,5 @@
-import { numberOfChange } from '../../../../core/governance/rules/changes.ts';
-import { doesDecide } from '../../../../core/governance/rules/tracks.ts';
+import { numberOfChange } from '../../../../core/governance/documents/changes.ts';
+import { doesDecide } from '../../../../core/governance/documents/tracks.ts';
 import { NEVER_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import { defaultEconomy } from '../../../scenario/resolve-economy.ts';
@@ -12,7 +12,7 @@ import type {
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedGovernance } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 
 export type Economies = Readonly<Record<string, ResolvedEconomy>>;
 

@@ -2,7 +2,7 @@ import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import type { Dice } from '../governance/proposals.ts';
 import type { Habits } from '../workload/habits.ts';
 

@@ -8,7 +8,7 @@ import type {
 } from '../../../scenario/resolved.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 
 /** The price and the payment behaviour of all peerings. */
 export interface Trade {

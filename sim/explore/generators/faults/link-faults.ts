@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { FAULTABLE_MESSAGES } from '../../../scenario/faults/faultable-messages.ts';
-import { apartOf, halvesOf, ringOf, type Shape } from '../../../scenario/faults/link-shapes.ts';
+import { apartOf, halvesOf, ringOf, type Shape } from '../../../scenario/places/link-shapes.ts';
 import type { Lasting } from '../../../scenario/faults/resolved-faults.ts';
 import type { LinkFault, OnLinks, ResolvedLinkFault } from '../../../scenario/faults/resolved-link-faults.ts';
 import {
@@ -12,7 +12,7 @@ import {
   flappingSpanOf,
   type FaultGenerator,
   type FaultTargets,
-} from '../fault-targets.ts';
+} from '../base/fault-targets.ts';
 import { cutLinks } from './topology-faults.ts';
 
 type HarmOf<F extends LinkFault> = F extends unknown ? Omit<F, keyof OnLinks | keyof Lasting> : never;

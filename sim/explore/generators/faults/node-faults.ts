@@ -14,7 +14,7 @@ import {
   type FaultTargets,
   type FaultGroup,
   type Span,
-} from '../fault-targets.ts';
+} from '../base/fault-targets.ts';
 
 type LastingFault = Extract<ResolvedNodeFault, Lasting>;
 type HarmOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyof Lasting> : never;

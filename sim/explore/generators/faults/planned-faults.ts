@@ -1,7 +1,7 @@
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import type { Storm } from '../storm.ts';
-import { without } from '../../shrinking/smaller-storms.ts';
+import { without } from '../base/sampling.ts';
 
 const ALL_PPM = 1_000_000;
 

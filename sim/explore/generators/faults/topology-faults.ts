@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { faultTargetsOf, flappingSpanOf, type FaultGenerator } from '../fault-targets.ts';
-import { randomStream } from '../random-streams.ts';
+import { faultTargetsOf, flappingSpanOf, type FaultGenerator } from '../base/fault-targets.ts';
+import { randomStream } from '../base/random-streams.ts';
 
 const MOST_LINKS = 3;
 const MOST_FAULTS = 3;

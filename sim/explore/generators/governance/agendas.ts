@@ -2,9 +2,9 @@
  * Generates coordinated proposals (agendas) for regions and councils. Their decisions need nearly every cluster to
  * cooperate for several ballots in a row, which rarely happens with random proposals and dishonest operators.
  */
-import { METHODS } from '../../../../core/governance/councils/seats.ts';
+import { METHODS } from '../../../../core/governance/voting/seats.ts';
 import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts';
-import type { ChangeName } from '../../../../core/governance/rules/changes.ts';
+import type { ChangeName } from '../../../../core/governance/documents/changes.ts';
 import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
@@ -16,7 +16,7 @@ import type {
 } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedModel, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { trackFrom } from '../../../../formats/track-fields.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import type { GovernanceByScope } from './governance.ts';
 import { CAPABILITY_NAMES, speakersOf, trackFor, type Dice } from './proposals.ts';
 

@@ -4,7 +4,7 @@ import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts'
 import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
 import type { ResolvedChange, ResolvedGovernance } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import type { GovernanceByScope } from './governance.ts';
 import { trackFor, type Dice } from './proposals.ts';
 

@@ -1,10 +1,10 @@
-import { GOVERNANCE_GOSSIP } from '../../../../core/governance/documents/gossip.ts';
+import { GOVERNANCE_GOSSIP } from '../../../../core/governance/gossip.ts';
 import { nameOfKind } from '../../../../core/node/protocol.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import type { GovernanceByScope } from './governance.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 
 const MOST_HARMED = 3;
 /** Crash points while a validator (teller) writes its vote to disk. */

@@ -4,9 +4,9 @@ import {
   EMERGENCY_TRACK,
   POLICY_TRACK,
   type Track,
-} from '../../../../core/governance/rules/tracks.ts';
+} from '../../../../core/governance/documents/tracks.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import { BEHAVIOURS, EXTRA_HABITS } from '../../../scenario/governance-schema.ts';
 import { FROM_US } from '../../../scenario/resolve-governance.ts';
 import { decidedUs, FOLLOWING } from '../../../scenario/resolve-scope.ts';

@@ -1,5 +1,5 @@
 import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
-import { EMERGENCY_TRACK, type Track } from '../../../../core/governance/rules/tracks.ts';
+import { EMERGENCY_TRACK, type Track } from '../../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
 import type { ResolvedChange, ResolvedProposal } from '../../../scenario/resolved-governance.ts';

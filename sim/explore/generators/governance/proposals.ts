@@ -1,4 +1,4 @@
-import { numberOfChange, type ChangeName } from '../../../../core/governance/rules/changes.ts';
+import { numberOfChange, type ChangeName } from '../../../../core/governance/documents/changes.ts';
 import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts';
 import { regionsOf, SEATS_OF_REGION } from '../../../../core/governance/rules/scopes.ts';
 import {
@@ -6,7 +6,7 @@ import {
   MEMBERSHIP_TRACK,
   SEATS_TRACK,
   type Track,
-} from '../../../../core/governance/rules/tracks.ts';
+} from '../../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { CAPABILITIES } from '../../../../core/schema/capabilities.ts';
 import { PARAMETERS, type ParameterName } from '../../../../core/schema/parameters.ts';
@@ -17,7 +17,7 @@ import type {
   ResolvedProposal,
 } from '../../../scenario/resolved-governance.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { drawSettings } from '../parameters.ts';
+import { drawSettings } from '../base/parameters.ts';
 
 export type Dice = (most: number) => number;
 

@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { drawMoment, drawOne, drawUs, type Sampler } from '../sampling.ts';
+import { drawMoment, drawOne, drawUs, type Sampler } from '../base/sampling.ts';
 import { groupOf, mergePlots, type GroupChange, type Plot } from './variants.ts';
 
 /** The largest wall clock error that the node faults produce (`MOST_OFF_US`). */

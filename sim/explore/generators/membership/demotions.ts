@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 
 const LONGEST_US = 20 * SECOND_US;
 const VERIFIED = 4;

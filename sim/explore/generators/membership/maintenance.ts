@@ -2,8 +2,8 @@ import { SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
-import { earliestRecoveryUs } from '../recovery-phase.ts';
+import { randomStream } from '../base/random-streams.ts';
+import { earliestRecoveryUs } from '../base/recovery-phase.ts';
 
 /** Bounds of the time from a drain order to the shutdown, and of the downtime. */
 const SHORTEST_US = 2 * SECOND_US;

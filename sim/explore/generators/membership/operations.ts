@@ -3,8 +3,8 @@ import type { ParameterName } from '../../../../core/schema/parameters.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../sampling.ts';
-import { drawSettings } from '../parameters.ts';
+import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../base/sampling.ts';
+import { drawSettings } from '../base/parameters.ts';
 import type { Plot } from './variants.ts';
 
 /** Ranges for timeouts (in seconds) and table sizes. The defaults are too large for a short run to reach. */

@@ -1,7 +1,7 @@
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { drawArrivals, drawShortTerms } from './arrivals.ts';
-import { drawOne, type Sampler } from '../sampling.ts';
-import { randomStream, type STREAM_KEYS } from '../random-streams.ts';
+import { drawOne, type Sampler } from '../base/sampling.ts';
+import { randomStream, type STREAM_KEYS } from '../base/random-streams.ts';
 import {
   drawFullDiskOrder,
   drawHeartbeats,

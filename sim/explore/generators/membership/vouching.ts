@@ -3,7 +3,7 @@ import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts'
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 import type { ResolvedAudit } from '../../../scenario/trust/resolved-audits.ts';
 import type { ResolvedVouch } from '../../../scenario/trust/resolved-vouches.ts';
-import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../sampling.ts';
+import { drawMoment, drawOne, drawSome, drawUs, type Sampler } from '../base/sampling.ts';
 import { groupOf, type Plot } from './variants.ts';
 
 const [EXPERIMENTAL, PEER, COMMUNITY, VERIFIED] = [1, 2, 3, 4];

@@ -9,7 +9,7 @@ import type {
   ResolvedSwarm,
 } from '../../../scenario/resolved.ts';
 import { drawCatalogue, type Catalogue } from './catalogues.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import type { Dice } from '../governance/proposals.ts';
 import type { Habits } from '../workload/habits.ts';
 

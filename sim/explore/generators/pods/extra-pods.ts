@@ -1,6 +1,6 @@
 import { findPolicyFault, type DataLocationPolicy } from '../../../../core/schema/location-policy.ts';
 import type { RunSetup } from '../run-length.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import { NODE_DEFAULTS } from '../../../scenario/places/resolve-nodes.ts';
 import type { ResolvedPods } from '../../../scenario/pods/resolved-pods.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';

@@ -3,7 +3,7 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved
 import { withProposals, type TimedChange } from '../governance/authority.ts';
 import type { GovernanceByScope } from '../governance/governance.ts';
 import { trackFor } from '../governance/proposals.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 
 const LONGEST_MS = 40_000;
 

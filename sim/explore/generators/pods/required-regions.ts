@@ -4,9 +4,9 @@ import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import { podsOf } from '../workload/orders.ts';
-import { PARAMETER_RANGES } from '../parameters.ts';
+import { PARAMETER_RANGES } from '../base/parameters.ts';
 
 /** Maximum number of pods that get the new policy. */
 const MOST_PODS = 5;

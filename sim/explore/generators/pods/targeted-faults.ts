@@ -1,5 +1,5 @@
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import { randomStream } from '../random-streams.ts';
+import { randomStream } from '../base/random-streams.ts';
 import { podsOf } from '../workload/orders.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder, ResolvedScenario } from '../../../scenario/resolved.ts';

@@ -4,7 +4,7 @@ import type { AgentHabits } from '../../../scenario/agents/resolved-agents.ts';
 import type { PodHabits, ResolvedConsent } from '../../../scenario/pods/resolved-pods.ts';
 import type { ResolvedScenario, ResolvedStreaming, ResolvedWorkload } from '../../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../../engine/seeds.ts';
-import { randomStream, STREAM_KEYS } from '../random-streams.ts';
+import { randomStream, STREAM_KEYS } from '../base/random-streams.ts';
 
 /** Behaviour that overrides the scenario's settings for all groups of people. */
 export interface Habits {

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { findPolicyFault, type DataLocationPolicy } from '../../../../core/schema/location-policy.ts';
 import type { OrderKind, ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
-import { drawSettings } from '../parameters.ts';
-import { momentOf, MS_US, type FaultTargets } from '../fault-targets.ts';
+import { drawSettings } from '../base/parameters.ts';
+import { momentOf, MS_US, type FaultTargets } from '../base/fault-targets.ts';
 
 /** One order, or an order together with the order that reverses it. */
 type Episode = readonly ResolvedOrder[];

@@ -5,7 +5,7 @@ import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, acceptsFrom } from '../../support/node-conditions.ts';
-import { InternalCheck } from '../../invariant.ts';
+import { InternalCheck } from '../../support/invariant.ts';
 import { PendingReplies } from '../../support/pending-replies.ts';
 
 /** The anti-entropy message. Nodes exchange a total checksum, then partial checksums, then document names in both directions. */

@@ -1,13 +1,13 @@
-import type { LedgerSubmit, LedgerSubmitted } from '../../../../core/economy/ledger/ledger.ts';
+import type { LedgerSubmit, LedgerSubmitted } from '../../../../core/economy/ledger.ts';
 import type { LedgerDocument, Spending } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck, mayLoseData } from '../../invariant.ts';
-import { KnownAccounts, type EffectiveTariff } from '../usage/accounts.ts';
-import { findBrokenRule } from '../usage/tariff-rules.ts';
-import { indexOfLedger, signatureOf } from './ledger-index.ts';
+import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
+import { KnownAccounts, type EffectiveTariff } from '../support/accounts.ts';
+import { findBrokenRule } from '../support/tariff-rules.ts';
+import { indexOfLedger, signatureOf } from '../support/ledger-index.ts';
 import { SECOND_US } from '../../support/node-conditions.ts';
 import { HOUR_US } from '../../support/constants.ts';
 

@@ -2,8 +2,8 @@ import type { Books } from '../../../../core/economy/billing/bookkeeping.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Treasurer } from '../../../people/treasurer.ts';
 import type { World } from '../../../world/world.ts';
-import { chargesOf, microsOf } from '../usage/charges.ts';
-import { Guarantee } from '../../invariant.ts';
+import { chargesOf, microsOf } from '../support/charges.ts';
+import { Guarantee } from '../../support/invariant.ts';
 
 /** The permitted bookkeeping accounts. There is deliberately no account for owners of the cluster. */
 const ACCOUNTS =

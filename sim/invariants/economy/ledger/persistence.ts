@@ -5,8 +5,8 @@ import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../../invariant.ts';
-import { tokensOf, usesOf } from '../usage/accounts.ts';
+import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
+import { tokensOf, usesOf } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 import { flatMap } from '../../support/lists.ts';
 

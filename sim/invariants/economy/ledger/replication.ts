@@ -7,8 +7,8 @@ import { kindOf, NOTE_DEAD, type Noted } from '../../../../core/schema/kinds.ts'
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData } from '../../invariant.ts';
-import { RECEIPT } from '../usage/accounts.ts';
+import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
+import { RECEIPT } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
 /** The message in which a node acknowledges that usage records are on its disk. */

@@ -1,12 +1,12 @@
 import type { LedgerDocument } from '../../../../core/economy/ledger/documents.ts';
-import type { LedgerQuery, Page } from '../../../../core/economy/ledger/ledger.ts';
+import type { LedgerQuery, Page } from '../../../../core/economy/ledger.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../invariant.ts';
-import { countDocuments, countNames, indexOfLedger } from './ledger-index.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { countDocuments, countNames, indexOfLedger } from '../support/ledger-index.ts';
 
 const [LEDGER_ASKED, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
 

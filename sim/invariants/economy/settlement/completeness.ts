@@ -1,6 +1,6 @@
 import type { SettlementQuery, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
-import type { Item } from '../../../../core/economy/settlement/documents.ts';
+import type { Item } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Entry, AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
@@ -8,8 +8,8 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, lastFaultUs, READY, worldPeerOf } from '../../support/node-conditions.ts';
-import { hadFullDisk, Guarantee, mayLoseData } from '../../invariant.ts';
-import { RECEIPT } from '../usage/accounts.ts';
+import { hadFullDisk, Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { RECEIPT } from '../support/accounts.ts';
 import { costsOf, isPaidFor } from './agreed-prices.ts';
 import { PERIODS } from '../../support/constants.ts';
 

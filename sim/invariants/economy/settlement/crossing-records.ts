@@ -3,7 +3,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck } from '../../invariant.ts';
+import { InternalCheck } from '../../support/invariant.ts';
 
 /** Checks the records of cross-cluster requests. Payment is owed only if both clusters record the same price (R2-9). */
 export class CrossingRecordsCheck extends InternalCheck {

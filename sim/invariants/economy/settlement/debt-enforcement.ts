@@ -2,7 +2,7 @@ import type { AccountState, Settlement } from '../../../../core/economy/settleme
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
-import { InternalCheck } from '../../invariant.ts';
+import { InternalCheck } from '../../support/invariant.ts';
 import { isPaidFor } from './agreed-prices.ts';
 import { flatten } from '../../support/lists.ts';
 import { PERIODS } from '../../support/constants.ts';

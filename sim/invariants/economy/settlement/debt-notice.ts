@@ -3,8 +3,8 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../invariant.ts';
-import { LIFELINE, LONGEST_US } from '../usage/accounts.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { LIFELINE, LONGEST_US } from '../support/accounts.ts';
 import { pricesOf } from './agreed-prices.ts';
 
 /** Text in the error detail when a bridge rejects a request because of debts. */

@@ -4,7 +4,7 @@ import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { READY } from '../../support/node-conditions.ts';
-import { Guarantee, mayLoseData } from '../../invariant.ts';
+import { Guarantee, mayLoseData } from '../../support/invariant.ts';
 import { pricesOf } from './agreed-prices.ts';
 
 type Statement = AccountState['statements'][number];

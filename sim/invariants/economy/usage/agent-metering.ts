@@ -3,8 +3,8 @@ import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../invariant.ts';
-import { KnownAccounts, usesOf } from './accounts.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { KnownAccounts, usesOf } from '../support/accounts.ts';
 
 /** Time for a usage record to reach the gateways that store it. */
 const TOLD_US = 15_000_000;

@@ -4,8 +4,8 @@ import { ANSWER, ASK, type Answer } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, labelOf } from '../../invariant.ts';
-import { KnownAccounts, RECEIPT } from './accounts.ts';
+import { Guarantee, labelOf } from '../../support/invariant.ts';
+import { KnownAccounts, RECEIPT } from '../support/accounts.ts';
 
 /** An answer whose receipt has not been sent yet. */
 interface Owed {

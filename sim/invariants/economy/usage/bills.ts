@@ -7,10 +7,10 @@ import type { Treasurer } from '../../../people/treasurer.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { chargesOf, microsOf } from './charges.ts';
+import { chargesOf, microsOf } from '../support/charges.ts';
 import { healthyForUs } from '../../support/node-conditions.ts';
-import { INDEFINITE, Guarantee, mayLoseData, OK } from '../../invariant.ts';
-import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from './accounts.ts';
+import { INDEFINITE, Guarantee, mayLoseData, OK } from '../../support/invariant.ts';
+import { KnownAccounts, RECEIPT, tokensOf, type EffectiveTariff } from '../support/accounts.ts';
 import { flatMap } from '../../support/lists.ts';
 
 /** Operators start to read usage records this long before they write a bill. */

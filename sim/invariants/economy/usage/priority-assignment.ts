@@ -8,10 +8,10 @@ import type { Run } from '../../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { chargesOf, microsOf } from './charges.ts';
-import { indexOfLedger } from '../ledger/ledger-index.ts';
+import { chargesOf, microsOf } from '../support/charges.ts';
+import { indexOfLedger } from '../support/ledger-index.ts';
 import { ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
-import { INDEFINITE, InternalCheck, labelOf, OK } from '../../invariant.ts';
+import { INDEFINITE, InternalCheck, labelOf, OK } from '../../support/invariant.ts';
 import {
   ARREARS,
   dayOf,
@@ -23,7 +23,7 @@ import {
   tokensOf,
   usesOf,
   type Terms,
-} from './accounts.ts';
+} from '../support/accounts.ts';
 import { NO_ACCOUNT_DETAIL } from '../../support/constants.ts';
 
 /** Error codes after which a usage record may exist. An answer that came too late may be metered briefly. */

@@ -5,9 +5,9 @@ import type { Run } from '../../../../core/schema/request-spec.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
-import { Guarantee } from '../../invariant.ts';
-import { PAID, PRIORITIES } from './accounts.ts';
-import { isPublic } from '../../runtime/rate-limits.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { PAID, PRIORITIES } from '../support/accounts.ts';
+import { isPublic } from '../../support/public-requests.ts';
 import { OVERLOADED, PEER } from '../../support/constants.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];

@@ -10,8 +10,8 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
 import { REPAIR_US } from '../../support/disk-losses.ts';
-import { Guarantee } from '../../invariant.ts';
-import { KnownAccounts } from './accounts.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { KnownAccounts } from '../support/accounts.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { HOUR_US } from '../../support/constants.ts';
 

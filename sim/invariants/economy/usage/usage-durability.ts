@@ -6,8 +6,8 @@ import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isAlive, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
-import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK } from '../../invariant.ts';
-import { RECEIPT } from './accounts.ts';
+import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK } from '../../support/invariant.ts';
+import { RECEIPT } from '../support/accounts.ts';
 
 /** Number of receipts and requests checked per second, in rotation. */
 const A_TICK = 8;

@@ -6,10 +6,11 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { refsIn } from '../../../base/contents.ts';
-import { Guarantee } from '../../invariant.ts';
-import { podHostsOf, policiesOn } from '../replication/record-order.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { podHostsOf, policiesOn } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
+import { keyOf, isWithinNode } from '../support/envelopes.ts';
 
 /** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
 const MARGIN_US = 1_100_000;
@@ -186,13 +187,4 @@ function isUseAllowed(flow: ConsentFlow, signature: string, atUs: number): boole
 function overSince({ rounds, withdrawnUs }: ConsentFlow, signature: string): number {
   const said = rounds.find(({ proposal }) => proposal.signature === signature);
   return Math.min(withdrawnUs, said?.vetoedUs ?? Infinity);
-}
-
-/** Returns true for a message between a compute node and its own gateway role, which involves no pod host. */
-export function isWithinNode({ from, to, attempt }: Pick<Envelope, 'from' | 'to' | 'attempt'>): boolean {
-  return from === to && attempt === 0;
-}
-
-export function keyOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): string {
-  return `${origin}/${originBoot}/${n}`;
 }

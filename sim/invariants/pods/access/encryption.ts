@@ -6,8 +6,8 @@ import type { OwnedAgent } from '../../../people/owned-agent.ts';
 import type { OwnedPod, PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
-import { Guarantee } from '../../invariant.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** Network messages and disk writes that refer to blobs. Accelerator requests stay in memory and are excluded. */
 const NAMING: readonly number[] = KINDS.flatMap((entry) =>

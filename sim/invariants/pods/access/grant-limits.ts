@@ -4,10 +4,10 @@ import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import type { ConsentFlow, ConsentRound } from '../../../people/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode, keyOf } from './consent.ts';
-import { Guarantee } from '../../invariant.ts';
-import { podHostsOf } from '../replication/record-order.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { isWithinNode, keyOf } from '../support/envelopes.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { podHostsOf } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** The consent on which a read relies. */
 interface Ground {

@@ -5,16 +5,10 @@ import type { Dot, Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode } from './consent.ts';
-import { InternalCheck, mayRegress } from '../../invariant.ts';
-import {
-  copyOn,
-  findLostFromPolicies,
-  isSameDot,
-  isSeenBy,
-  policiesOn,
-} from '../replication/record-order.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { isWithinNode } from '../support/envelopes.ts';
+import { InternalCheck, mayRegress } from '../../support/invariant.ts';
+import { copyOn, findLostFromPolicies, isSameDot, isSeenBy, policiesOn } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
 export class ReadResultsCheck extends InternalCheck {

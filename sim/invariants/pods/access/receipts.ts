@@ -5,14 +5,14 @@ import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/sche
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode, keyOf } from './consent.ts';
+import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee } from '../../invariant.ts';
-import { findEligibleHosts } from '../replication/replica-counts.ts';
-import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../replication/record-order.ts';
-import { nameOf, allows, applicablePolicies } from '../policy/data-residency.ts';
-import { mayBeExpired } from '../policy/retention-period.ts';
+import { losesSyncedWrites, Guarantee } from '../../support/invariant.ts';
+import { findEligibleHosts } from '../support/replica-counts.ts';
+import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../support/record-order.ts';
+import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
+import { mayBeExpired } from '../support/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
 
 const [EXPLICIT, EMERGENCY] = [0, 3];

@@ -17,9 +17,9 @@ import type {
   PodRuled,
 } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode, keyOf } from './consent.ts';
-import { InternalCheck } from '../../invariant.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { isWithinNode, keyOf } from '../support/envelopes.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { nameOf } from '../support/policies.ts';
 import { DRIFT_US } from '../../support/constants.ts';
 
 interface Given {

@@ -5,8 +5,8 @@ import type { Proposal } from '../../../../core/schema/consent-documents.ts';
 import type { PodConsented, PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../invariant.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 
 /** Errors that reveal that a pod is elsewhere or deleted. */

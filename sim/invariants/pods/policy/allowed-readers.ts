@@ -3,10 +3,10 @@ import { POD_READ, REFUSED, type Refused } from '../../../../core/schema/kinds.t
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { keyOf } from '../access/consent.ts';
-import { Guarantee } from '../../invariant.ts';
-import { allows, nameOf } from './data-residency.ts';
-import { mayBeExpired } from './retention-period.ts';
+import { keyOf } from '../support/envelopes.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { allows, nameOf } from '../support/policies.ts';
+import { mayBeExpired } from '../support/retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 
 /** Checks that readers in allowed regions are not rejected, as they would be if a policy were misapplied (R6.1-2). */

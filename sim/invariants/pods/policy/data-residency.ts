@@ -5,11 +5,9 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
 import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
-import { Guarantee, isCovered } from '../../invariant.ts';
-import { hadRecentDiskFault, podHostsOf, policiesOn } from '../replication/record-order.ts';
-import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
-
-const SKEW_US = 31_000_000;
+import { Guarantee } from '../../support/invariant.ts';
+import { hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
+import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
 
@@ -113,29 +111,6 @@ export class DataResidencyCheck extends Guarantee {
   }
 }
 
-/**
- * Returns the policies that nodes may act on: the last policy confirmed to the owner, any policy requested since, and
- * the policy of each request that may still be in progress.
- *
- * A request may still be in progress if its outcome is unknown, if it is a read that timed out, or if it is a write
- * that moved to another gateway. The first gateway may continue it for as long as the maximum clock skew.
- */
-export function applicablePolicies({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
-  if (policies.length === 1) return policies;
-  const inForce = policies.filter(({ inForceUs }) => inForceUs <= nowUs).length - 1;
-  const doubtful = new Set(
-    requests
-      .filter(
-        ({ act, code, dueUs, attempt }) =>
-          ((code === UNKNOWN_OUTCOME || code < 0 || (act === 'read' && code === DEADLINE_EXCEEDED)) &&
-            nowUs < dueUs + SKEW_US) ||
-          (act === 'write' && attempt > 2 && nowUs < dueUs + SKEW_US),
-      )
-      .map(({ policyVersion }) => policyVersion),
-  );
-  return policies.filter((_, i) => i >= inForce || doubtful.has(i + 1));
-}
-
 /** Returns true for an owner's read. Owners can read on both sides of a partition, under the last policy that the host knows. */
 function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
   return kind === kinds.POD_FOUND && origin === pod.owner;
@@ -158,15 +133,4 @@ function policyKnownTo({ node }: Machine, { id, policies }: OwnedPod): OwnedPoli
 function isAllowedByAll({ policies }: OwnedPod, region: string): boolean {
   for (const policy of policies) if (!allows(policy, region)) return false;
   return true;
-}
-
-/** Returns true if the policy allows the region (R6.1-1). Deliberately independent of the core's implementation. */
-export function allows({ document }: OwnedPolicy, region: string): boolean {
-  const { homeRegion, policy } = document.terms;
-  if (policy.crossBorderAllowed) return isCovered(region, policy.allowedRegions);
-  return isCovered(region, [policy.requiredRegion ?? homeRegion]);
-}
-
-export function nameOf({ name }: OwnedPod): string {
-  return `pod ${name}`;
 }

@@ -4,10 +4,10 @@ import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.t
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, mayRegress } from '../../invariant.ts';
-import { hasCopy, hasKey } from './stored-data.ts';
-import { isQualified, mayBeRemoved } from './removed-hosts.ts';
-import { nameOf } from './data-residency.ts';
+import { Guarantee, mayRegress } from '../../support/invariant.ts';
+import { hasCopy, hasKey } from '../support/stored-data.ts';
+import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
 const AGAIN_US = 60_000_000;

@@ -4,9 +4,9 @@ import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../..
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
-import { InternalCheck } from '../../invariant.ts';
-import { podHostsOf } from '../replication/record-order.ts';
-import { nameOf } from './data-residency.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { podHostsOf } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** The disk key of a node's list of known pod hosts. */
 const KNOWN_HOSTS = 'pods';

@@ -12,11 +12,11 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
-import { InternalCheck } from '../../invariant.ts';
-import { isKnown, mayBePrimary } from '../replication/replica-counts.ts';
-import { copyOn, knowsWrite, isSeenBy } from '../replication/record-order.ts';
-import { allows, nameOf } from './data-residency.ts';
-import { endOf } from './retention-period.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { isKnown, mayBePrimary } from '../support/replica-counts.ts';
+import { copyOn, knowsWrite, isSeenBy } from '../support/record-order.ts';
+import { allows, nameOf } from '../support/policies.ts';
+import { endOf } from '../support/retention-period.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, KEPT, PEER, SKEW_US, VERIFIED } from '../../support/constants.ts';
 

@@ -24,13 +24,13 @@ import type {
 } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode } from '../access/consent.ts';
+import { isWithinNode } from '../support/envelopes.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck, mayRegress, OK } from '../../invariant.ts';
-import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../replication/record-order.ts';
-import { nameOf } from './data-residency.ts';
+import { InternalCheck, mayRegress, OK } from '../../support/invariant.ts';
+import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 import { KEPT } from '../../support/constants.ts';
-import { countedBy } from './removed-hosts.ts';
+import { countedBy } from '../support/removed-hosts.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;

@@ -21,10 +21,10 @@ import {
   READY,
   SECOND_US,
 } from '../../support/node-conditions.ts';
-import { InternalCheck, mayLoseData, mayRegress } from '../../invariant.ts';
-import { copyOn, podHostsOf, policiesOn } from '../replication/record-order.ts';
-import { mayBeRemoved } from './removed-hosts.ts';
-import { endOf } from './retention-period.ts';
+import { InternalCheck, mayLoseData, mayRegress } from '../../support/invariant.ts';
+import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
+import { mayBeRemoved } from '../support/removed-hosts.ts';
+import { endOf } from '../support/retention-period.ts';
 
 /** A host that can reach all other hosts leaves quarantine within this time. */
 const RECONCILED_US = 20 * SECOND_US;

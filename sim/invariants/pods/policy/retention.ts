@@ -6,12 +6,12 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode } from '../access/consent.ts';
+import { isWithinNode } from '../support/envelopes.ts';
 import { healthyForUs } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../invariant.ts';
-import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../replication/record-order.ts';
-import { nameOf } from './data-residency.ts';
-import { endOf } from './retention-period.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
+import { endOf } from '../support/retention-period.ts';
 
 /** A healthy host erases expired data within this time. */
 const ERASED_US = 60_000_000;

@@ -32,8 +32,8 @@ import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, LEFT, ownPeerOf } from '../../support/node-conditions.ts';
-import { keyOf } from '../access/consent.ts';
-import { Guarantee, isCovered, mayRegress, OK } from '../../invariant.ts';
+import { keyOf } from '../support/envelopes.ts';
+import { Guarantee, isCovered, mayRegress, OK } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -43,11 +43,11 @@ import {
   isSameDot,
   podHostsOf,
   policiesOn,
-} from './record-order.ts';
-import { findEligibleHosts } from './replica-counts.ts';
-import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
-import { countedBy } from '../policy/removed-hosts.ts';
-import { mayBeExpired } from '../policy/retention-period.ts';
+} from '../support/record-order.ts';
+import { findEligibleHosts } from '../support/replica-counts.ts';
+import { nameOf, applicablePolicies } from '../support/policies.ts';
+import { countedBy } from '../support/removed-hosts.ts';
+import { mayBeExpired } from '../support/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 

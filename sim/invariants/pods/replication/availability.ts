@@ -2,11 +2,11 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode, keyOf } from '../access/consent.ts';
+import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { isDraining, parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
-import { Guarantee, OK } from '../../invariant.ts';
+import { Guarantee, OK } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { nameOf } from '../support/policies.ts';
 import { findStableHosts, type StableHosts } from './stable-hosts.ts';
 import {
   DEADLINE_EXCEEDED,

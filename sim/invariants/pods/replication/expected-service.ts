@@ -7,11 +7,11 @@ import type { World } from '../../../world/world.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-conditions.ts';
-import { OK } from '../../invariant.ts';
-import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from './replica-counts.ts';
-import { copyOn, isSeenBy, policiesOn } from './record-order.ts';
-import { allows, applicablePolicies } from '../policy/data-residency.ts';
-import { mayBeExpired } from '../policy/retention-period.ts';
+import { OK } from '../../support/invariant.ts';
+import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from '../support/replica-counts.ts';
+import { copyOn, isSeenBy, policiesOn } from '../support/record-order.ts';
+import { allows, applicablePolicies } from '../support/policies.ts';
+import { mayBeExpired } from '../support/retention-period.ts';
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 

@@ -1,8 +1,8 @@
-import type { PodEntry, PodHost } from '../../../../core/pods/state.ts';
+import type { PodEntry, PodHost } from '../../../../core/pods/base/state.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest, worldPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck, mayRegress } from '../../invariant.ts';
+import { InternalCheck, mayRegress } from '../../support/invariant.ts';
 import {
   copyOn,
   isInMinority,
@@ -10,8 +10,8 @@ import {
   findLostFromPolicies,
   knowsWrite,
   policiesOn,
-} from './record-order.ts';
-import { nameOf } from '../policy/data-residency.ts';
+} from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** A host drops a replica silently. Other hosts notice at their next offer, at least once a minute. */
 const NOTICED_US = 75_000_000;

@@ -19,7 +19,7 @@ import type { PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { PodRequest } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { keyOf } from '../access/consent.ts';
+import { keyOf } from '../support/envelopes.ts';
 import {
   healthyForUs,
   isAlive,
@@ -28,10 +28,10 @@ import {
   parameterRangesOf,
   SECOND_US,
 } from '../../support/node-conditions.ts';
-import { InternalCheck } from '../../invariant.ts';
-import { isKnown, mayBePrimary } from './replica-counts.ts';
-import { podHostsOf } from './record-order.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { isKnown, mayBePrimary } from '../support/replica-counts.ts';
+import { podHostsOf } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 import { DISPLACED_DETAIL, NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
 
 /** Upper bound on how much earlier a host's deadline is than its gateway's. */

@@ -5,10 +5,10 @@ import type { OwnedPod, PodRequest } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
-import { InternalCheck } from '../../invariant.ts';
-import { isKnown, mayBePrimary } from './replica-counts.ts';
-import { podHostsOf } from './record-order.ts';
-import { nameOf, applicablePolicies } from '../policy/data-residency.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { isKnown, mayBePrimary } from '../support/replica-counts.ts';
+import { podHostsOf } from '../support/record-order.ts';
+import { nameOf, applicablePolicies } from '../support/policies.ts';
 import { NO_CAPABLE_NODE } from '../../support/constants.ts';
 
 /** The hosts that a redirect may point to: those that the host considers alive and that may be the primary. */

@@ -6,7 +6,7 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck, mayRegress } from '../../invariant.ts';
+import { InternalCheck, mayRegress } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -17,10 +17,10 @@ import {
   knowsWrite,
   podHostsOf,
   policiesOn,
-} from './record-order.ts';
-import { findEligibleHosts } from './replica-counts.ts';
-import { nameOf } from '../policy/data-residency.ts';
-import { endOf } from '../policy/retention-period.ts';
+} from '../support/record-order.ts';
+import { findEligibleHosts } from '../support/replica-counts.ts';
+import { nameOf } from '../support/policies.ts';
+import { endOf } from '../support/retention-period.ts';
 
 const COPY = 'pod/';
 const POLICIES = 'pod-law/';

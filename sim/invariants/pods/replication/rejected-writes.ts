@@ -2,10 +2,10 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { keyOf } from '../access/consent.ts';
-import { Guarantee } from '../../invariant.ts';
-import { hasCopy } from '../policy/stored-data.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { keyOf } from '../support/envelopes.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { hasCopy } from '../support/stored-data.ts';
+import { nameOf } from '../support/policies.ts';
 import { UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
 const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];

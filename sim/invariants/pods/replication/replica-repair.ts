@@ -6,10 +6,10 @@ import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { ALIVE, healthyForUs, ownPeerOf, READY } from '../../support/node-conditions.ts';
-import { InternalCheck } from '../../invariant.ts';
-import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from './record-order.ts';
-import { allows, nameOf, applicablePolicies } from '../policy/data-residency.ts';
-import { mayBeExpired } from '../policy/retention-period.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from '../support/record-order.ts';
+import { allows, nameOf, applicablePolicies } from '../support/policies.ts';
+import { mayBeExpired } from '../support/retention-period.ts';
 import { COMMUNITY, KEPT, PEER } from '../../support/constants.ts';
 
 /** An owner may wait this long for a write, during which the host replicates only that write. */

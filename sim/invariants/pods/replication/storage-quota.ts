@@ -1,7 +1,7 @@
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../invariant.ts';
-import { copyOn } from './record-order.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { copyOn } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class StorageQuotaCheck extends Guarantee {

@@ -4,10 +4,10 @@ import type { PodWritten } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { keyOf } from '../access/consent.ts';
-import { InternalCheck } from '../../invariant.ts';
-import { copyOn } from './record-order.ts';
-import { nameOf } from '../policy/data-residency.ts';
+import { keyOf } from '../support/envelopes.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { copyOn } from '../support/record-order.ts';
+import { nameOf } from '../support/policies.ts';
 
 /** Checks the version vector returned to a writer, which decides which versions its next write replaces (R6.1-6). */
 export class WriteContextCheck extends InternalCheck {

@@ -6,12 +6,12 @@ import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-po
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee, OK } from '../../invariant.ts';
-import { countCopies, isRefused, lastSafeWrite } from './replica-counts.ts';
-import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from './record-order.ts';
-import { canRead, isReadable } from '../policy/stored-data.ts';
-import { allows, nameOf, applicablePolicies } from '../policy/data-residency.ts';
-import { endOf, isErasedEarly, mayBeExpired } from '../policy/retention-period.ts';
+import { losesSyncedWrites, Guarantee, OK } from '../../support/invariant.ts';
+import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
+import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
+import { canRead, isReadable } from '../support/stored-data.ts';
+import { allows, nameOf, applicablePolicies } from '../support/policies.ts';
+import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
 
 const COPY = 'pod/';
 

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import { BEAT, CROSS, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
-import { InternalCheck } from '../../invariant.ts';
+import { InternalCheck } from '../../support/invariant.ts';
 import { checkDirectory } from './directory.ts';
 import type { Findings } from './findings.ts';
 import { Heartbeats } from './heartbeats.ts';

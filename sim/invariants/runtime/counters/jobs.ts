@@ -1,6 +1,6 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { PAID } from '../../economy/usage/accounts.ts';
+import { PAID } from '../../economy/support/accounts.ts';
 import type { Findings } from './findings.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];

@@ -5,7 +5,7 @@ import type { ChartData } from '../../download/downloads.ts';
 import type { Figure } from '../../download/standalone-svg.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
 import { tableOf } from '../../table.ts';
-import { TIME_AXIS } from '../../timeline.ts';
+import { TIME_AXIS } from '../../playback/timeline.ts';
 
 const LEFT = 30;
 const RIGHT = 20;

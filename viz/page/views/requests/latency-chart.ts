@@ -16,7 +16,7 @@ import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
-import { drawAxis, TIME_AXIS } from '../../timeline.ts';
+import { drawAxis, TIME_AXIS } from '../../playback/timeline.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
 import { ServerUnreachable } from '../../source/source.ts';
 

@@ -1,0 +1,199 @@
+/** Resolves the cluster, node and key that an operator command uses. */
+import { join } from 'node:path';
+import {
+  hasIdentity,
+  ephemeralIdentity,
+  readIdentity,
+  type Identity,
+  type LiveIds,
+} from '../../live/base/identity.ts';
+import { CallFailed, readCard, readFrom, type NodeCard } from '../../live/client/caller.ts';
+import { listMembers } from '../../live/client/members.ts';
+import { DecisionLog } from '../../live/client/decision-log.ts';
+import {
+  findLast,
+  findRunningFederation,
+  readNodes,
+  type ListedNode,
+} from '../../live/pilot/federation-file.ts';
+import { gatewaysIn, isNamed } from './places.ts';
+import { UsageError } from '../terminal/usage.ts';
+
+export interface ClusterOptions {
+  readonly dir?: string;
+  readonly node?: string;
+  readonly key?: string;
+}
+
+const RUNS = 'runs';
+const AN_ADDRESS = /^(https?:\/\/|[\w.-]+:\d+$)/;
+
+export class ClusterClient {
+  /** The key that signs read requests, as the user port requires. It is null unless --key names a key folder. */
+  readonly reader: Identity | null;
+  /** The addresses of --gateway. `read` then fetches the list of nodes from them. */
+  private readonly gateways: readonly string[] | null;
+  private readonly node: string | undefined;
+  private nodes: readonly ListedNode[];
+  /** The nodes to try, in order, until one answers. */
+  private asked: readonly ListedNode[];
+
+  /** Throws UsageError if the node or the federation does not exist. */
+  constructor({ dir, node, key = '1' }: ClusterOptions) {
+    this.node = node;
+    this.reader = !/^\d+$/.test(key) && hasIdentity(key) ? readIdentity(key) : null;
+    this.gateways = node !== undefined && AN_ADDRESS.test(node) ? null : gatewaysIn(dir);
+    if (this.gateways !== null) {
+      this.nodes = this.asked = [];
+      if (this.reader === null && !/^\d+$/.test(key))
+        throw new UsageError(`--key ${key}: there is no key in this folder`);
+      return;
+    }
+    const folder = folderOf(dir);
+    const nodes = folder === null ? null : readNodes(folder);
+    if (node !== undefined && AN_ADDRESS.test(node)) {
+      this.nodes = nodes ?? [];
+      this.asked = [{ name: node, types: [], url: node }];
+      return;
+    }
+    if (nodes === null)
+      throw new UsageError(
+        `no live federation runs in ${dir ?? `${RUNS}/`}; start one with watershed live <file>, or name a gateway with --gateway`,
+      );
+    const cluster = node ?? clusterOf(nodes[0]!);
+    this.nodes = nodes;
+    this.asked = nodes.filter((one) => one.name === node || clusterOf(one) === cluster);
+    if (this.asked.length === 0)
+      throw new UsageError(
+        `unknown node or cluster ${node}; the nodes are ${nodes.map(({ name }) => name).join(', ')}`,
+      );
+  }
+
+  /** Names of the clusters in the federation on this machine; empty if none runs here. */
+  get clusters(): string[] {
+    return this.gateways === null ? [...new Set(this.nodes.map(clusterOf))] : [];
+  }
+
+  /** Reads the decision log from the first node that answers. */
+  async read(ids: LiveIds): Promise<{ url: string; log: DecisionLog; told: Record<string, unknown> }> {
+    if (this.gateways !== null) await this.findMembers(this.gateways);
+    let last: unknown;
+    for (const { name, url } of this.asked) {
+      try {
+        const told = await readFrom(url, '/v1/decisions', this.reader);
+        return { url, told, log: new DecisionLog(told, ids, name) };
+      } catch (error) {
+        if (!(error instanceof CallFailed)) throw error;
+        last = error;
+      }
+    }
+    throw last;
+  }
+
+  /** Returns the first node that answers. */
+  async first(): Promise<{ url: string; card: NodeCard }> {
+    if (this.gateways !== null) await this.findMembers(this.gateways);
+    let last: unknown;
+    for (const { url } of this.asked) {
+      try {
+        return { url, card: await readCard(url, this.reader) };
+      } catch (error) {
+        if (!(error instanceof CallFailed)) throw error;
+        last = error;
+      }
+    }
+    throw last;
+  }
+
+  private async findMembers(gateways: readonly string[]): Promise<void> {
+    const { node } = this;
+    const members = await listMembers(gateways, this.reader);
+    const isCluster = node === undefined || node === (await readCard(members[0]!.url)).cluster;
+    this.nodes = members;
+    this.asked = members.filter((one) => isCluster || isNamed(one, node));
+    if (this.asked.length === 0)
+      throw new UsageError(
+        `unknown node or cluster ${node}; the nodes are ${members.map(({ name }) => name).join(', ')}`,
+      );
+  }
+
+  /** Returns the URLs of the cluster's nodes of a type, starting with --node. A node given by URL is assumed to have the type. */
+  findNodes(type: 'gateway' | 'bridge'): readonly string[] {
+    const others = this.nodes.filter(
+      (one) => this.gateways !== null || clusterOf(one) === clusterOf(this.asked[0]!),
+    );
+    return [...new Set([...this.asked, ...others])]
+      .filter(({ types, url, name }) => types.includes(type) || name === url)
+      .map(({ url }) => url);
+  }
+
+  /** Returns the URL of a node of the federation on this machine. */
+  localUrlOf(name: string): string | undefined {
+    return this.nodes.find((one) => one.name === name)?.url;
+  }
+
+  /** Like `findNodes`, but throws UsageError if there is none. */
+  nodesOf(type: 'gateway' | 'bridge'): readonly string[] {
+    const found = this.findNodes(type);
+    if (found.length === 0)
+      throw new UsageError(`${clusterOf(this.asked[0]!)} has no ${type}, which this command needs`);
+    return found;
+  }
+
+  /** Returns the self-descriptions of the cluster's reachable nodes, in listing order. */
+  async cards(cluster: string): Promise<NodeCard[]> {
+    const all = [...this.nodes, ...this.asked.filter((one) => !this.nodes.includes(one))];
+    const answers = await Promise.allSettled(all.map(({ url }) => readCard(url, this.reader)));
+    const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+    return found.filter((card) => card.cluster === cluster);
+  }
+
+  /** Reads a node's self-description, by name or URL. */
+  async card(word: string): Promise<NodeCard> {
+    const url = AN_ADDRESS.test(word)
+      ? word
+      : this.nodes.find((one) => (this.gateways === null ? one.name === word : isNamed(one, word)))?.url;
+    if (url !== undefined) return readCard(url, this.reader);
+    throw new UsageError(
+      `unknown node ${word}; the nodes are ${this.nodes.map(({ name }) => name).join(', ')}`,
+    );
+  }
+}
+
+function folderOf(dir: string | undefined): string | null {
+  return gatewaysIn(dir) === null ? (dir ?? findRunningFederation(RUNS)) : null;
+}
+
+/** Returns true if a local federation is running, or --node or --gateway was given. */
+export function isReachable({ dir, node }: ClusterOptions): boolean {
+  const folder = folderOf(dir);
+  return node !== undefined || gatewaysIn(dir) !== null || (folder !== null && readNodes(folder) !== null);
+}
+
+/** Resolves --key to a folder. A number selects an operator's key in the local federation, which need not be running. */
+export function keyFolder(where: ClusterOptions, cluster: string): string {
+  const folder = findKeyFolder(where, cluster);
+  if (folder !== null) return folder;
+  throw new UsageError(
+    `--key ${where.key ?? 1}: no such operator key for ${cluster} in ${RUNS}/; give the folder of your key`,
+  );
+}
+
+function findKeyFolder({ dir, key = '1' }: ClusterOptions, cluster: string): string | null {
+  if (!/^\d+$/.test(key)) return key;
+  if (gatewaysIn(dir) !== null) return null;
+  const own = join('operators', cluster, key);
+  const folder = folderOf(dir) ?? findLast(RUNS, own);
+  return folder === null ? null : join(folder, own);
+}
+
+/** Public data needs no key, so this falls back to a temporary identity if the operator's key is missing. */
+export function readerOf(where: ClusterOptions, cluster: string): Identity {
+  const folder = findKeyFolder(where, cluster);
+  return folder !== null && hasIdentity(folder) ? readIdentity(folder) : ephemeralIdentity();
+}
+
+/** Node names have the form `cluster/node`. */
+function clusterOf({ name }: ListedNode): string {
+  return name.split('/')[0]!;
+}

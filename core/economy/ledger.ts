@@ -1,0 +1,208 @@
+/**
+ * The economy (R2) has four parts:
+ * - ledger/ replicates operator-signed tariffs, subscriptions, payments and spending to every member.
+ * - usage/ meters answers and storage, replicates the usage records, and sets each request's priority.
+ * - billing/ has pure functions that derive bills and double-entry books from those two sets of documents.
+ * - settlement/ lets the bridges of two clusters agree on what the clusters owe each other.
+ */
+import { replyAddressOf, replyTo } from '../base/reply-address.ts';
+import { Step, type Feature } from '../feature/feature.ts';
+import type { Envelope } from '../kernel/envelope.ts';
+import { namesAfter, nthNameAfter } from '../kernel/name-set.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { list, optional, record, text, type Of } from '../kernel/shape.ts';
+import { kindOf } from '../schema/kinds.ts';
+import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
+import { isOperator } from './ledger/accounts.ts';
+import { findDocumentFault, findEntryFault } from './ledger/validation.ts';
+import { documentId, ledgerDocumentShape, type LedgerDocument } from './ledger/documents.ts';
+import {
+  startLedgerSync,
+  onLedgerSync,
+  ledgerSyncShape,
+  LEDGER_SYNC,
+  LEDGER_GOSSIP,
+  gossipLedger,
+  ledgerGossipShape,
+  type LedgerSync,
+  type LedgerGossip,
+} from './ledger/gossip.ts';
+import {
+  ledgerOf,
+  ledgerShape,
+  MAX_PER_MESSAGE,
+  MAX_WAITING,
+  namesOf,
+  putDocument,
+  type Ledger,
+  type LedgerStep,
+} from './ledger/state.ts';
+import { namesVisibleTo } from './ledger/readers.ts';
+import { hasOneField, nameOfDocument } from './ledger/records.ts';
+import { startCounting, storage } from './usage/storage-metering.ts';
+
+/** An operator submits documents to any node. The reply has an error for each, or '' once it is on disk. */
+export const LEDGER_SUBMIT = kindOf('REQUEST', 11);
+export const LEDGER_SUBMITTED = kindOf('RESPONSE', 28);
+/** Paged reads. Operators see every document; others see the tariffs and their own documents. */
+export const LEDGER_QUERY = kindOf('DISCOVER', 8);
+export const LEDGER_PAGE = kindOf('RESPONSE', 26);
+
+/** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
+const MAX_PAGE = 8;
+/** Maximum number of ledger documents, visible or not, between a page's cursor and the next. */
+const MAX_SPAN = 1_024;
+
+const submitShape = record({ documents: list(ledgerDocumentShape, MAX_PER_MESSAGE) });
+export type LedgerSubmit = Readonly<Of<typeof submitShape>>;
+const submittedShape = record({ faults: list(text(256), MAX_PER_MESSAGE) });
+export type LedgerSubmitted = Readonly<Of<typeof submittedShape>>;
+/** `after` is the hash of the last document already read, or '' for the first page. */
+const queryShape = record({ after: text(128) });
+export type LedgerQuery = Readonly<Of<typeof queryShape>>;
+const pageShape = record({
+  documents: list(ledgerDocumentShape, MAX_PAGE),
+  /** Cursor for the next page, or null on the last page. */
+  next: optional(documentId),
+});
+export type Page = Readonly<Of<typeof pageShape>>;
+
+/** The ledger feature. Every member of the cluster stores all ledger documents (R2-10). */
+export const ledger: Feature<Ledger, LedgerDocument> = {
+  name: 'ledger',
+  state: ledgerShape,
+  disk: ledgerDocumentShape,
+  messages: [
+    {
+      ...{ kind: LEDGER_SUBMIT, operation: 'ledger', direction: 'operator → node', section: 'R2-10' },
+      ...{ body: submitShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
+      on: (step, { documents }: LedgerSubmit, envelope) => onSubmit(step, documents, envelope),
+    },
+    {
+      ...{ kind: LEDGER_SUBMITTED, operation: 'ledger', direction: 'node → operator', section: 'R2-10' },
+      ...{ body: submittedShape, class: CONTROL, costUs: 10 },
+    },
+    {
+      ...{ kind: LEDGER_QUERY, operation: 'ledger', direction: 'anybody → node', section: 'R2-10' },
+      ...{ body: queryShape, class: CONTROL, costUs: 50, saidBy: 'anybody' },
+      on: (step, { after }: LedgerQuery, envelope) =>
+        step.reply(envelope, LEDGER_PAGE, pageAfter(step, after, envelope.from)),
+    },
+    {
+      ...{ kind: LEDGER_PAGE, operation: 'ledger-page', direction: 'node → anybody', section: 'R2-10' },
+      ...{ body: pageShape, class: CONTROL, costUs: 10 },
+    },
+    {
+      ...{ kind: LEDGER_GOSSIP, operation: 'ledger', direction: 'member → member', section: 'R2-10' },
+      ...{ body: ledgerGossipShape, class: REPLICATION, costUs: 300, saidBy: 'members' },
+      on: onGossip,
+    },
+    {
+      ...{ kind: LEDGER_SYNC, operation: 'ledger-held', direction: 'member → member', section: 'R2-10' },
+      ...{ body: ledgerSyncShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      on: (step, held: LedgerSync, { from }) => onLedgerSync(step, from, held),
+    },
+  ],
+  onRestored(step, name, document) {
+    const state = ledgerOf(step);
+    state.documents.set(name, document);
+    // A query that arrived during the paged restore may have filled these caches from partial data.
+    state.names = null;
+    state.reversedNames = null;
+    state.records = null;
+  },
+  nextWakeUs: ({ nextPassUs, nextRoundUs }) => Math.min(nextPassUs, nextRoundUs),
+  onWake: (step) => gossipLedger(step, step.state!),
+  onKept: confirm,
+};
+
+function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelope: Envelope): void {
+  if ((step.state?.waiting.length ?? 0) >= MAX_WAITING) {
+    step.reply(envelope, LEDGER_SUBMITTED, {
+      faults: documents.map(() => 'others wait for the disk: try again'),
+    });
+    return;
+  }
+  const faults = documents.map((document) => acceptDocument(step, document) ?? '');
+  const storing = new Set(step.state?.storing.values());
+  const names = documents.map((document, i) => {
+    const name = faults[i] === '' ? nameOfDocument(step.node.pure, document) : '';
+    return storing.has(name) ? name : '';
+  });
+  if (names.every((name) => name === '')) step.reply(envelope, LEDGER_SUBMITTED, { faults });
+  else step.state!.waiting.push({ to: replyAddressOf(envelope), faults, names });
+}
+
+/** Validates and stores a submitted document. Returns the error, or null. */
+function acceptDocument(step: LedgerStep, document: LedgerDocument): string | null {
+  const { node, now, state } = step;
+  const { pure } = node;
+  if (hasOneField(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
+  const fault = findEntryFault(node, now.wallUs, document);
+  if (fault !== null) return fault;
+  if (isFull(step)) return 'the ledger is full';
+  put(step, nameOfDocument(pure, document), document, true);
+  return null;
+}
+
+function put(step: LedgerStep, name: string, document: LedgerDocument, isNews: boolean): void {
+  putDocument(step, name, document, isNews);
+  if (document.tariff !== null) startCounting(new Step(storage, step.node, step.now, step.out));
+}
+
+function isFull({ state, node }: LedgerStep): boolean {
+  return state !== null && state.documents.size >= node.config.parameters.maxLedger;
+}
+
+function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from }: Envelope): void {
+  const { pure, config } = step.node;
+  let hasHeard = false;
+  for (const document of documents) {
+    if (isFull(step)) return;
+    if (!hasOneField(document)) continue;
+    const name = nameOfDocument(pure, document);
+    if (step.state?.documents.has(name)) continue;
+    const fault = findDocumentFault(pure, config.genesis, config.decided?.tariffs ?? null, document);
+    if (fault !== null) continue;
+    put(step, name, document, isNews);
+    hasHeard = true;
+  }
+  // More documents may be missing, so repeat anti-entropy immediately for as long as it makes progress.
+  if (!isNews && hasHeard) startLedgerSync(step, step.state!, from);
+}
+
+const REFUSED_BY_DISK = 'the disk of the node does not take it';
+
+/** Handles a finished write. A failed write is retried, and waiting operators are warned of the failure. */
+function confirm(step: LedgerStep, n: number, isKept: boolean): void {
+  const state = step.state!;
+  const name = state.storing.get(n);
+  if (name === undefined) return;
+  if (isKept) state.storing.delete(n);
+  for (const one of state.waiting) {
+    const isIt = one.names.map((other) => other === name);
+    one.names = one.names.map((other, i) => (isIt[i] ? '' : other));
+    if (!isKept) one.faults = one.faults.map((fault, i) => (isIt[i] ? REFUSED_BY_DISK : fault));
+  }
+  const isDone = ({ names }: Ledger['waiting'][number]): boolean => names.every((one) => one === '');
+  for (const { to, faults } of state.waiting.filter(isDone))
+    replyTo(step.node, step.out, to, LEDGER_SUBMITTED, { faults });
+  state.waiting = state.waiting.filter((one) => !isDone(one));
+}
+
+function pageAfter({ state, node }: LedgerStep, after: string, reader: Peer): Page {
+  const all = namesOf(state);
+  if (state === null || nthNameAfter(all, after, 1) === null) return { documents: [], next: null };
+  const spanEnd = nthNameAfter(all, after, MAX_SPAN);
+  const names = isOperator(node, reader)
+    ? namesAfter(all, after, MAX_PAGE)
+    : namesVisibleTo(state.documents, reader)
+        .filter((name) => name > after && (spanEnd === null || name <= spanEnd))
+        .sort((left, right) => (left < right ? -1 : 1))
+        .slice(0, MAX_PAGE);
+  const last = names.length === MAX_PAGE ? names[MAX_PAGE - 1] : spanEnd;
+  return {
+    documents: names.map((name) => state.documents.get(name)!),
+    next: last === null || nthNameAfter(all, last, 1) === null ? null : last,
+  };
+}

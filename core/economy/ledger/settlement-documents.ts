@@ -1,0 +1,73 @@
+import { added, flag, integer, list, peer, record, text, type Of } from '../../kernel/shape.ts';
+import { documentId } from './documents.ts';
+
+/** Identifies the account between two clusters (R2-9). `left` is the cluster with the lower genesis hash. */
+
+const account = {
+  left: documentId,
+  right: documentId,
+  currency: text(8),
+};
+export const accountShape = record(account);
+/** Two clusters have one account for each currency that their peerings have used. */
+export type Account = Readonly<Of<typeof accountShape>>;
+
+/** Half of a hash, which is long enough to make collisions impractical. */
+export const crossingId = text(32);
+const itemShape = record({
+  id: crossingId,
+  /** True if `left` served the request. */
+  isLeft: flag,
+  micros: integer,
+});
+/** A crossing (an answer served between clusters), with the fields that both sides agree on. */
+export type Item = Readonly<Of<typeof itemShape>>;
+/** Maximum items per message and per disk record. */
+export const MAX_ITEMS = 256;
+export const itemsShape = list(itemShape, MAX_ITEMS);
+
+const statementTerms = {
+  ...account,
+  /** Sequence number, starting at 1. Each settled period has one statement. */
+  number: integer,
+  /** Hash of the previous statement, or '' for the first. */
+  previous: documentId,
+  /** End of the period, by the wall clock of `left`. */
+  wallUs: integer,
+  /** The value that each side served to the other. */
+  leftMicros: integer,
+  rightMicros: integer,
+  /** Number of items. `items` is the hash of all of them in id order. */
+  count: integer,
+  items: documentId,
+};
+export const statementTermsShape = record(statementTerms);
+export type StatementTerms = Readonly<Of<typeof statementTermsShape>>;
+export const statementShape = record({
+  ...statementTerms,
+  /** A bridge of `left` signs first, then a bridge of `right`. A statement with one signature is an offer. */
+  signatures: list(record({ bridge: peer, signature: text(256) }), 2),
+});
+/** The agreed totals that two clusters served each other in one period. */
+export type Statement = Readonly<Of<typeof statementShape>>;
+
+const remittanceTerms = {
+  ...account,
+  /** Number of the statement being paid. */
+  number: integer,
+  /** Total received for that statement so far. */
+  micros: integer,
+  /** Date of receipt. `reference` is the bank's reference. */
+  wallUs: integer,
+  reference: text(128),
+};
+/** The number of times that a correction has lowered the total, or null if none. A higher revision always wins. */
+const revision = added(integer);
+export const remittanceTermsShape = record({ ...remittanceTerms, revision });
+export const remittanceShape = record({ ...remittanceTerms, operator: peer, signature: text(256), revision });
+/** Confirms full or partial payment of a statement. An operator of the creditor cluster signs it. */
+export type Remittance = Readonly<Of<typeof remittanceShape>>;
+
+/** The overdue amount, and the time from which the debtor is served only lifeline requests. */
+export const arrearsShape = record({ micros: integer, limitedWallUs: integer });
+export type Arrears = Of<typeof arrearsShape>;

@@ -1,0 +1,94 @@
+import {
+  dropDocument,
+  KNOWN,
+  nameOfDocument,
+  openInOrder,
+  storeDocument,
+  documentKindOf,
+  type ArchiveContext,
+} from './archive.ts';
+import { dropObsolete, appendKnown, acceptDecision } from './decisions.ts';
+import { findDocumentFault } from './validation.ts';
+import type { GovernanceDocument } from '../documents/documents.ts';
+
+/** Each operator may have this many open proposals. The next limit caps its offers and votes at one height. */
+export const MAX_OPEN = 8;
+const MAX_OFFERS = 16;
+const MAX_VOTES = 128;
+/** Comments kept per operator, across all proposals. The newest are kept. */
+const MAX_COMMENTS = 32;
+
+/** Validates and stores a document from any source. Returns null, an error, or KNOWN for a duplicate. */
+export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocument): string | null {
+  const { pure, archive } = keeper;
+  const name = nameOfDocument(pure, document);
+  if (archive.open.has(name)) return KNOWN;
+  if (document.charter !== null) return name === archive.chain.id ? KNOWN : 'the cluster has another charter';
+  if (document.decision !== null) return acceptDecision(keeper, name, document.decision);
+  const fault = findDocumentFault(keeper, name, document);
+  if (fault !== null) return fault;
+  const crowd = groupOf(document);
+  const sort = documentKindOf(document) as keyof GovernanceDocument;
+  const others = openInOrder(archive, sort).filter((other) => groupOf(other[1]).of === crowd.of);
+  const all = [...others, [name, document] as const].sort((left, right) => compare(left, right));
+  const latest = Math.max(...all.map(([, one]) => groupOf(one).version));
+  const left = all.filter(([, one]) => groupOf(one).version === latest).slice(0, crowd.most);
+  if (!left.some(([one]) => one === name)) return 'there are enough of its kind';
+  for (const [one] of others) if (!left.some(([kept]) => kept === one)) dropDocument(keeper, one);
+  storeDocument(keeper, name, document);
+  // If a proposal was evicted, drop the documents that refer to it.
+  if (document.proposal !== null && left.length < all.length) dropObsolete(keeper);
+  // This may be the last resolution needed to end a fork.
+  if (document.resolution !== null) appendKnown(keeper);
+  return null;
+}
+
+type Named = readonly [name: string, document: GovernanceDocument];
+
+function compare([leftName, left]: Named, [rightName, right]: Named): number {
+  return groupOf(left).place - groupOf(right).place || (leftName < rightName ? -1 : 1);
+}
+
+/**
+ * A group of documents that share a storage quota. Every node keeps the same `most` documents: those with the highest
+ * version, then the lowest `place`. Two documents are enough to prove a contradiction.
+ */
+interface QuotaGroup {
+  readonly of: string;
+  readonly most: number;
+  readonly version: number;
+  readonly place: number;
+}
+
+/** Caches each document's quota group, because an immutable document is compared with every later one. */
+const groupCache = new WeakMap<GovernanceDocument, QuotaGroup>();
+
+function groupOf(document: GovernanceDocument): QuotaGroup {
+  let crowd = groupCache.get(document);
+  if (crowd === undefined) groupCache.set(document, (crowd = findGroup(document)));
+  return crowd;
+}
+
+function findGroup(document: GovernanceDocument): QuotaGroup {
+  const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
+    document;
+  const crowd = (of: string, most: number, place = 0, version = 0): QuotaGroup => ({
+    of,
+    most,
+    place,
+    version,
+  });
+  if (proposal !== null) return crowd(`proposal ${proposal.author}`, MAX_OPEN, proposal.wallUs);
+  if (ballot !== null) return crowd(`ballot ${ballot.operator} ${ballot.proposal}`, 2);
+  if (delegation !== null) return crowd(`delegation ${delegation.operator}`, 2, 0, delegation.version);
+  if (appointment !== null) return crowd(`appointment ${appointment.operator}`, 2, 0, appointment.version);
+  if (poll !== null)
+    return crowd(`poll ${poll.operator} ${poll.isEarly ? 'early' : ''} ${poll.proposal}`, 2, -poll.wallUs);
+  if (offer !== null) return crowd(`offer ${offer.operator}`, MAX_OFFERS, -offer.round);
+  if (vote !== null) return crowd(`vote ${vote.operator}`, MAX_VOTES, -vote.round);
+  if (resolution !== null) return crowd(`resolution ${resolution.operator} ${resolution.height}`, 1);
+  if (comment !== null) return crowd(`comment ${comment.operator}`, MAX_COMMENTS, -comment.wallUs);
+  if (position !== null)
+    return crowd(`position ${position.operator} ${position.isQuestion}`, 1, 0, position.version);
+  return crowd('decision', Infinity);
+}

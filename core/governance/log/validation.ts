@@ -1,0 +1,121 @@
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import { openOf, type Archive, type ArchiveContext } from './archive.ts';
+import { isCounted, timesOf, trackOf, type Chain } from './chain.ts';
+import type { GovernanceDocument, Poll, Proposal } from '../documents/documents.ts';
+import { findProposalFault, isSignedByOperator, isSignedByValidator } from './entries.ts';
+import { nameOf } from '../documents/hashes.ts';
+import { isCertainToPass } from '../voting/tally.ts';
+import type { Track } from '../documents/tracks.ts';
+
+/** Upper bound on the clock skew between correct nodes. */
+const SKEW_US = 30_000_000;
+export const FORGED = 'it is not signed by whom it names, or that one has no say';
+
+/** Validates a document against the current head of the log. Returns the error, or null. */
+export function findDocumentFault(
+  { pure, archive, now }: ArchiveContext,
+  name: string,
+  document: GovernanceDocument,
+): string | null {
+  const { chain, open } = archive;
+  const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
+    document;
+  if (proposal !== null) {
+    if (isCounted(chain, name)) return 'it has been counted';
+    return findProposalFault(pure, chain, proposal);
+  }
+  if (comment !== null) {
+    if (!isDiscussed(pure, archive, comment.proposal)) return 'there is no such proposal, or it was long ago';
+    if (comment.text.trim() === '') return 'it says nothing';
+    const isOfOne = isByOperator(chain, comment) && comment.wallUs <= now.wallUs + SKEW_US;
+    return isOfOne && isSignedByOperator(pure, 'comment', comment) ? null : FORGED;
+  }
+  if (ballot !== null || poll !== null) {
+    const about = open.get((ballot ?? poll)!.proposal)?.proposal;
+    if (!about) return 'there is no such open proposal';
+    if (ballot !== null)
+      return isByVoter(chain, ballot) && isSignedByOperator(pure, 'ballot', ballot) ? null : FORGED;
+    const isInTime = poll!.wallUs <= now.wallUs + SKEW_US && isPollTimely(chain, about, poll!);
+    return isInTime && isSignedByValidator(pure, chain, 'poll', poll!) ? null : FORGED;
+  }
+  const { chain: of } = (delegation ?? appointment ?? offer ?? vote ?? resolution ?? position)!;
+  if (of !== chain.id) return 'it is for another chain of decisions';
+  if (delegation !== null)
+    return isByVoter(chain, delegation) && isSignedByOperator(pure, 'delegation', delegation) ? null : FORGED;
+  if (appointment !== null) {
+    if (appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0))
+      return 'a later one counts';
+    return isByOperator(chain, appointment) && isSignedByOperator(pure, 'appointment', appointment)
+      ? null
+      : FORGED;
+  }
+  if (resolution !== null) {
+    if (resolution.height > chain.height + 1) return 'entries before it are missing';
+    return hasBeenOperator(chain, resolution) && isSignedByOperator(pure, 'resolution', resolution)
+      ? null
+      : FORGED;
+  }
+  if ((offer ?? vote ?? position)!.height !== chain.height + 1) return 'it is of another height';
+  if (vote !== null) return isSignedByValidator(pure, chain, 'vote', vote) ? null : FORGED;
+  if (position !== null) return isSignedByValidator(pure, chain, 'position', position) ? null : FORGED;
+  const isWhole = nameOf(pure, 'entry', offer!.content) === offer!.entry;
+  return isWhole && isSignedByValidator(pure, chain, 'offer', offer!) ? null : FORGED;
+}
+
+/** Number of recently counted proposals that still accept comments. */
+const RECENT = 16;
+
+/** Returns true if a proposal accepts comments. */
+export function isDiscussed(pure: Pure, archive: Archive, proposal: string): boolean {
+  const { chain, open } = archive;
+  if (open.has(proposal) || [...chain.outcomes.keys()].slice(-RECENT).includes(proposal)) return true;
+  if ([...chain.rfcs.values()].some((rfc) => !rfc.isInForce && rfc.proposal === proposal)) return true;
+  // An entry on a contested branch may be reinstated.
+  return openOf(archive, 'decision').some(
+    ({ entry }) => entry.proposal !== null && nameOf(pure, 'proposal', entry.proposal) === proposal,
+  );
+}
+
+function isByOperator({ rules }: Chain, { operator }: { readonly operator: Peer }): boolean {
+  return rules.seats.some((seat) => seat.operator === operator);
+}
+
+function isByVoter({ electorate }: Chain, { operator }: { readonly operator: Peer }): boolean {
+  return electorate.some((seat) => seat.operator === operator);
+}
+
+/** Includes former operators, because a resolution may concern an old entry. */
+function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly operator: Peer }): boolean {
+  return (
+    charter.tellers.some((seat) => seat.operator === operator) ||
+    effects.some(({ change }) => change.subject === operator && change.teller !== null)
+  );
+}
+
+/** Returns false if a poll was signed too early for the voting period, including any extension of that period. */
+export function isPollTimely(chain: Chain, proposal: Proposal, poll: Poll): boolean {
+  const track = trackOf(chain, proposal);
+  if (track === undefined) return false;
+  const { earlyWallUs, closesWallUs } = timesOf(chain, poll.proposal, proposal, track);
+  if (poll.isEarly) return earlyWallUs !== null && poll.wallUs >= earlyWallUs;
+  const operators = chain.electorate.map(({ operator }) => operator);
+  const fromWallUs = Math.max(closesWallUs, extensionEndWallUs(chain, poll.proposal, track));
+  return poll.wallUs >= fromWallUs || isCertainToPass(track, operators, poll.ballots);
+}
+
+/**
+ * Returns the earliest end of an extended voting period, or 0 if it was not extended (R8.2-9). Without this bound, the
+ * polls of a late first count could also serve as the second count, leaving voters no time to respond.
+ */
+export function extensionEndWallUs({ extended }: Chain, proposal: string, { extensionUs }: Track): number {
+  const wallUs = extended.get(proposal);
+  return wallUs === undefined ? 0 : wallUs + minOpenUs(extensionUs);
+}
+
+/**
+ * Returns how long a vote stays open after a node first sees it, so that backdating a proposal cannot end the vote
+ * before others learn of it. The result is below `wholeUs` to allow for clock skew and gossip delay.
+ */
+export function minOpenUs(wholeUs: number): number {
+  return Math.max(Math.floor(wholeUs / 2), wholeUs - SKEW_US);
+}

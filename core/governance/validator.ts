@@ -1,0 +1,326 @@
+import type { Peer } from '../kernel/peers.ts';
+import { diffValues } from '../kernel/snapshot.ts';
+import { NEVER_US } from '../kernel/time.ts';
+import { documentOf, openInOrder, openOf, type Archive } from './log/archive.ts';
+import { isCounted, timesOf, trackOf, type Chain } from './log/chain.ts';
+import {
+  advanceHeight,
+  beginHeight,
+  consensusShape,
+  OFFER,
+  trustsDisk,
+  type ConsensusState,
+  type ConsensusInput,
+} from './consensus/consensus.ts';
+import { rivalsOf } from './log/decisions.ts';
+import { extensionEndWallUs, minOpenUs } from './log/validation.ts';
+import type { Entry, Offer, Poll, Proposal, Vote } from './documents/documents.ts';
+import { selectAppointments } from './log/appointments.ts';
+import { isValidEntry, makeEntry, makeRoster, type EntryEvidence } from './log/entries.ts';
+import { findEvidence } from './log/evidence.ts';
+import {
+  governanceRecordOf,
+  logKeyOf,
+  sign,
+  ingestDocument,
+  type Governance,
+  type GovernanceStep,
+} from './state.ts';
+import { nameOf } from './documents/hashes.ts';
+import { requestRecovery, exchangePositions } from './recovery.ts';
+import type { Seat } from './rules/rules.ts';
+import { isOfCluster } from './rules/scopes.ts';
+import { isProven, isSeating } from './councils/seating.ts';
+import { isCertainToPass } from './voting/tally.ts';
+import type { Track } from './documents/tracks.ts';
+
+/** The duties of a validator (teller): the node that counts ballots and runs consensus for one operator. */
+
+/** Step timeout in the first round. It grows by GROWTH_US each round. */
+const WAIT_US = 2_000_000;
+const GROWTH_US = 1_000_000;
+/** Longest sleep while waiting for a wall-clock time, because the clock may jump. */
+const MAX_SLEEP_US = 30_000_000;
+/** Interval between recovery questions within a cluster. */
+const ASK_US = 2_000_000;
+/** Interval between recovery questions across clusters. */
+const ASK_REMOTE_US = 10_000_000;
+/** A ballot listed in a validator's poll is presumed lost or fabricated if it has not arrived after this long. */
+const LOST_US = 20_000_000;
+/** Retry delay after a failed write. */
+const RETRY_US = 1_000_000;
+
+/** Signs polls for finished ballots and runs consensus on the next entry. Returns the next wake-up time. */
+export function runValidator(step: GovernanceStep, state: Governance): number {
+  const { chain } = state.archive;
+  const seat = chain.electorate.find(({ teller }) => teller === step.node.self);
+  if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
+  if (state.closing === null)
+    storeConsensus(step, state, beginHeight(chain.height + 1, hasNeverVoted(step, state, seat) ? 0 : null));
+  exchangePositions(step, state, seat.operator);
+  const lookUs = signPolls(step, state, seat.operator);
+  return Math.min(lookUs, runConsensus(step, state, seat.operator));
+}
+
+/**
+ * Returns true if this validator cannot have cast a forgotten vote: either it was appointed in this boot, or it trusts
+ * its disk and has had that disk since its appointment.
+ */
+function hasNeverVoted({ node }: GovernanceStep, state: Governance, { boot }: Seat): boolean {
+  if (boot === node.bootCount) return true;
+  const { epoch, sinceBoot, archive } = state;
+  const isOldEnough = epoch === node.epoch && sinceBoot !== null && sinceBoot <= boot;
+  return isOldEnough && trustsDisk(archive.chain.electorate.length);
+}
+
+/** Signs a poll (the list of ballots received) shortly before the end of each vote, and again at the end. */
+function signPolls(step: GovernanceStep, state: Governance, operator: Peer): number {
+  const { now } = step;
+  const { archive } = state;
+  const { chain } = archive;
+  const allBallots = openOf(archive, 'ballot');
+  const signing = [...state.signing.values()].flatMap(({ poll }) => poll ?? []);
+  const polls = [...openOf(archive, 'poll').filter((poll) => poll.operator === operator), ...signing];
+  const electorate = chain.electorate.map((seat) => seat.operator);
+  let nextWallUs = NEVER_US;
+  for (const [id, { proposal }] of openInOrder(archive, 'proposal')) {
+    const track = proposal === null ? undefined : trackOf(chain, proposal);
+    if (proposal === null || track === undefined || isCounted(chain, id) || isSeating(chain, proposal))
+      continue;
+    const { earlyWallUs, closesWallUs } = timesOf(chain, id, proposal, track);
+    const ballots = allBallots.filter((ballot) => ballot.proposal === id);
+    const endsWallUs = endOf(archive, id, proposal, track);
+    const isOver = now.wallUs >= endsWallUs || isCertainToPass(track, electorate, ballots);
+    const isEarly = !isOver && earlyWallUs !== null && now.wallUs >= earlyWallUs;
+    // A poll signed early, when the outcome seemed certain, may not settle the vote. Sign another when voting ends.
+    const hasEnded = now.wallUs >= endsWallUs;
+    const lostWallUs = endsWallUs + LOST_US;
+    // Also sign a new poll if a ballot that the old one lists was lost with the disk, or a quorum may never form.
+    const isLost = (poll: Poll): boolean =>
+      now.wallUs >= lostWallUs &&
+      now.wallUs > poll.wallUs &&
+      findEvidence([poll], electorate, { ballots, delegations: openOf(archive, 'delegation') }) === null;
+    const isSaid = polls.some(
+      (poll) =>
+        poll.proposal === id &&
+        poll.isEarly === isEarly &&
+        (!hasEnded || (poll.wallUs >= closesWallUs && !isLost(poll))),
+    );
+    const isBeforeEarly = !isOver && earlyWallUs !== null && now.wallUs < earlyWallUs;
+    if (!hasEnded) nextWallUs = Math.min(nextWallUs, isBeforeEarly ? earlyWallUs : endsWallUs);
+    else if (now.wallUs < lostWallUs) nextWallUs = Math.min(nextWallUs, lostWallUs);
+    // Rebuild the next entry, now without the ballots that never arrived.
+    else if (state.next === null) state.next = undefined;
+    if (isSaid || !(isOver || isEarly)) continue;
+    const poll: Poll = {
+      proposal: id,
+      operator,
+      isEarly,
+      wallUs: now.wallUs,
+      signature: '',
+      ballots: ballots.map((ballot) => ({ operator: ballot.operator, choice: ballot.choice })),
+      delegations: openOf(state.archive, 'delegation').map((one) => ({
+        operator: one.operator,
+        to: one.to,
+        version: one.version,
+      })),
+    };
+    sign(step, state, { poll });
+  }
+  return nextWallUs === NEVER_US
+    ? NEVER_US
+    : now.monoUs + Math.min(MAX_SLEEP_US, Math.max(0, nextWallUs - now.wallUs));
+}
+
+/** Returns the wall time at which this node considers the voting period over. */
+function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track: Track): number {
+  const { discussionUs, ballotUs, extensionUs } = track;
+  const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
+  const { closesWallUs } = timesOf(chain, id, proposal, track);
+  return Math.max(closesWallUs, heard.get(id)! + minOpenUs(wholeUs), extensionEndWallUs(chain, id, track));
+}
+
+/** Returns the entry that this validator would offer next, or null if there is nothing to decide. */
+function findNext(step: GovernanceStep, state: Governance): Entry | null {
+  if (state.next === undefined) state.next = makeNext(step, state);
+  return state.next;
+}
+
+function makeNext(step: GovernanceStep, state: Governance): Entry | null {
+  const { pure } = step.node;
+  const { chain } = state.archive;
+  const heard = {
+    polls: openOf(state.archive, 'poll'),
+    ballots: openOf(state.archive, 'ballot'),
+    delegations: openOf(state.archive, 'delegation'),
+  };
+  const inOrder = (left: Proposal, right: Proposal): number => left.wallUs - right.wallUs;
+  for (const proposal of openOf(state.archive, 'proposal').toSorted(inOrder)) {
+    if (!isProven(step.state!, chain, proposal)) continue;
+    const entry = makeEntry(pure, chain, proposal, heard) ?? makeLate(step, state, proposal, heard);
+    if (entry !== null) return entry;
+  }
+  return makeRoster(chain, selectAppointments(chain, openOf(state.archive, 'appointment')));
+}
+
+/** Once LOST_US has passed after the vote, builds an entry without the polls that list missing ballots. */
+function makeLate(
+  step: GovernanceStep,
+  state: Governance,
+  proposal: Proposal,
+  heard: EntryEvidence,
+): Entry | null {
+  const { archive } = state;
+  const { chain } = archive;
+  const { pure } = step.node;
+  const track = trackOf(chain, proposal);
+  if (track === undefined) return null;
+  const id = nameOf(pure, 'proposal', proposal);
+  if (step.now.wallUs < endOf(archive, id, proposal, track) + LOST_US) return null;
+  const operators = chain.electorate.map(({ operator }) => operator);
+  const ballots = heard.ballots.filter((one) => one.proposal === id);
+  const isFound = (poll: Poll): boolean => findEvidence([poll], operators, { ...heard, ballots }) !== null;
+  return makeEntry(pure, chain, proposal, {
+    ...heard,
+    polls: heard.polls.filter((poll) => poll.proposal === id && isFound(poll)),
+  });
+}
+
+function runConsensus(step: GovernanceStep, state: Governance, self: Peer): number {
+  const { node, now } = step;
+  const { pure } = node;
+  const { chain } = state.archive;
+  const height = chain.height + 1;
+  const offers = openOf(state.archive, 'offer');
+  const next = findNext(step, state);
+  const before = withoutDiscardedLock(state.archive, atHeight(state.closing!, height));
+  const isIdle = next === null && offers.length === 0 && openOf(state.archive, 'vote').length === 0;
+  if (isIdle && before.isWhole) return NEVER_US;
+  const sight: ConsensusInput = {
+    chain: chain.id,
+    operators: byRank(step, chain),
+    self,
+    offers,
+    votes: openOf(state.archive, 'vote'),
+    entry: next === null ? null : nameOf(pure, 'entry', next),
+    isValid: (entry) => checkOfferedEntry(step, state, offers, entry),
+    waitUs: WAIT_US,
+    growthUs: GROWTH_US,
+  };
+  const { closing, decided, ask: unheard, wakeAtUs } = advanceHeight(before, sight, now.monoUs);
+  if (decided !== null) {
+    const { content } = offers.find(({ entry }) => entry === decided.entry)!;
+    ingestDocument(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
+    return now.monoUs;
+  }
+  const whom = unheard.filter((operator) => isWorthAsking(closing, sight.votes, operator));
+  if (whom.length > 0 && now.monoUs >= state.nextAskUs) {
+    state.nextAskUs = now.monoUs + (isOfCluster(chain.charter) ? ASK_US : ASK_REMOTE_US);
+    requestRecovery(step, state, self);
+  }
+  storeConsensus(step, state, closing);
+  if (state.storing === null) signVotes(step, state, next);
+  return whom.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);
+}
+
+/** Recovery questions are gossiped to all nodes, so ask again only once the operator has reached `entriesFrom`. */
+function isWorthAsking({ entriesFrom }: ConsensusState, votes: readonly Vote[], operator: Peer): boolean {
+  if (entriesFrom === null) return true;
+  return votes.some((vote) => vote.operator === operator && vote.round >= entriesFrom);
+}
+
+function atHeight(closing: ConsensusState, height: number): ConsensusState {
+  return closing.height === height ? closing : beginHeight(height, closing.wholeFrom);
+}
+
+/**
+ * Releases a lock on an entry whose branch of a fork the operators have discarded. That entry can never be decided, so
+ * the lock would block this height permanently. The validator moves to a new round, so it contradicts no earlier vote.
+ */
+function withoutDiscardedLock(archive: Archive, closing: ConsensusState): ConsensusState {
+  const { locked, round } = closing;
+  if (locked === null) return closing;
+  const entry =
+    archive.open.get(locked.entry)?.decision?.entry ??
+    openOf(archive, 'offer').find((offer) => offer.entry === locked.entry)?.content;
+  if (entry === undefined || entry.before === archive.chain.head) return closing;
+  const timeless = { stepEndsUs: null, roundEndsUs: null };
+  return { ...closing, ...timeless, round: round + 1, step: OFFER, locked: null, offers: [], votes: [] };
+}
+
+/** Returns the operators in the order that all validators share. */
+function byRank({ node }: GovernanceStep, { electorate }: Chain): Peer[] {
+  return electorate
+    .map(({ operator }) => operator)
+    .sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
+}
+
+function checkOfferedEntry(
+  step: GovernanceStep,
+  state: Governance,
+  offers: readonly Offer[],
+  entry: string,
+): boolean | null {
+  const known = state.verdicts.get(entry);
+  if (known !== undefined) return known;
+  const offer = offers.find((one) => one.entry === entry);
+  if (offer === undefined || !isProven(step.state!, state.archive.chain, offer.content.proposal)) return null;
+  const { chain } = state.archive;
+  const { appointments } = offer.content;
+  const verdict =
+    isValidEntry(step.node.pure, chain, offer.content) &&
+    selectAppointments(chain, appointments).length === appointments.length;
+  state.verdicts = new Map(state.verdicts).set(entry, verdict);
+  return verdict;
+}
+
+/** Value of `storing` after a failed write of consensus state. The write must be retried. */
+export const UNSTORED = 0;
+
+/** Stores the consensus state. Nothing derived from it may be signed until the write completes. */
+function storeConsensus(step: GovernanceStep, state: Governance, closing: ConsensusState): void {
+  const isSame = state.closing !== null && isEqual(state.closing, closing);
+  state.closing = closing;
+  if (!isSame || state.storing === UNSTORED)
+    state.storing = step.keep(
+      `${logKeyOf(state.archive)}/closing`,
+      governanceRecordOf({ closing, epoch: step.node.epoch }),
+    );
+}
+
+/** Compares two consensus states, ignoring timeouts, which are valid for one boot only and so need no write. */
+function isEqual(left: ConsensusState, right: ConsensusState): boolean {
+  const timeless = { stepEndsUs: null, roundEndsUs: null };
+  return diffValues(consensusShape, { ...left, ...timeless }, { ...right, ...timeless }, 1).length === 0;
+}
+
+export function onConsensusStored(state: Governance, n: number, isKept: boolean, nowUs: number): void {
+  if (n !== state.storing) return;
+  state.storing = isKept ? null : UNSTORED;
+  state.nextLookUs = isKept ? nowUs : nowUs + RETRY_US;
+}
+
+function signVotes(step: GovernanceStep, state: Governance, next: Entry | null): void {
+  const { offers, votes } = state.closing!;
+  const known = openOf(state.archive, 'offer').map(({ content }) => content);
+  for (const terms of offers) {
+    const content = [...known, ...(next === null ? [] : [next])].find(
+      (entry) => nameOf(step.node.pure, 'entry', entry) === terms.entry,
+    );
+    if (content !== undefined) sign(step, state, { offer: { ...terms, content, signature: '' } });
+  }
+  for (const terms of votes) sign(step, state, { vote: { ...terms, signature: '' } });
+}
+
+/** Adds a newly signed document to the archive, which gossips it. */
+export function onSigned(step: GovernanceStep, state: Governance, n: number, signature: string): void {
+  const document = state.signing.get(n);
+  if (document === undefined) return;
+  state.signing.delete(n);
+  const { proposal, poll, offer, vote, position } = document;
+  if (proposal !== null) ingestDocument(step, state, documentOf({ proposal: { ...proposal, signature } }));
+  if (poll !== null) ingestDocument(step, state, documentOf({ poll: { ...poll, signature } }));
+  if (offer !== null) ingestDocument(step, state, documentOf({ offer: { ...offer, signature } }));
+  if (vote !== null) ingestDocument(step, state, documentOf({ vote: { ...vote, signature } }));
+  if (position !== null) ingestDocument(step, state, documentOf({ position: { ...position, signature } }));
+}

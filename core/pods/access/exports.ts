@@ -1,0 +1,64 @@
+import type { Now } from '../../kernel/time.ts';
+import type { Node } from '../node.ts';
+import { hasLease } from '../metadata/lease.ts';
+import { isDeletedOrExpired } from '../metadata/metadata.ts';
+import { mayHold, type Place } from '../base/placement.ts';
+import type { PodCopy } from '../../schema/pod-records.ts';
+import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
+
+export function isFullyEncrypted(copy: PodCopy | null): boolean {
+  return (copy?.versions ?? []).every(({ content }) => content.keyId !== 0);
+}
+
+/** An agent's stored results can reveal its input, so an agent that reads an encrypted pod must encrypt them (R4-6, R6.1-4). */
+export const SEALED_FROM_AGENTS =
+  "the pod is encrypted, and the agent's plan has no resultKey to encrypt its results with";
+
+/** The pod host's wording of the refusal above. It must not change, because published scenario digests include it. */
+export const SEALED_AT_HOST = 'the data are sealed, and what an agent makes of them lies open on a disk';
+
+export function hasCiphertext({ versions }: PodCopy): boolean {
+  return versions.some(({ content }) => content.keyId !== 0);
+}
+
+/** Returns true if a replica has plaintext that its policy now forbids. It is never replicated (R6.1-3, R6.1-4). */
+export function awaitsEncryption({ law, copy }: PodEntry): boolean {
+  return law.policy?.terms.policy.encryptionRequired === true && !isFullyEncrypted(copy);
+}
+
+/** Returns true if a replica or key may go to `place` (R6.1-2, R6.1-3). Until `byWallUs`, no lease is needed. */
+export function mayExport(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  now: Now,
+  place: Place | undefined,
+  byWallUs: number,
+): boolean {
+  return !awaitsEncryption(entry) && mayOffer(node, pods, entry, now, place, byWallUs);
+}
+
+/** Like `mayExport`, for data that reveals no contents: checksums, version numbers and receipts. */
+export function mayOffer(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  now: Now,
+  place: Place | undefined,
+  byWallUs: number,
+): boolean {
+  const rule = ruleOf(entry.law);
+  if (pods.isQuarantined) return false;
+  if (rule === null || place === undefined || isDeletedOrExpired(entry, now) || !pods.isCircleStored)
+    return false;
+  return mayHold(rule, place) && (hasLease(node, pods, now) || now.wallUs < byWallUs);
+}
+
+/** Returns the latest deadline of the pod's pending writes, or 0 if there are none. */
+export function waitingUntil(pods: PodHost, entry: PodEntry): number {
+  let byWallUs = 0;
+  for (const operation of pods.works.entries())
+    if (operation.pod === entry.pod && operation.version !== null)
+      byWallUs = Math.max(byWallUs, operation.byWallUs);
+  return byWallUs;
+}

@@ -1,0 +1,68 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import type { Outbox } from '../../kernel/envelope.ts';
+import type { Node } from '../node.ts';
+import { findPodPolicyFault } from '../../schema/pod-documents.ts';
+import type { PodPolicy } from '../../schema/pod-terms.ts';
+import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { fault, findPrimaryFault, GONE, noRoom, type Fault } from '../base/errors.ts';
+import { isFullyEncrypted } from './exports.ts';
+import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
+import type { PodMetadata } from '../../schema/pod-records.ts';
+import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
+
+/** Checks that the sender owns the pod, the request is unexpired, the policy is current and the pod is not deleted. */
+export function findWriterFault(
+  node: Node,
+  now: Now,
+  policy: PodPolicy,
+  notAfterWallUs: number,
+  origin: Peer,
+  entry: PodEntry | undefined,
+): Fault | null {
+  if (policy.terms.owner !== origin) return fault(NOT_ADMITTED, 'a pod is written by its owner');
+  if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
+    return fault(DEADLINE_EXCEEDED, 'it was to be written earlier');
+  if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
+  const refusal = findPodPolicyFault(node.pure, policy);
+  if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
+  if ((entry?.law.policy?.terms.version ?? 0) > policy.terms.version)
+    return fault(NO_ELIGIBLE_NODE, 'a newer policy of the pod is known: write under that one');
+  return findLegalHoldFault(policy, entry);
+}
+
+/** Rejects a policy that requires encryption while its legal hold would preserve plaintext. */
+export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undefined): Fault | null {
+  const { encryptionRequired, retention } = terms.policy;
+  if (!encryptionRequired || !retention.legalHold || isFullyEncrypted(entry?.wanted ?? null)) return null;
+  return fault(
+    NO_ELIGIBLE_NODE,
+    'a legal hold keeps open contents of the pod: it cannot be sealed while the hold lasts',
+  );
+}
+
+/** Refuses a new pod if its owner has no account and the quota that such owners share is used up (R2-5). */
+export function findNewPodFault(node: Node, pods: PodHost, now: Now, pod: string, owner: Peer): Fault | null {
+  const unpaid = pods.entries.has(pod) ? null : node.hooks.findAccountFault(node, now, owner, 0, 1);
+  return unpaid === null ? null : noRoom(unpaid);
+}
+
+/** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
+export function openPod(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  out: Outbox,
+  pod: string,
+  policy: PodPolicy,
+): PodEntry | Fault {
+  const unpaid = findNewPodFault(node, pods, now, pod, policy.terms.owner);
+  if (unpaid !== null) return unpaid;
+  const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
+  const entry = learnMetadata(node, pods, now, out, metadata);
+  if (entry === null) return noRoom('there is no room for another pod');
+  const rule = ruleOf(entry.law);
+  if (rule === null || isDeletedOrExpired(entry, now)) return GONE;
+  return findPrimaryFault(node, pods, now, pod, rule) ?? entry;
+}

@@ -1,0 +1,81 @@
+/**
+ * Admission to a gateway's or host's table of open pod requests (`maxPodRequests`).
+ *
+ * While a pod host is down, deletions and consent updates stay open for a long time, and their callers repeat them. They
+ * can keep the table full indefinitely, so an owner's request displaces an open request instead of being refused.
+ */
+import type { Envelope } from '../../kernel/envelope.ts';
+import type { ConsentLog } from '../../schema/consent-documents.ts';
+import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE } from '../../schema/kinds.ts';
+import { OVERLOADED, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
+import type { PodConsent, PodDelete, PodRead, PodRule, PodWrite } from '../../schema/pod-records.ts';
+import { fault, type Fault } from './errors.ts';
+import type { Node } from '../node.ts';
+import { CONSENTING, DELETING, SETTING_POLICY, WRITING, type Operation, type PodHost } from './state.ts';
+
+/**
+ * Request classes, in ascending priority. `OWNER_DATA` is an owner's read or write: an owner needs both to encrypt a pod
+ * before its policy can require encryption. `RESTRICTION` is a policy change or a withdrawal of consent.
+ */
+const [OTHER, OWNER_DATA, DELETION, RESTRICTION] = [0, 1, 2, 3];
+
+function hasWithdrawal({ withdrawals, all }: ConsentLog): boolean {
+  return withdrawals.length > 0 || all !== null;
+}
+
+export function classOfRequest({ kind, origin, body }: Pick<Envelope, 'kind' | 'origin' | 'body'>): number {
+  if (kind === POD_DELETE) return (body as PodDelete).deletion.owner === origin ? DELETION : OTHER;
+  if (kind === POD_READ) return (body as PodRead).owner === origin ? OWNER_DATA : OTHER;
+  if (kind === POD_CONSENT) {
+    const { owner, told } = body as PodConsent;
+    return owner === origin && hasWithdrawal(told) ? RESTRICTION : OTHER;
+  }
+  if ((body as PodRule | PodWrite).policy.terms.owner !== origin) return OTHER;
+  return kind === POD_RULE ? RESTRICTION : OWNER_DATA;
+}
+
+/**
+ * A host answers an owner's read without opening an operation, so every open read is a non-owner's. An operation does
+ * not keep its consent update, so an owner's update counts as a withdrawal if the pod's consent log contains one.
+ */
+export function classOfOperation({ entries }: PodHost, { what, pod, origin }: Operation): number {
+  if (what === DELETING) return DELETION;
+  if (what === SETTING_POLICY) return RESTRICTION;
+  if (what === WRITING) return OWNER_DATA;
+  const law = what === CONSENTING ? entries.get(pod)?.law : undefined;
+  return law?.policy?.terms.owner === origin && hasWithdrawal(law.book) ? RESTRICTION : OTHER;
+}
+
+/**
+ * Decides how a new request gets a slot. Returns null if it must be refused. Otherwise `displaced` is the open request
+ * that must end to make room, if any: the oldest one of the lowest class.
+ *
+ * Deletions and restrictions always get a slot. Deletions take at most half of the slots, and beyond that they displace
+ * each other.
+ */
+export function findSlot<Request>(
+  { config }: Node,
+  open: { readonly size: number; entries(): readonly Request[] },
+  classOf: (request: Request) => number,
+  envelope: Envelope,
+): { readonly displaced: Request | null } | null {
+  const { maxPodRequests } = config.parameters;
+  if (maxPodRequests === 0) return null;
+  const wanted = classOfRequest(envelope);
+  if (wanted === DELETION && 2 * open.size >= maxPodRequests) {
+    const deletions = open.entries().filter((one) => classOf(one) === DELETION);
+    if (2 * deletions.length >= maxPodRequests) return { displaced: deletions[0] };
+  }
+  if (open.size < maxPodRequests) return { displaced: null };
+  if (wanted === OTHER) return null;
+  const lowest = open.entries().reduce((best, one) => (classOf(one) < classOf(best) ? one : best));
+  return wanted >= DELETION || classOf(lowest) < wanted ? { displaced: lowest } : null;
+}
+
+export const DISPLACED =
+  'too many pod requests are open, and a more urgent one displaced this one; retry later';
+
+/** Returns the error for a displaced request. */
+export function displacedFault(mayBeApplied: boolean): Fault {
+  return fault(mayBeApplied ? UNKNOWN_OUTCOME : OVERLOADED, DISPLACED);
+}

@@ -1,0 +1,82 @@
+import type { Now } from '../../kernel/time.ts';
+import { DISK_FULL } from '../../schema/disk-conditions.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { REFUSED } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { countRefusal, REFUSAL_UNADMITTED } from '../../base/refusals.ts';
+import { reply } from '../../base/send.ts';
+import { allowsStorage, isDurablePlace, type PlaceRule } from '../../schema/location-policy.ts';
+import {
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  NOT_ADMITTED,
+  OVERLOADED,
+  type ErrorCode,
+} from '../../schema/outcomes.ts';
+import { eligiblePlaces, isAlive, mayBeSecond, mayHold, mayBePrimary, ownPlace } from './placement.ts';
+import type { PodHost } from './state.ts';
+
+export interface Fault {
+  readonly code: ErrorCode;
+  readonly detail: string;
+  /** Suggested retry delay, if it is not the default. */
+  readonly retryAfterUs?: number;
+}
+
+export function fault(code: ErrorCode, detail: string): Fault {
+  return { code, detail };
+}
+
+/** Waiting does not free storage, so the retry delay is longer than any pod request's deadline. */
+const ROOM_AFTER_US = 60_000_000;
+
+export function noRoom(detail: string): Fault {
+  return { code: OVERLOADED, detail, retryAfterUs: ROOM_AFTER_US };
+}
+
+export function diskFault(condition: number): Fault {
+  return condition === DISK_FULL
+    ? noRoom(
+        'the disk of its host is full: what is there can be read, and writes are refused until there is room',
+      )
+    : fault(OVERLOADED, 'the disk of its host fails');
+}
+
+export const GONE = fault(NO_ELIGIBLE_NODE, 'the pod has been deleted');
+
+export function refuse(node: Node, out: Outbox, envelope: Envelope, wrong: Fault): void {
+  const { code, detail, retryAfterUs = 500_000 } = wrong;
+  if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
+  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
+}
+
+/** Returns null if this host is the pod's primary: the first eligible host that is not suspected. */
+export function findPrimaryFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  pod: string,
+  rule: PlaceRule,
+): Fault | null {
+  const { region } = node.config.manifest;
+  const own = ownPlace(node, now);
+  if (!allowsStorage(rule, region))
+    return fault(NO_CAPABLE_NODE, 'its policy does not allow it in this region');
+  if (rule.isSealed && !own.seals)
+    return fault(NO_CAPABLE_NODE, 'its policy asks for encryption, which this host does not declare');
+  if (!isDurablePlace(rule, region))
+    return fault(NO_CAPABLE_NODE, 'its policy wants the primary in another region');
+  if (!mayHold(rule, own) || !mayBePrimary(rule, own))
+    return fault(NO_CAPABLE_NODE, `a host of level ${own.level} may not be the primary of a pod`);
+  const places = eligiblePlaces(node, pods.peerHosts, now, pod, rule);
+  const first = places.find(({ peer }) => isAlive(node, peer));
+  if (first !== undefined && first.peer !== node.self)
+    return fault(NO_CAPABLE_NODE, 'another host is the primary of the pod');
+  const hasSecond = places.some(
+    (place) =>
+      place.peer !== node.self && mayBeSecond(rule, place, rule.isSealed) && isAlive(node, place.peer),
+  );
+  if (rule.required === null || hasSecond) return null;
+  const one = `one host is there${rule.isSealed ? ' that may have its key' : ''}`;
+  return fault(NO_CAPABLE_NODE, `its policy wants two copies in ${rule.required}, and ${one}`);
+}

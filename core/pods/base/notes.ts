@@ -1,0 +1,152 @@
+import { mixInteger } from '../../kernel/rng.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import { isDeparting } from '../../membership/affiliation.ts';
+import { memberStateOf } from '../../membership/members.ts';
+import { LEFT, SUSPECT } from '../../membership/member.ts';
+import type { Outbox } from '../../kernel/envelope.ts';
+import * as kinds from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { noteWhy } from '../../base/send.ts';
+import { allowsStorage, type PlaceRule } from '../../schema/location-policy.ts';
+import {
+  isAlive,
+  isIdle,
+  isPresent,
+  mayHold,
+  ownPlace,
+  placesOf,
+  rankPlaces,
+  type Place,
+} from './placement.ts';
+import { awaitedFor, CONTINUE_OPERATION, ruleOf, type PodEntry, type PodHost, type Task } from './state.ts';
+
+/** Reports pod placement and its reasons to the observer. Nothing here affects the host's behaviour. */
+
+export function notePlacement(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  holders: readonly Place[],
+  now: Now,
+  out: Outbox,
+): void {
+  const rule = ruleOf(entry.law);
+  if (rule === null) return;
+  const others = rankPlaces(node, entry.pod, placesOf(node, pods.peerHosts, now)).map((place) => ({
+    peer: place.peer,
+    cluster: place.region,
+    reason: placementOf(node, pods, entry, holders, now, rule, place),
+  }));
+  let fingerprint = mixInteger(1, entry.law.policy!.terms.version);
+  for (const { peer, reason } of others)
+    fingerprint = mixInteger(mixInteger(fingerprint, node.pure.rank(peer)), reason);
+  if (fingerprint === entry.placed) return;
+  entry.placed = fingerprint;
+  noteWhy(
+    node,
+    out,
+    kinds.NOTE_POD_PLACED,
+    entry.pod,
+    holders[0]?.peer ?? node.self,
+    describeRule(entry, rule),
+    others,
+  );
+}
+
+function placementOf(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  holders: readonly Place[],
+  now: Now,
+  rule: PlaceRule,
+  place: Place,
+): number {
+  const { peer, region } = place;
+  if (holders.some((holder) => holder.peer === peer))
+    return isIdle(node, entry, now, peer) ? kinds.PLACED_IDLE : kinds.PLACED_HOLDER;
+  if (!allowsStorage(rule, region)) return kinds.PLACED_REGION;
+  if (!mayHold(rule, place)) return kinds.PLACED_UNFIT;
+  if (memberStateOf(node, peer) === LEFT) return kinds.PLACED_LEFT;
+  return isPresent(node, pods.peerHosts, now, peer) ? kinds.PLACED_LATER : kinds.PLACED_AWAY;
+}
+
+function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): string {
+  const terms = law.policy!.terms;
+  const sealed = terms.policy.encryptionRequired ? ', encrypted' : '';
+  const durable = required === null ? '' : `, durable replicas in ${required}`;
+  return `version ${terms.version} of its policy: in ${selectors.join(', ')}${durable}${sealed}`;
+}
+
+/** After a write, reports that a replica was added to or removed from this disk. */
+export function noteStored(
+  node: Node,
+  entry: PodEntry,
+  had: boolean,
+  isOver: boolean,
+  tasks: readonly Task[],
+  out: Outbox,
+): void {
+  if (had === (entry.copy !== null)) return;
+  if (!had) {
+    const bringer = tasks.find(({ what }) => what !== CONTINUE_OPERATION);
+    const isOwners = tasks.some(({ what }) => what === CONTINUE_OPERATION);
+    noteWhy(node, out, kinds.NOTE_POD_KEPT, entry.pod, isOwners ? node.self : (bringer?.to ?? node.self), '');
+  } else noteWhy(node, out, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
+}
+
+function reasonGone(node: Node, entry: PodEntry, isOver: boolean): string {
+  if (entry.law.deletion !== null) return 'its owner deleted the pod';
+  if (isOver) return 'its retention period ended';
+  const rule = ruleOf(entry.law);
+  if (rule === null) return 'this host has no policy for it';
+  const { region } = node.config.manifest;
+  if (!allowsStorage(rule, region)) return `${describeRule(entry, rule)}; this host is in ${region}`;
+  if (isDeparting(node)) return 'this host is leaving the cluster and has handed it over';
+  return 'the replica moved to another host';
+}
+
+/** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
+export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox): void {
+  const rule = ruleOf(entry.law);
+  const here = { ...ownPlace(node, now), isLeaving: false };
+  if (entry.copy === null || rule === null || mayHold(rule, here)) {
+    entry.astrayUs = 0;
+    entry.isAstrayTold = false;
+    return;
+  }
+  if (entry.astrayUs === 0) entry.astrayUs = Math.max(1, now.monoUs);
+  if (entry.isAstrayTold || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
+  entry.isAstrayTold = true;
+  const why = `${describeRule(entry, rule)}; a replica is still in ${here.region}`;
+  noteWhy(node, out, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
+}
+
+export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, why: string): void {
+  noteWhy(node, out, kinds.NOTE_POD_DECLINED, pod, from, why);
+}
+
+export function notePending(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  missing: readonly Peer[],
+  out: Outbox,
+): void {
+  const others: kinds.RejectedCandidate[] = missing.slice(0, kinds.MAX_REJECTED).map((peer) => ({
+    peer,
+    cluster: peer === node.self ? node.config.manifest.region : (pods.peerHosts.get(peer)?.region ?? ''),
+    reason: absenceOf(node, peer),
+  }));
+  const why = `${missing.length} of ${awaitedFor(pods, entry).length} current and former pod hosts have not confirmed`;
+  noteWhy(node, out, kinds.NOTE_POD_PENDING, entry.pod, node.self, why, others);
+}
+
+function absenceOf(node: Node, peer: Peer): number {
+  if (peer === node.self) return kinds.ABSENT_OWN;
+  if (isAlive(node, peer)) return kinds.ABSENT_SILENT;
+  const state = memberStateOf(node, peer);
+  if (state === SUSPECT) return kinds.ABSENT_SUSPECT;
+  return state === LEFT ? kinds.ABSENT_LEFT : kinds.ABSENT_DEAD;
+}

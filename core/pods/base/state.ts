@@ -1,0 +1,395 @@
+import { PodIndex } from './host-index.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { NEVER_US } from '../../kernel/time.ts';
+import { attestationShape, MAX_ATTESTATIONS, name } from '../../schema/manifest.ts';
+import { hashDocument } from '../../kernel/document-codec.ts';
+import type { Node } from '../node.ts';
+import { agreementKey, MAX_POD_KEYS } from '../../schema/key-kinds.ts';
+import { RequestTable } from '../../kernel/request-table.ts';
+import {
+  flag,
+  integer,
+  list,
+  optional,
+  own,
+  peer,
+  record,
+  shared,
+  table,
+  text,
+  upTo,
+  type Of,
+} from '../../kernel/shape.ts';
+import { compilePolicy, type PlaceRule } from '../../schema/location-policy.ts';
+import { podId } from '../../schema/pod-terms.ts';
+import { MAX_SEEDS } from '../../schema/admission-documents.ts';
+import {
+  MAX_KNOWN_HOSTS,
+  MAX_SPENT,
+  podCopyShape,
+  podMetadataShape,
+  podReadBody,
+  spentShape,
+  wrappedKeyShape,
+  type PodCopy,
+} from '../../schema/pod-records.ts';
+import { MAX_VERSIONS, versionShape } from '../../schema/pod-version.ts';
+
+/** Tasks to run after a pod's write: acknowledge a replica, continue an operation or confirm metadata. */
+export const ACK_REPLICA = 0;
+export const CONTINUE_OPERATION = 1;
+export const ACK_METADATA = 2;
+const taskShape = record({
+  what: upTo(2),
+  /** For CONTINUE_OPERATION, the operation's key. */
+  key: integer,
+  /** For the other tasks, the reply address. */
+  to: peer,
+  boot: integer,
+  n: integer,
+  revision: integer,
+});
+export type Task = Of<typeof taskShape>;
+const MAX_TASKS = 256;
+/** Maximum unreadable pods erased per boot. */
+export const MAX_CORRUPT = 1_024;
+
+/** Another host's replication state: the local revision that it acknowledged, and the time of the last send. */
+const replicaPeerShape = record({
+  revision: integer,
+  toldUs: integer,
+  /** The time since which the other host has accepted nothing, or 0 once it has acknowledged the replica. */
+  idleUs: integer,
+  /** The pod's keys that the other host has. `keyToldUs` is when a key was last sent to it. */
+  keys: list(integer, MAX_POD_KEYS),
+  keyToldUs: integer,
+});
+
+export function createReplicaPeer(): Of<typeof replicaPeerShape> {
+  return { revision: 0, toldUs: NEVER_SENT_US, idleUs: 0, keys: [], keyToldUs: 0 };
+}
+/** Far enough in the past to send immediately, even just after boot. */
+const NEVER_SENT_US = -1_000_000;
+
+/** The time at which a metadata update reached a majority. */
+const spreadShape = record({ said: text(128), sinceUs: integer });
+const MAX_SPREAD = 8;
+
+/** A host's state for one pod: its metadata (`law`) and its replica (`copy`), if any. */
+const podEntryShape = record({
+  pod: podId,
+  law: shared(podMetadataShape),
+  /** This host's sequence number for the last metadata change; see lease.ts. */
+  lawSeq: integer,
+  /** Sequence numbers of the stored metadata and of the metadata being written. */
+  storedLawSeq: integer,
+  flyingLawSeq: integer,
+  /** The replica on disk. `wanted` is its next state, and `writing` the state being written. */
+  copy: optional(shared(podCopyShape)),
+  wanted: optional(shared(podCopyShape)),
+  writing: optional(shared(podCopyShape)),
+  /** Id of the write in progress, or 0. `isChanged` means that another write must follow. */
+  storing: integer,
+  isChanged: flag,
+  /** Incremented whenever the stored replica changes. It restarts at each boot. */
+  revision: integer,
+  /** Checksums of the stored replica, and of its versions alone. */
+  print: text(128),
+  contents: text(128),
+  /** Tasks waiting for the current write, and for the next one. */
+  flying: list(taskShape, MAX_TASKS),
+  queued: list(taskShape, MAX_TASKS),
+  others: table(peer, replicaPeerShape),
+  /** Hash of the placement last reported to the observer, or 0. */
+  placed: integer,
+  /** Ids of the pod's keys on this host. `minting` and `destroying` are pending KEYS request ids, or 0. */
+  keys: list(integer, MAX_POD_KEYS),
+  minting: integer,
+  destroying: integer,
+  /** Since when the replica has violated its policy, or 0. `isAstrayTold` is set once this is reported. */
+  astrayUs: integer,
+  isAstrayTold: flag,
+  /** Monotonic time until which nodes that read the pod here may still start using it. */
+  inUseUntilUs: integer,
+  /** Counters that outlive the replica; see counters.ts. */
+  counted: list(spentShape, MAX_SPENT),
+  /** Metadata updates that reached a majority but timed out. A retry waits only for the rest of the lease expiry period. */
+  spread: list(spreadShape, MAX_SPREAD),
+  /** For a deletion: the hosts that confirmed it, and extra hosts that gateways named (see witness.ts). */
+  confirmed: list(peer, MAX_KNOWN_HOSTS),
+  witnessed: list(peer, MAX_KNOWN_HOSTS),
+  /** True once this host has signed a full or a qualified certificate. */
+  isCertified: flag,
+});
+export type PodEntry = Of<typeof podEntryShape>;
+
+/** Another pod host's reported status and lease state. */
+const peerHostShape = record({
+  region: name,
+  /** The host's claimed trust level, and its verified attestations. */
+  trust: upTo(4),
+  attestations: list(shared(attestationShape), MAX_ATTESTATIONS),
+  /** The host's public key, used to wrap pod keys for it; '' if the host does not support encryption. */
+  agreement: agreementKey,
+  isLeaving: flag,
+  heardUs: integer,
+  /** The host's boot count. `seen` is the last of its metadata sequence numbers that this node has received. */
+  boot: integer,
+  seen: integer,
+  /** Send time of the last lease request that the host granted, or -1. */
+  grantedUs: integer,
+  /** True if the host has sent all its metadata. That grants no lease if the host may have lost some metadata. */
+  hasTold: flag,
+  askedUs: integer,
+  askedN: integer,
+  /** True while the host reports that it is in quarantine, and null otherwise. */
+  isQuarantined: optional(flag),
+});
+export type PeerHost = Of<typeof peerHostShape>;
+
+/** The known pod hosts. Pod hosts and gateways both keep this table. */
+export const peerHostsShape = table(peer, peerHostShape);
+export type PeerHosts = Map<Peer, PeerHost>;
+
+export const WRITING = 0;
+export const SETTING_POLICY = 1;
+export const DELETING = 2;
+export const READING = 3;
+/** A consent update. */
+export const CONSENTING = 4;
+
+/** A request in progress on this host. */
+const operationShape = record({
+  key: integer,
+  origin: peer,
+  originBoot: integer,
+  n: integer,
+  attempt: integer,
+  asker: peer,
+  what: upTo(CONSENTING),
+  pod: podId,
+  /** For a write, the new version. `revision` is the replica revision that contains it. */
+  version: optional(shared(versionShape)),
+  revision: integer,
+  /** Identifies a metadata update: the policy version or the hash of a consent update. Otherwise ''. */
+  said: text(128),
+  /** For a non-owner's read, the request. */
+  read: optional(shared(podReadBody)),
+  /** The other hosts that have confirmed. */
+  heard: list(peer, MAX_KNOWN_HOSTS),
+  /** The policy version to confirm, or for a consent update the metadata sequence number. */
+  lawVersion: integer,
+  majorityUs: integer,
+  /** Until this time, an earlier reader may still start using the data. */
+  inUseUntilUs: integer,
+  dueUs: integer,
+  byWallUs: integer,
+  /** Id of the pending signing request. */
+  signing: integer,
+  atWallUs: integer,
+  /** While a qualified certificate is being signed, the removed hosts that it names. */
+  excepted: optional(list(peer, MAX_KNOWN_HOSTS)),
+});
+export type Operation = Of<typeof operationShape>;
+
+/** Purposes of a key request: wait for creation, give to a gateway, add to a read, send to a host, import. */
+export const WAITING = 0;
+export const KEY_FOR_GATEWAY = 1;
+export const KEY_FOR_READ = 2;
+export const KEY_FOR_HOST = 3;
+export const KEY_IMPORT = 4;
+/** A pending KEYS request and its recipient. */
+const keyRequestShape = record({
+  what: upTo(KEY_IMPORT),
+  pod: podId,
+  keyId: integer,
+  to: peer,
+  origin: peer,
+  originBoot: integer,
+  n: integer,
+  attempt: integer,
+  agreement: agreementKey,
+  /** For HANDING; see PodKeyCopied. */
+  byWallUs: integer,
+  /** For FINDING, the keys wrapped so far. */
+  wrapped: list(wrappedKeyShape, MAX_POD_KEYS),
+  /** For FINDING, the read request. */
+  read: optional(shared(podReadBody)),
+});
+export type KeyRequest = Of<typeof keyRequestShape>;
+
+/** The state for hosts that the operators have removed; see removals.ts. */
+const removalsShape = record({
+  /** The removed hosts that no longer count towards majorities. */
+  retired: list(peer, MAX_KNOWN_HOSTS),
+  /** The time of this host's latest removal for which it has entered quarantine, or 0. */
+  ownWallUs: integer,
+  /** The removed hosts that still count, and the remaining hosts that have confirmed their removal. */
+  pending: list(peer, MAX_KNOWN_HOSTS),
+  agreed: list(peer, MAX_KNOWN_HOSTS),
+});
+export type Removals = Of<typeof removalsShape>;
+
+export const podHostShape = record({
+  entries: table(podId, podEntryShape),
+  index: own(() => new PodIndex()),
+  peerHosts: peerHostsShape,
+  /** Every pod host that this host has ever known. The list is stored on disk (R6.2-2). */
+  circle: list(peer, MAX_KNOWN_HOSTS),
+  /** On a host that started with an empty disk: the seeds of unknown type, each of which could be a forgotten pod host. */
+  unheard: list(peer, MAX_SEEDS),
+  /** Pod hosts that were dead or had left when this host first heard of them. */
+  absent: list(peer, MAX_KNOWN_HOSTS),
+  isCircleStored: flag,
+  /** Pods with unreadable disk records. */
+  rotten: list(podId, MAX_CORRUPT),
+  /** Id of the pending write of `circle`, or 0. `circleFlying` is the number of hosts in that write. */
+  circleStoring: integer,
+  circleFlying: integer,
+  seenWallUs: integer,
+  lawSeq: integer,
+  readyUs: integer,
+  nextRenewUs: integer,
+  nextRepairUs: integer,
+  nextPushUs: integer,
+  /** The last pod repaired in this round, or '' between rounds. */
+  repairedTo: podId,
+  works: own(() => new RequestTable(operationShape)),
+  /** The public key that others use to wrap pod keys for this host. '' until KEYS reports it. */
+  agreement: agreementKey,
+  areKeysListed: flag,
+  /** True while the host withholds its replicas after a long absence; see absence.ts. */
+  isQuarantined: flag,
+  /** Keyed by KEYS request id. */
+  keyAsks: table(integer, keyRequestShape),
+  /** Total length of the unconfirmed clock jumps. Null until this boot sees a jump or loads one from disk. */
+  unconfirmedUs: optional(integer),
+  /** Null unless a pod host has been removed. */
+  removals: optional(removalsShape),
+});
+export type PodHost = Of<typeof podHostShape>;
+
+export function createPodHost(node: Pick<Node, 'self'>): PodHost {
+  return {
+    entries: new Map(),
+    index: new PodIndex(),
+    peerHosts: new Map(),
+    circle: [node.self],
+    unheard: [],
+    absent: [],
+    isCircleStored: false,
+    rotten: [],
+    circleStoring: 0,
+    circleFlying: 0,
+    seenWallUs: 0,
+    lawSeq: 0,
+    readyUs: NEVER_US,
+    nextRenewUs: NEVER_US,
+    nextRepairUs: NEVER_US,
+    nextPushUs: NEVER_US,
+    repairedTo: '',
+    works: new RequestTable(operationShape),
+    agreement: '',
+    areKeysListed: false,
+    isQuarantined: false,
+    keyAsks: new Map(),
+    unconfirmedUs: null,
+    removals: null,
+  };
+}
+
+/** Records when a timed-out metadata update reached a majority, so that a retry can resume from there. */
+export function noteSpread(entry: PodEntry, { said, majorityUs: sinceUs }: Operation): void {
+  if (said === '' || sinceUs === 0) return;
+  entry.spread = [...entry.spread.filter((one) => one.said !== said), { said, sinceUs }].slice(-MAX_SPREAD);
+}
+
+export function createEntry(pods: PodHost, law: PodEntry['law']): PodEntry {
+  const entry: PodEntry = {
+    pod: law.pod,
+    law,
+    lawSeq: ++pods.lawSeq,
+    storedLawSeq: 0,
+    flyingLawSeq: 0,
+    copy: null,
+    wanted: null,
+    writing: null,
+    storing: 0,
+    isChanged: false,
+    revision: 0,
+    print: '',
+    contents: '',
+    flying: [],
+    queued: [],
+    others: new Map(),
+    placed: 0,
+    keys: [],
+    minting: 0,
+    destroying: 0,
+    astrayUs: 0,
+    isAstrayTold: false,
+    inUseUntilUs: 0,
+    counted: [],
+    spread: [],
+    confirmed: [],
+    witnessed: [],
+    isCertified: false,
+  };
+  pods.entries.set(law.pod, entry);
+  return entry;
+}
+
+/** Returns the hosts that must confirm a deletion: all that are known, possibly forgotten or named by gateways. */
+export function awaitedFor({ circle, unheard }: PodHost, { witnessed }: PodEntry): Peer[] {
+  return [...new Set([...circle, ...witnessed, ...unheard])];
+}
+
+/** Returns up to `most` entries in pod id order, starting after `after`. */
+export function entriesInOrder({ entries, index }: PodHost, after = '', most = Infinity): PodEntry[] {
+  return index.after(after, most, entries).map((pod) => entries.get(pod)!);
+}
+
+/** Returns the placement rule for a pod's metadata, or null if the pod has no policy or is deleted. */
+export function ruleOf({ policy, deletion }: PodEntry['law']): PlaceRule | null {
+  if (policy === null || deletion !== null) return null;
+  return compilePolicy(policy.terms.homeRegion, policy.terms.policy);
+}
+
+/** Like `ruleOf`, but an encrypted replica also requires hosts that support encryption. */
+export function holdersRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
+  const rule = ruleOf(law);
+  const needsKey = (copy?.versions ?? []).some(({ content }) => content.keyId !== 0);
+  return rule === null || !needsKey ? rule : Object.assign({}, rule, { needsKey });
+}
+
+export function hasLegalHold({ policy }: Pick<PodEntry['law'], 'policy'>): boolean {
+  return policy?.terms.policy.retention.legalHold === true;
+}
+
+export function bytesOf(copy: PodCopy | null): number {
+  let bytes = 0;
+  for (const { content } of copy?.versions ?? []) bytes += content.sizeBytes;
+  return bytes;
+}
+
+export function usedBytes({ entries }: PodHost): number {
+  let bytes = 0;
+  for (const { copy, wanted } of entries.values()) bytes += Math.max(bytesOf(copy), bytesOf(wanted));
+  return bytes;
+}
+
+const printedShape = podCopyShape;
+const contentsShape = record({ versions: list(versionShape, MAX_VERSIONS) });
+
+/** Returns a checksum of a replica's versions and receipts. Equal checksums mean equal replicas. */
+export function fingerprintOf(node: Node, copy: PodCopy | null): string {
+  if (copy === null) return '';
+  const told = { ...copy, recent: [] } as Of<typeof podCopyShape>;
+  return hashDocument(node.pure, printedShape, told);
+}
+
+export function contentsFingerprintOf(node: Node, copy: PodCopy | null): string {
+  if (copy === null) return '';
+  const { versions } = copy as Of<typeof podCopyShape>;
+  return hashDocument(node.pure, contentsShape, { versions });
+}

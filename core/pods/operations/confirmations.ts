@@ -1,0 +1,174 @@
+import { sign } from '../../base/device-calls.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { memberStateOf } from '../../membership/members.ts';
+import { LEFT } from '../../membership/member.ts';
+import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { noteWhy, send } from '../../base/send.ts';
+import { certificateHash, qualifiedCertificateHash } from '../../schema/pod-documents.ts';
+import { consentedFor } from '../access/reads.ts';
+import { isClean, versionOf } from '../metadata/metadata.ts';
+import { graceOf, hasLease, isMajority } from '../metadata/lease.ts';
+import { isRemovedHost } from '../metadata/removals.ts';
+import { notePending } from '../base/notes.ts';
+import {
+  MAX_KNOWN_HOSTS,
+  type PodDeleted,
+  type PodMetadataKept,
+  type PodMetadataTold,
+  type PodRuled,
+} from '../../schema/pod-records.ts';
+import {
+  awaitedFor,
+  CONSENTING,
+  DELETING,
+  SETTING_POLICY,
+  type PodEntry,
+  type PodHost,
+  type Operation,
+} from '../base/state.ts';
+import { end, awaitsCopy } from './operations.ts';
+
+/** Sends a pod's metadata to every host that has not confirmed it. */
+export function spreadMetadata(
+  node: Node,
+  pods: PodHost,
+  operation: Operation,
+  entry: PodEntry,
+  out: Outbox,
+): void {
+  const body: PodMetadataTold = { law: entry.law, seq: entry.lawSeq };
+  const heard = operation.what === DELETING ? entry.confirmed : operation.heard;
+  for (const peer of awaitedFor(pods, entry)) {
+    if (peer !== node.self && !heard.includes(peer)) send(node, out, POD_LAW, peer, body);
+  }
+}
+
+export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
+  const isDone = isClean(pods, entry) && entry.storedLawSeq === entry.lawSeq;
+  return awaitedFor(pods, entry).filter((peer) =>
+    peer === self ? !isDone : !entry.confirmed.includes(peer),
+  );
+}
+
+/**
+ * Completes a metadata operation if possible. A policy or consent update is in force once a majority has stored it and
+ * every other host has either stored it or lost its lease. A deletion is certified only when every pod host that has
+ * ever existed has confirmed it (R6.2-2). If only removed hosts are missing, it ends with a qualified certificate that
+ * names them.
+ */
+export function finishMetadata(
+  node: Node,
+  pods: PodHost,
+  operation: Operation,
+  entry: PodEntry,
+  now: Now,
+  out: Outbox,
+): void {
+  if (entry.storedLawSeq < entry.lawSeq && entry.storing !== 0) return;
+  // Data served before the update may still be in use for a short time.
+  const isInUse = now.monoUs < Math.max(operation.inUseUntilUs, entry.inUseUntilUs);
+  if (operation.what === DELETING) {
+    // A full list may have omitted hosts, so the deletion cannot be certified.
+    if (awaitedFor(pods, entry).length >= MAX_KNOWN_HOSTS) return;
+    if (isInUse || operation.signing !== 0) return;
+    const missing = missingOf(pods, entry, node.self);
+    if (missing.some((peer) => peer === node.self || !isRemovedHost(node, peer))) return;
+    operation.atWallUs = now.wallUs;
+    operation.excepted = missing.length === 0 ? null : missing;
+    const hash =
+      missing.length === 0
+        ? certificateHash(node.pure, operation.pod, now.wallUs)
+        : qualifiedCertificateHash(node.pure, operation.pod, now.wallUs, missing);
+    operation.signing = sign(node, out, 'pods', hash);
+    return;
+  }
+  const heard = [node.self, ...operation.heard];
+  if (operation.majorityUs === 0 && isMajority(node, pods, heard))
+    operation.majorityUs = entry.spread.find(({ said }) => said === operation.said)?.sinceUs ?? now.monoUs;
+  if (operation.majorityUs === 0) return;
+  const haveAll = pods.circle.every((peer) => heard.includes(peer));
+  if (!haveAll && now.monoUs < operation.majorityUs + graceOf(node)) return;
+  if (isInUse) return;
+  // The reply includes all earlier consent updates, and only a lease guarantees that this host has them.
+  if (operation.what === CONSENTING && !hasLease(node, pods, now)) return;
+  if (operation.what === CONSENTING)
+    end(node, pods, operation, out, POD_CONSENTED, consentedFor(node, entry, operation.origin));
+  else {
+    const silent = pods.circle.filter((peer) => !heard.includes(peer) && memberStateOf(node, peer) !== LEFT);
+    const body: PodRuled = {
+      pod: operation.pod,
+      version: operation.lawVersion,
+      missing: silent.length === 0 ? null : silent,
+    };
+    end(node, pods, operation, out, POD_RULED, body);
+  }
+}
+
+/** Replies with a signed deletion certificate. Returns false if no operation is waiting for it. */
+export function onCertificateSigned(
+  node: Node,
+  pods: PodHost,
+  out: Outbox,
+  n: number,
+  signature: string,
+): boolean {
+  const operation = pods.works.entries().find(({ signing }) => signing === n && n !== 0);
+  if (operation === undefined) return false;
+  const { pod, atWallUs, excepted } = operation;
+  pods.entries.get(pod)!.isCertified = true;
+  const missing = [...(excepted ?? [])];
+  const isCertified = missing.length === 0;
+  if (isCertified)
+    noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, 'every current and former pod host has confirmed');
+  const body: PodDeleted = { pod, isCertified, missing, by: node.self, atWallUs, signature };
+  end(node, pods, operation, out, POD_DELETED, body);
+  return true;
+}
+
+/** Handles another host's confirmation that it stored the metadata and, for a deletion, erased the pod. */
+export function onConfirmation(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  { from: peer, originBoot, body }: Envelope,
+  now: Now,
+  out: Outbox,
+): void {
+  const { version, isDeleted, seq, inUseUs } = body as PodMetadataKept;
+  if (isDeleted && entry.law.deletion !== null && !entry.confirmed.includes(peer)) {
+    entry.confirmed.push(peer);
+    const missing = missingOf(pods, entry, node.self);
+    const isAwaited = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === DELETING);
+    if (isAwaited && missing.length > 0) notePending(node, pods, entry, missing, out);
+  }
+  for (const operation of pods.works.entries()) {
+    if (operation.pod !== entry.pod || awaitsCopy(operation)) continue;
+    const isHeard =
+      isDeleted ||
+      (operation.what === SETTING_POLICY && version >= operation.lawVersion) ||
+      (operation.what === CONSENTING && originBoot === node.bootCount && seq >= operation.lawVersion);
+    if (isHeard && !operation.heard.includes(peer)) {
+      operation.heard.push(peer);
+      operation.inUseUntilUs = Math.max(
+        operation.inUseUntilUs,
+        now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000),
+      );
+    }
+    finishMetadata(node, pods, operation, entry, now, out);
+  }
+}
+
+/** Builds this host's confirmation. `seq` echoes the sender's metadata sequence number. */
+export function confirmationOf(pods: PodHost, entry: PodEntry, seq: number, now: Now) {
+  return {
+    pod: entry.pod,
+    version: versionOf(entry.law),
+    isDeleted: entry.law.deletion !== null && isClean(pods, entry),
+    seq,
+    inUseUs: Math.max(0, entry.inUseUntilUs - now.monoUs),
+    circle: [...pods.circle],
+  };
+}

@@ -1,0 +1,128 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import { hashDocument } from '../../kernel/document-codec.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { POD_CONSENTED } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { reply } from '../../base/send.ts';
+import { findLogFault, isEmptyLog, mergeLogs, pruneLog, visibleLog } from '../../consent/consent-log.ts';
+import {
+  consentLogShape,
+  EMPTY_CONSENT_LOG,
+  EVERYTHING,
+  MAX_CONSENT_US,
+  type ConsentLog,
+  type ConsentRequest,
+} from '../../schema/consent-documents.ts';
+import { podIdOf } from '../../schema/pod-documents.ts';
+import {
+  CONSENT_REQUIRED,
+  DEADLINE_EXCEEDED,
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  NOT_ADMITTED,
+  OVERLOADED,
+} from '../../schema/outcomes.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { mergeReplicas } from '../base/merge.ts';
+import { fault, GONE, refuse, type Fault } from '../base/errors.ts';
+import { consentedFor } from '../access/reads.ts';
+import { goneFault, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
+import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
+import { CONSENTING, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
+import { createOperation } from './operations.ts';
+import { continueWhenStored } from './progress.ts';
+
+/**
+ * Handles a consent update or query from a proposer, owner or delegate (R6.2-4). As with a policy, an update is
+ * acknowledged only when no pod host can still act without knowing it.
+ */
+export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const said = envelope.body as PodConsent;
+  const pod = podIdOf(node.pure, said.owner, said.number);
+  const entry = pods.entries.get(pod);
+  const wrong = findFault(node, now, said, envelope.origin, entry);
+  if (wrong !== null || entry === undefined) {
+    refuse(node, out, envelope, wrong ?? GONE);
+    return;
+  }
+  if (isEmptyLog(said.told) && said.taken.length === 0) {
+    reply(node, out, envelope, POD_CONSENTED, consentedFor(node, entry, envelope.origin));
+    return;
+  }
+  const { policy } = entry.law;
+  const told = { pod, policy, deletion: null, book: said.told } as PodMetadata;
+  if (learnMetadata(node, pods, now, out, told) === null) {
+    refuse(node, out, envelope, fault(NOT_ADMITTED, 'not all of it is signed by whom it is of'));
+    return;
+  }
+  if (said.taken.length > 0 && entry.wanted !== null) {
+    const taking = { ...EMPTY_COPY, taken: said.taken };
+    entry.wanted = mergeReplicas(node, entry.wanted, taking, hasLegalHold(entry.law)) as PodEntry['wanted'];
+  }
+  const operation = createOperation(pods, now, envelope, CONSENTING, pod, said);
+  operation.lawVersion = entry.lawSeq;
+  operation.said = hashOf(node, said.told);
+  continueWhenStored(node, pods, entry, operation, now, out);
+}
+
+/** Returns a hash that identifies retries of a consent update. It omits the date of a targeted (permanent) withdrawal. */
+function hashOf({ pure }: Node, told: ConsentLog): string {
+  const withdrawals = told.withdrawals.map((one) =>
+    one.target === EVERYTHING ? one : { ...one, wallUs: 0, signature: '' },
+  );
+  return hashDocument(pure, consentLogShape, { ...told, withdrawals });
+}
+
+function findFault(
+  node: Node,
+  now: Now,
+  { owner, told, taken, notAfterWallUs }: PodConsent,
+  origin: Peer,
+  entry: PodEntry | undefined,
+): Fault | null {
+  if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
+    return fault(DEADLINE_EXCEEDED, 'it was to be said earlier');
+  const isAsking = isEmptyLog(told) && taken.length === 0;
+  if (isAsking && origin !== owner && !isInvolved(node, entry, owner, origin)) return NOT_INVOLVED;
+  if (entry === undefined || (entry.law.policy === null && entry.law.deletion === null))
+    return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
+  if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
+  if (origin === owner && entry.copy === null)
+    return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, nor receipts of its uses');
+  const isOwners = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;
+  if (isOwners && origin !== owner) return fault(NOT_ADMITTED, 'only the owner of a pod says this of it');
+  const delegates = entry.law.book.patterns.map(({ terms }) => terms.delegate);
+  for (const request of told.matters) {
+    const strange = findSignerFault(request, owner, origin, delegates);
+    if (strange !== null) return fault(NOT_ADMITTED, strange);
+    if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
+      return fault(NO_ELIGIBLE_NODE, 'nothing is authorised for more than a year');
+  }
+  const log = pruneLog(entry.law.book, now.wallUs);
+  const full = findLogFault(log, told, mergeLogs(node.pure, owner, log, told));
+  return full === null ? null : fault(OVERLOADED, full);
+}
+
+/** The reply to a caller that has nothing to do with the pod. It does not reveal whether the pod exists. */
+const NOT_INVOLVED = fault(CONSENT_REQUIRED, 'the owner was not asked');
+
+/** Returns true if the caller has made a proposal for the pod or is named in one of its patterns. */
+function isInvolved(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
+  const { matters, patterns } = visibleLog(node.pure, owner, entry?.law.book ?? EMPTY_CONSENT_LOG, asker);
+  return matters.length + patterns.length > 0;
+}
+
+/** Checks that only the owner or a delegate signed the locks, and that the sender signed part of the request. */
+function findSignerFault(
+  { proposal, understood, decided }: ConsentRequest,
+  owner: Peer,
+  origin: Peer,
+  delegates: readonly Peer[],
+): string | null {
+  const words = [understood, decided].filter((word) => word !== null);
+  if (words.some(({ by }) => by !== owner && !delegates.includes(by)))
+    return 'somebody speaks at a lock to whom the owner has not delegated it';
+  const isOfOrigin = proposal.terms.proposer === origin || words.some(({ by }) => by === origin);
+  return isOfOrigin ? null : 'it is brought by somebody who has not said anything of it';
+}

@@ -1,0 +1,188 @@
+/** A gateway's OpenAI-compatible API. Requests run as the authenticated caller, or else as the default user. */
+import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
+import type { Grant } from '../../core/economy/api-keys/documents.ts';
+import { memoryOf } from '../../core/models/registry.ts';
+import type { Answer } from '../../core/schema/kinds.ts';
+import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
+import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
+import { COMMUNITY } from '../../core/trust/attestation.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import { disconnectSignal, readOutput } from './answers.ts';
+import type { KeyRequests } from './api-key-access.ts';
+import { Denied, sendDenied } from './denied.ts';
+import type { Client, GatewayUser } from './gateway-user.ts';
+import { callerOf } from './guard.ts';
+import { nameOf, requestIdOf } from './http-replies.ts';
+import { describeBodyError, jsonReader } from './json-body.ts';
+import type { Metrics } from './metrics.ts';
+import { beganMsOf, type OpenRequests } from './open-requests.ts';
+import { readPlacementTerms, type PlacementTerms } from './ask-request.ts';
+import { ApiError, errorOfEnding, sendApiError, unknownModel } from './openai-errors.ts';
+import {
+  readChatRequest,
+  readCompletionRequest,
+  readEmbeddingRequest,
+  type ApiRequest,
+} from './openai-requests.ts';
+import { ApiResponse } from './openai-responses.ts';
+
+export const OPENAI_PATH = '/openai';
+/** This is below the 4 MiB limit for a prompt. */
+const BODY_LIMIT = '3mb';
+const REGIONS_HEADER = 'Watershed-Regions';
+const TRUST_HEADER = 'Watershed-Min-Trust';
+const READERS: Readonly<Record<string, (body: unknown) => ApiRequest>> = {
+  '/v1/chat/completions': readChatRequest,
+  '/v1/completions': readCompletionRequest,
+  '/v1/embeddings': readEmbeddingRequest,
+};
+
+export interface OpenAiOptions {
+  /** Null unless the node is a gateway. */
+  readonly user: GatewayUser | null;
+  readonly keys: KeyRequests | null;
+  readonly metrics: Metrics;
+  readonly open: OpenRequests;
+  readonly onFault: (error: unknown) => void;
+}
+
+export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onFault }: OpenAiOptions): Router {
+  const router = Router();
+  router.use((_request, _response, next) => {
+    if (user === null)
+      throw new ApiError(404, 'not_found', 'This node is not a gateway. Use the address of a gateway.');
+    next();
+  });
+  const busy = new ApiError(429, 'overloaded', 'The gateway has too many open requests.', {
+    retryAfterMs: 1_000,
+  });
+  const guard = open.guard((response) => sendApiError(response, busy));
+  const readJson = jsonReader(BODY_LIMIT);
+  for (const [path, read] of Object.entries(READERS))
+    if (user !== null && keys !== null)
+      router.post(path, guard, readJson, serve(live, user, keys, metrics, read));
+  router.get(
+    '/v1/models',
+    (_request, response) => void response.json({ object: 'list', data: listModels(live) }),
+  );
+  // Some clients encode the slash in a model's name, and others do not.
+  router.get('/v1/models/*name', (request, response) => {
+    const name = request.params.name.join('/');
+    const model = listModels(live).find(({ id }) => id === name);
+    if (model === undefined) throw unknownModel(name);
+    response.json(model);
+  });
+  router.use(() => {
+    const routes = `GET /v1/models and POST ${Object.keys(READERS).join(', ')}`;
+    throw new ApiError(
+      404,
+      'not_found',
+      `This route does not exist. Under ${OPENAI_PATH}, the gateway serves ${routes}.`,
+    );
+  });
+  router.use(handleError(onFault));
+  return router;
+}
+
+function serve(
+  live: LiveNode,
+  user: GatewayUser,
+  keys: KeyRequests,
+  metrics: Metrics,
+  read: (body: unknown) => ApiRequest,
+): RequestHandler {
+  return async (request, response) => {
+    const asked = read(request.body);
+    const { model, task, maxTokens, isStreamed } = asked;
+    const caller = callerOf(request);
+    const terms = readHeaders(request, live.driver.node.config.manifest.region, caller?.key?.grant);
+    const reply = new ApiResponse(response, asked);
+    const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: MAX_DEADLINE_US / 1_000 };
+    const client: Client = {
+      waitedMs: performance.now() - beganMsOf(response),
+      signal: disconnectSignal(response),
+      onPiece: (text, { source, provider }) => {
+        if (!response.headersSent && source)
+          setSource(live, response, { ...source, provider: provider ?? '' });
+        reply.write(text);
+      },
+    };
+    const ending = await (caller === undefined
+      ? user.ask(question, null, client)
+      : caller.key === undefined
+        ? user.askFor(caller.peer, question, null, client)
+        : keys.ask(caller.key, question, null, client));
+    metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
+    const hasStreamed = response.headersSent;
+    const output = readOutput(live, ending, reply.streamed);
+    if (!hasStreamed) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
+    if (ending.answer === null || output === null)
+      return reply.fail(
+        errorOfEnding(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
+      );
+    // OpenAI has no finish reason for a cancelled answer, which must not look complete.
+    if (output.kind === 'text' && output.finishReason === 'cancelled')
+      return reply.fail(errorOfEnding({ ...ending, code: CANCELLED }, hasStreamed));
+    if (!hasStreamed) setSource(live, response, ending.answer);
+    reply.finish(output, ending.answer);
+  };
+}
+
+/** The default terms are those of the API key. Without a key, they are the gateway's region and `community` trust. */
+function readHeaders(request: Request, homeRegion: string, grant?: Grant): PlacementTerms {
+  const regions = request
+    .get(REGIONS_HEADER)
+    ?.split(',')
+    .map((region) => region.trim()) ??
+    grant?.regions ?? [homeRegion];
+  const trust = request.get(TRUST_HEADER) ?? grant?.minTrust ?? COMMUNITY;
+  const terms = readPlacementTerms(/^\d$/.test(String(trust)) ? Number(trust) : trust, regions);
+  if (typeof terms !== 'string') return terms;
+  const header = terms.startsWith('regions') ? REGIONS_HEADER : TRUST_HEADER;
+  throw new ApiError(400, 'invalid_value', terms.replace(/^\w+/, header), { param: header });
+}
+
+function setSource(
+  live: LiveNode,
+  response: Response,
+  source: Pick<Answer, 'servedBy' | 'cluster' | 'region' | 'provider'>,
+): void {
+  response.setHeader('Watershed-Cluster', headerValue(source.cluster));
+  response.setHeader('Watershed-Region', headerValue(source.region));
+  response.setHeader('Watershed-Provider', headerValue(source.provider));
+  response.setHeader('Watershed-Node', headerValue(nameOf(live, source.servedBy)));
+}
+
+/** Percent-encodes the characters that a header cannot carry. Other nodes choose these names. */
+function headerValue(text: string): string {
+  return text.replace(/[^\x20-\x7e]+/g, (part) => Buffer.from(part).toString('hex').replace(/../g, '%$&'));
+}
+
+/** The models of the gateway's configuration, and the published models that have a stable version. */
+function listModels({ driver: { node } }: LiveNode): { readonly id: string }[] {
+  const names = new Set([
+    ...node.config.models.map(({ name }) => name),
+    ...(node.models?.registry.channels.keys() ?? []),
+  ]);
+  return [...names]
+    .filter((name) => memoryOf(node, name) !== null)
+    .sort((left, right) => (left < right ? -1 : 1))
+    .map((id) => ({ id, object: 'model', created: 0, owned_by: id.split('/')[0] }));
+}
+
+function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
+  return (error: { status?: number; type?: string }, request, response, next) => {
+    if (error instanceof Denied) return sendDenied(request, response, error);
+    const status = error.status ?? 500;
+    if (status >= 500) onFault(error);
+    // Express then destroys the connection, so the client does not take a partial stream for a complete one.
+    if (response.headersSent) return next(error);
+    if (error instanceof ApiError) return sendApiError(response, error);
+    if (status >= 500) return sendApiError(response, new ApiError(500, 'internal', 'The gateway failed.'));
+    const code = status === 413 ? 'request_too_large' : 'invalid_json';
+    sendApiError(
+      response,
+      new ApiError(status, code, `Cannot read the request: ${describeBodyError(error, BODY_LIMIT)}.`),
+    );
+  };
+}

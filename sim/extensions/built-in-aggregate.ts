@@ -1,0 +1,103 @@
+/** The built-in behaviours and voting rule of aggregate mode. docs/guides/aggregate.md gives their equations. */
+import { NO, PASSED, YES } from '../../core/governance/documents/documents.ts';
+import { countVotes } from '../../core/governance/voting/tally.ts';
+import { clamp, exp, log, power } from '../base/arithmetic.ts';
+import type {
+  ChurnBehaviour,
+  InvestmentBehaviour,
+  OpinionBehaviour,
+  UseBehaviour,
+  VotingRule,
+} from '../aggregate/definitions.ts';
+import type { MonthRecord, Experience } from '../aggregate/records.ts';
+
+export const USE_BEHAVIOURS: Readonly<Record<string, UseBehaviour>> = {
+  // The expected behaviour of message-level users, whose values are exponentially distributed.
+  'willingness-to-pay': {
+    use: ({ price, worth }) => ({ share: price === 0 ? 1 : exp(-price / worth), value: price + worth }),
+  },
+  // Values follow a Pareto distribution from `floor` to `ceiling` times the worth.
+  'constant-elasticity': {
+    parameters: { elasticity: 0.5, floor: 0.01, ceiling: 10 },
+    use({ price, worth }, { parameters: { elasticity, floor, ceiling } }) {
+      const [least, most] = [floor * worth, Math.max(floor, ceiling) * worth];
+      if (price > most || least === 0) return { share: price === 0 ? 1 : 0, value: 0 };
+      const from = Math.max(price, least);
+      const rest = 1 - elasticity;
+      const above = rest === 0 ? log(most / from) : (power(most / from, rest) - 1) / rest;
+      return { share: power(from / least, -elasticity), value: from * (1 + above) };
+    },
+  },
+};
+
+export const CHURN_BEHAVIOURS: Readonly<Record<string, ChurnBehaviour>> = {
+  dissatisfaction: {
+    parameters: { base: 0.002, price: 0.05, failure: 0.2, loss: 0.1, returning: 0.05 },
+    churn({ isSubscribed, bill, usualBill, surplus, failed }, { parameters }) {
+      const { base, price, failure, loss, returning } = parameters;
+      if (!isSubscribed) return surplus > 0 ? Math.min(1, returning * (1 - failed)) : 0;
+      const rise = bill <= usualBill ? 0 : Math.min(1, bill / usualBill - 1);
+      return Math.min(1, base + price * rise + failure * failed + (surplus < 0 ? loss : 0));
+    },
+  },
+  none: { churn: () => 0 },
+};
+
+export const INVESTMENT_BEHAVIOURS: Readonly<Record<string, InvestmentBehaviour>> = {
+  headroom: {
+    parameters: { target: 0.7 },
+    invest({ months, price, ordered, capacity }, { parameters: { target } }) {
+      const { load, cash, reserve } = months.at(-1)!;
+      if (load <= target) return 0;
+      const missing = Math.ceil((capacity * load) / target - capacity) - ordered;
+      return Math.max(0, Math.min(missing, Math.floor(Math.min(cash, reserve) / price)));
+    },
+  },
+  none: { invest: () => 0 },
+};
+
+/** A proposal that changes revenue by this share or more gets the full shift. */
+const LARGE_CHANGE = 0.1;
+
+export const OPINION_BEHAVIOURS: Readonly<Record<string, OpinionBehaviour>> = {
+  retrospective: {
+    parameters: { failure: 50, deficit: 5, churn: 5, surplus: 0, memory: 12 },
+    shift({ months, revenueChange, surplusChange }, { parameters }) {
+      const { failed, deficit, churn } = experienceOf(months.slice(-Math.max(1, parameters['memory'])));
+      const need =
+        parameters['failure'] * failed + parameters['deficit'] * deficit - parameters['churn'] * churn;
+      return clamp(revenueChange / LARGE_CHANGE, -1, 1) * need + parameters['surplus'] * surplusChange;
+    },
+  },
+  none: { shift: () => 0 },
+};
+
+export const VOTING_RULES: Readonly<Record<string, VotingRule>> = {
+  // The protocol's rule, with the thresholds of the track.
+  majority: {
+    ballot: ({ vote }) => (vote === 'abstain' ? [] : [vote === 'yes' ? YES : NO]),
+    count({ track, electorate, ballots }) {
+      const papers = ballots.map(({ ballot, weight }) => ({ choice: ballot as number[], votes: weight }));
+      const { yes, no, outcome } = countVotes(track, electorate, papers);
+      return { yes, no, passed: outcome === PASSED };
+    },
+  },
+};
+
+/** Returns the share of requests that failed, of spending that was not covered, and of subscribers who left. */
+export function experienceOf(months: readonly MonthRecord[]): Experience {
+  let [sent, answered, spent, received, left, most] = [0, 0, 0, 0, 0, 0];
+  for (const month of months) {
+    sent += month.sent;
+    answered += month.answered;
+    spent += month.spent;
+    received += month.revenue + month.fromOthers;
+    left += month.left;
+    most = Math.max(most, month.subscribers);
+  }
+  return {
+    failed: sent === 0 ? 0 : 1 - answered / sent,
+    deficit: spent <= received ? 0 : 1 - received / spent,
+    churn: most === 0 ? 0 : left / most,
+  };
+}

@@ -1,0 +1,107 @@
+import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/documents.ts';
+import type { Account } from '../../../../core/economy/usage/state.ts';
+import type { Peer } from '../../../../core/kernel/peers.ts';
+import type { DecidedTariffs } from '../../../../core/schema/config.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { ownPeerOf } from '../../support/node-conditions.ts';
+import { indexOfLedger, type LedgerIndex } from './ledger-index.ts';
+import { DAY_US } from '../../support/constants.ts';
+
+/** The message that a gateway sends with each metered answer. */
+export const RECEIPT = kindOf('RESPONSE', 29);
+
+/** Request priorities, highest first, in wire order. */
+export const PRIORITIES = ['lifeline', 'paid', 'arrears', 'no account'] as const;
+export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
+/** Longest lifetime of a request, including clock skew. */
+export const LONGEST_US = 91_000_000;
+
+export interface EffectiveTariff {
+  readonly tariff: Tariff;
+  readonly fromWallUs: number;
+}
+
+/** The tariffs that a node knows, in chronological order. */
+interface Known {
+  readonly index: LedgerIndex;
+  /** The number of tariffs in the index when the list was built. */
+  readonly count: number;
+  readonly decided: DecidedTariffs | null;
+  readonly tariffs: readonly EffectiveTariff[];
+}
+
+export interface Terms {
+  readonly tariff: Tariff;
+  readonly subscription: Subscription;
+}
+
+export class KnownAccounts {
+  private readonly byMachine = new Map<number, Known>();
+
+  /** Returns the terms that the node now applies to a user, or null if the user has no account or there is no tariff. */
+  termsOf(world: World, machine: Machine, user: Peer): Terms | null {
+    const { wallUs } = world.stepper.clockOf(machine);
+    const hasBegun = ({ fromWallUs }: EffectiveTariff | Subscription): boolean => fromWallUs <= wallUs;
+    const tariff = this.tariffsOf(machine).findLast(hasBegun)?.tariff;
+    const subscriptions = indexOfLedger(machine)?.subscriptions.get(ownPeerOf(world, machine, user));
+    const subscription = subscriptions?.findLast(hasBegun);
+    return tariff === undefined || subscription === undefined || subscription.untilWallUs <= wallUs
+      ? null
+      : { tariff, subscription };
+  }
+
+  tariffsOf(machine: Machine): readonly EffectiveTariff[] {
+    const index = indexOfLedger(machine);
+    if (index === null) return [];
+    const decided = machine.node.config.decided?.tariffs ?? null;
+    const count = index.tariffs.size;
+    let known = this.byMachine.get(machine.index);
+    if (known?.index !== index || known.count !== count || known.decided !== decided)
+      this.byMachine.set(
+        machine.index,
+        (known = { index, count, decided, tariffs: inOrder(index, decided) }),
+      );
+    return known.tariffs;
+  }
+}
+
+function inOrder(index: LedgerIndex, decided: DecidedTariffs | null): EffectiveTariff[] {
+  const tariffs: EffectiveTariff[] = [];
+  for (const [name, tariff] of index.tariffs) {
+    const fromWallUs = beginOf(name, tariff, decided);
+    if (fromWallUs !== null) tariffs.push({ tariff, fromWallUs });
+  }
+  // If two tariffs take effect at once, the one with the later announced start wins.
+  return tariffs.sort(
+    (left, right) => left.fromWallUs - right.fromWallUs || left.tariff.fromWallUs - right.tariff.fromWallUs,
+  );
+}
+
+/** Returns when a tariff takes effect, or null if it still needs a vote. */
+function beginOf(
+  name: string,
+  { fromWallUs, noticeUs }: Tariff,
+  decided: DecidedTariffs | null,
+): number | null {
+  // A tariff that was announced before governance began needs no vote.
+  if (decided === null || fromWallUs - noticeUs < decided.sinceWallUs) return fromWallUs;
+  const decidedWallUs = decided.fromWallUs.get(name);
+  return decidedWallUs === undefined ? null : Math.max(fromWallUs, decidedWallUs + noticeUs);
+}
+
+/** Returns the billing day. A lifeline counts towards the day on which a gateway accepts the request. */
+export function dayOf({ scenario }: Pick<World, 'scenario'>, wallUs: number): number {
+  return Math.floor(wallUs / (scenario.parameters.billingDayUs || DAY_US));
+}
+
+export function usesOf(account: Account | undefined): Use[] {
+  const uses: Use[] = [];
+  for (const month of account?.months.values() ?? []) for (const use of month.values()) uses.push(use);
+  return uses;
+}
+
+export function tokensOf({ contextTokens, generatedTokens }: Use): number {
+  return contextTokens + generatedTokens;
+}

@@ -1,0 +1,163 @@
+/**
+ * Computes expected and actual replica counts. A host needs trust level `peer` to hold encrypted data, `community` to
+ * hold plaintext, and `verified` to be the primary (R8.1-2).
+ */
+import type { Machine } from '../../../world/machine.ts';
+import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
+import type { World } from '../../../world/world.ts';
+import { hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
+import { acceptsFrom, ownPeerOf, parameterRangesOf } from '../../support/node-conditions.ts';
+import { isCovered, OK } from '../../support/invariant.ts';
+import { copyOn, isSameDot } from './record-order.ts';
+import { canRead } from './stored-data.ts';
+import { allows, applicablePolicies } from './policies.ts';
+import type { Version } from '../../../../core/schema/pod-version.ts';
+import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
+
+const FEW_VERSIONS = 4;
+
+/** Returns the last write if it was acknowledged as safe. Definitely rejected writes are ignored. */
+export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
+  for (let i = requests.length - 1; i >= 0; i--) {
+    if (requests[i].act !== 'write' || isRefused(requests[i])) continue;
+    return requests[i].code === OK && !requests[i].isFragile ? requests[i] : null;
+  }
+  return null;
+}
+
+/** Returns true for a definite error, i.e. any error except UNKNOWN_OUTCOME (11) and INTERNAL (12). */
+export function isRefused({ code }: PodRequest): boolean {
+  return code > OK && code !== 11 && code !== 12;
+}
+
+/** Returns the size of the merge of all replicas on disk, including concurrent versions and versions under legal hold. */
+export function bytesOf({ machines }: World, { id }: OwnedPod): number {
+  const all: Version[] = [];
+  // Two partitioned hosts may each have created a version for one write. Both take space.
+  for (const host of machines)
+    for (const version of copyOn(host, id)?.versions ?? [])
+      if (
+        !all.some(({ dot, content }) => isSameDot(dot, version.dot) && content.hash === version.content.hash)
+      )
+        all.push(version);
+  return all.reduce((sum, { content }) => sum + content.sizeBytes, 0);
+}
+
+interface Copies {
+  readonly holders: number;
+  readonly least: number;
+  /** Eligible hosts that may have no room for the pod. */
+  readonly unfit: number;
+}
+
+/** Returns a write's actual and required replica counts. Null during a policy change, or if no host in `asked` has the write. */
+export function countCopies(
+  world: World,
+  asked: readonly Machine[],
+  pod: OwnedPod,
+  { content, person, n }: PodRequest,
+): Copies | null {
+  const cluster = world.podOwners.clusterOf(pod.owner);
+  const [policy, ...others] = applicablePolicies(world, pod);
+  if (others.length > 0) return null;
+  const { encryptionRequired } = policy.document.terms.policy;
+  const sizeBytes = bytesOf(world, pod);
+  const allowed = world.machines.filter(
+    ({ cluster: own, spec, isUp, pauses }) =>
+      own === cluster &&
+      spec.podStorage !== null &&
+      isUp &&
+      pauses === 0 &&
+      Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY &&
+      allows(policy, spec.region) &&
+      (spec.podStorage.encryption || !encryptionRequired),
+  );
+  // A host outside `asked` may still hold a replica, which counts towards the total.
+  const holders = allowed.filter((host) => canRead(world, host, content!.hash));
+  if (holders.length > 0 && !holders.some((host) => asked.includes(host))) return null;
+  const versions = holders.flatMap((host) => copyOn(host, pod.id)?.versions ?? []);
+  // No other host accepts plaintext that was written while the owner was encrypting the pod.
+  if (encryptionRequired && versions.some(({ content: { keyId } }) => keyId === 0)) return null;
+  // Hosts without encryption cannot use versions that were encrypted under an earlier policy.
+  const hasSealed = versions.some(({ content: { keyId } }) => keyId !== 0);
+  const eligible = allowed.filter(
+    (host) =>
+      asked.includes(host) &&
+      !mayFillUp(world, host) &&
+      host.spec.podStorage!.maxPodBytes >= sizeBytes &&
+      (host.spec.podStorage!.encryption || !hasSealed),
+  ).length;
+  const [{ podCopies }] = parameterRangesOf(world);
+  // A `peer` host may hold encrypted data without its key, and still counts as a replica (R8.1-2).
+  const keyless = world.machines.filter(
+    (host) =>
+      encryptionRequired &&
+      trustOf(world, host.peer) === PEER &&
+      copyOn(host, pod.id)?.versions.some((one) => one.writer === person && one.n === n),
+  ).length;
+  const unfit = allowed.filter((host) => asked.includes(host)).length - eligible;
+  return { holders: holders.length, least: Math.min(podCopies - keyless, eligible), unfit };
+}
+
+/** Returns the hosts that this host has recently heard from and that may hold a replica. Returns none during a policy change. */
+export function findEligibleHosts(
+  world: World,
+  machine: Machine,
+  pod: OwnedPod,
+  others: readonly Machine[],
+): Machine[] {
+  const { node } = machine;
+  const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * node.config.parameters.podRenewUs;
+  const [policy, ...doubtful] = applicablePolicies(world, pod);
+  if (doubtful.length > 0) return [];
+  const sizeBytes = bytesOf(world, pod);
+  return others.filter((other) => {
+    const { isUp, pauses, spec, peer, adversary } = other;
+    const isTrusted = Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY;
+    const { encryption, maxPodBytes } = spec.podStorage!;
+    const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
+    const peerHost = node.pods?.peerHosts.get(ownPeerOf(world, machine, peer));
+    const isThere = isUp && pauses === 0 && acceptsFrom(world, machine, peer);
+    // An adversary may claim another region, and loses trust once it is detected.
+    const isKnown =
+      peerHost?.isLeaving === false &&
+      peerHost.isQuarantined !== true &&
+      peerHost.heardUs > sinceUs &&
+      allows(policy, peerHost.region) &&
+      (adversary === null || peerHost.trust >= COMMUNITY);
+    return isThere && isFit && isKnown && !mayFillUp(world, other);
+  });
+}
+
+/** Returns true if a host is honest and its trust level cannot change during the run. */
+export function isKnown(world: World, { peer, adversary }: Machine): boolean {
+  return adversary === null && hasFixedTrust(world, peer);
+}
+
+/** Returns true if a replica in the host's region counts towards acknowledging a write (R6.1-1). */
+export function isDurable(policy: OwnedPolicy, { spec }: Machine): boolean {
+  const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
+  const isRequired =
+    !crossBorderAllowed || requiredRegion === null || isCovered(spec.region, [requiredRegion]);
+  return isRequired && allows(policy, spec.region);
+}
+
+/** Returns true if the host's region, trust level and encryption support allow it to be the primary (R6.1-6). */
+export function mayBePrimary(policy: OwnedPolicy, host: Machine): boolean {
+  const { podStorage, claimedTrust, attestedTrust } = host.spec;
+  const isSealing = !policy.document.terms.policy.encryptionRequired || podStorage?.encryption === true;
+  return isDurable(policy, host) && isSealing && Math.min(claimedTrust, attestedTrust) >= VERIFIED;
+}
+
+/** Returns true if the host may fill up at any time, because it offers less space than a few versions of every pod. */
+export function mayFillUp({ scenario }: World, { spec }: Machine): boolean {
+  let bytes = 0;
+  for (const { cluster, people, each, sizeBytes } of scenario.pods ?? [])
+    if (cluster === spec.cluster) bytes += people * each * sizeBytes;
+  // Where there is a tariff, owners without an account can use only a share of the space.
+  const isBilled = scenario.clusters.some(
+    ({ name, economy }) => name === spec.cluster && economy !== undefined,
+  );
+  const share = isBilled ? scenario.parameters.strangerStoragePpm / 1_000_000 : 1;
+  return share * spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
+}

@@ -1,0 +1,170 @@
+/**
+ * The base class of all invariants. Each feature folder has one invariant per file, next to the models that they share.
+ * `support/` has code for all features, and `all.ts` is the registration list.
+ */
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import type { ContentOrigin, Lineage } from '../../checks/lineage.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
+import { COMMUNITY } from './constants.ts';
+
+/** The wire code for success. All other codes are errors. */
+export const OK = 0;
+/** Errors after which a request may still be answered: a node that was not admitted or ready may accept a duplicate later. */
+export const INDEFINITE: readonly number[] = [9, 10, 11, 12];
+
+/** The events that an invariant subscribes to. Events without subscribers cost nothing. */
+export interface Watches {
+  /** Message kinds, observed just before a node or user handles them. */
+  readonly handled?: readonly number[];
+  /** Message kinds, observed when sent, whether or not they arrive. Includes requests to devices. */
+  readonly sent?: readonly number[];
+  /** Notes that nodes emit to their observer. */
+  readonly notes?: readonly number[];
+  /** Observe the end of every step of every node. */
+  readonly steps?: true;
+  /** Run once per simulated second. */
+  readonly ticks?: true;
+}
+
+/** Optional features of a scenario. `releases` means models that are distributed during the run. */
+export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
+
+/** See `Guarantee` and `InternalCheck`. */
+export type Tier = 'guarantee' | 'internal';
+
+/** One violation of an invariant. */
+export interface Violation {
+  /** Simulated time of the violation. */
+  readonly atUs: number;
+  /** Number of the event in which it was detected. */
+  readonly event: number;
+  /** Description of the violation. */
+  readonly what: string;
+  /** Id of the user request involved, if any. */
+  readonly request?: string;
+}
+
+/** Maximum number of violations stored per invariant. The rest are only counted. */
+const MAX_KEPT = 20;
+
+/**
+ * A property that is checked throughout a run.
+ *
+ * An invariant observes messages, disks and node state, and must not change them. It computes expected values without
+ * the core's logic, so that the two do not share bugs. `checked` counts the opportunities for a violation; zero means
+ * that the run did not exercise the invariant.
+ */
+export abstract class Invariant {
+  abstract readonly name: string;
+  abstract readonly tier: Tier;
+  /** The property, as one sentence. */
+  abstract readonly promise: string;
+  /** Must be the same in every run. */
+  abstract readonly watches: Watches;
+  /** The feature that a scenario needs for this invariant to apply. If absent, the invariant applies to every run. */
+  declare readonly subject?: Subject;
+  checked = 0;
+  violated = 0;
+  readonly breaches: Violation[] = [];
+  protected readonly lineage: Lineage;
+
+  constructor(lineage: Lineage) {
+    this.lineage = lineage;
+  }
+
+  /** @param cause the event whose handling sent the envelope */
+  onHandled?(world: World, envelope: Envelope, cause: number): void;
+  onSent?(world: World, envelope: Envelope): void;
+  onNoted?(world: World, envelope: Envelope): void;
+  /** @param monoUs the node's monotonic clock during the step */
+  onStep?(world: World, machine: Machine, monoUs: number): void;
+  onTick?(world: World): void;
+
+  protected violate(
+    { nowUs, events }: Pick<World, 'nowUs' | 'events'>,
+    what: string,
+    asked?: ContentOrigin,
+  ): void {
+    this.violated++;
+    if (this.breaches.length >= MAX_KEPT) return;
+    const request = asked === undefined || 'label' in asked ? {} : { request: idOf(asked) };
+    this.breaches.push({ atUs: nowUs, event: events, what, ...request });
+  }
+}
+
+/** An invariant that users and operators rely on. */
+export abstract class Guarantee extends Invariant {
+  readonly tier = 'guarantee';
+}
+
+/** An invariant that tests a mechanism of this implementation, and so finds bugs closer to their cause. */
+export abstract class InternalCheck extends Invariant {
+  readonly tier = 'internal';
+}
+
+function idOf({ index }: { readonly index: number }): string {
+  return `r${index + 1}`;
+}
+
+export function labelOf(asked: ContentOrigin): string {
+  return 'label' in asked ? asked.label : `request ${idOf(asked)} for ${asked.want.model}`;
+}
+
+/** A selector covers a region and its subregions: `eu` covers `eu/fr`, but not `europe`. */
+export function isCovered(region: string, selectors: readonly string[]): boolean {
+  for (const selector of selectors) {
+    if (!region.startsWith(selector)) continue;
+    if (region.length === selector.length || region[selector.length] === '/') return true;
+  }
+  return false;
+}
+
+/** Node names, grouped by the disk faults that the scenario schedules for them. */
+type DiskFaults = Readonly<Record<'lying' | 'regressing' | 'forgetting' | 'full', ReadonlySet<string>>>;
+
+const harmedDisks = new WeakMap<World['scenario'], DiskFaults>();
+
+function diskFaultsOf({ scenario }: World): DiskFaults {
+  let harmed = harmedDisks.get(scenario);
+  if (harmed === undefined) harmedDisks.set(scenario, (harmed = findDiskFaults(scenario)));
+  return harmed;
+}
+
+function findDiskFaults({ faults }: World['scenario']): DiskFaults {
+  const harmedBy = (...kinds: FaultKind[]): Set<string> =>
+    new Set(faults.flatMap((fault) => (kinds.includes(fault.kind) && 'nodes' in fault ? fault.nodes : [])));
+  return {
+    lying: harmedBy('lostWrite'),
+    regressing: harmedBy('lostWrite', 'restore'),
+    forgetting: harmedBy('lostWrite', 'restore', 'bitRot', 'tornWrite'),
+    full: harmedBy('fullDisk'),
+  };
+}
+
+/** Returns true if the node's disk (or any disk, without `name`) loses synced writes at some point in this run. */
+export function losesSyncedWrites(world: World, name?: string): boolean {
+  const { lying } = diskFaultsOf(world);
+  return name === undefined ? lying.size > 0 : lying.has(name);
+}
+
+/** Returns true if the node's disk may return old data, because of lost writes or a restored backup. */
+export function mayRegress(world: World, name: string): boolean {
+  return diskFaultsOf(world).regressing.has(name);
+}
+
+/** Returns true if the node's disk is full at some point in this run, so writes may be missing after a restart. */
+export function hadFullDisk(world: World, name: string): boolean {
+  return diskFaultsOf(world).full.has(name);
+}
+
+export function mayLoseData(world: World, name: string): boolean {
+  return diskFaultsOf(world).forgetting.has(name);
+}
+
+/** Returns the trust level that a request needs. Pods hold personal data, so they need at least `community` (R8.1-2). */
+export function trustFor({ minTrust, pods }: Pick<RequestSpec, 'minTrust' | 'pods'>): number {
+  return pods.length > 0 ? Math.max(minTrust, COMMUNITY) : minTrust;
+}

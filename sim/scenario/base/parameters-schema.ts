@@ -1,0 +1,43 @@
+import type { z } from 'zod';
+import {
+  type Parameters,
+  PARAMETERS,
+  type ParameterEntry,
+  type ParameterName,
+} from '../../../core/schema/parameters.ts';
+import { chanceField, countField, durationField, mapField } from '../../../formats/fields.ts';
+import { formatDuration } from '../../../formats/units.ts';
+
+/** Returns the scenario key of a parameter, which has no unit suffix: `heartbeat` for `heartbeatUs`. */
+export function keyOfParameter(name: string): string {
+  return name.replace(/(Us|Ppm)$/, '');
+}
+
+function parameterField({ unit, least, most, about, source, default: usual }: ParameterEntry) {
+  const shown = unit === 'us' ? formatDuration(usual) : unit === 'ppm' ? `${usual / 10_000}%` : usual;
+  const said = `${about} (${source}). Default ${shown}.`;
+  if (unit === 'count') return countField(said, least, most).optional();
+  if (unit === 'ppm') return chanceField(said).optional();
+  const bounds = `a time from ${formatDuration(least)} to ${formatDuration(most)}`;
+  return durationField(said, least, most, bounds).optional();
+}
+
+export const parametersSchema = mapField(
+  'Protocol parameters that differ from their defaults.',
+  Object.fromEntries(
+    (Object.keys(PARAMETERS) as ParameterName[]).map((name) => [
+      keyOfParameter(name),
+      parameterField(PARAMETERS[name]),
+    ]),
+  ),
+);
+
+export function readParameters(written: z.output<typeof parametersSchema>): Partial<Parameters> {
+  const given = written as Record<string, number | undefined>;
+  return Object.fromEntries(
+    (Object.keys(PARAMETERS) as ParameterName[]).flatMap((name) => {
+      const value = given[keyOfParameter(name)];
+      return value === undefined ? [] : [[name, value]];
+    }),
+  );
+}

@@ -1,0 +1,56 @@
+/** The `profiles` section: measured accelerator times that depend on the batch. */
+import { z } from 'zod';
+import { durationField, mapField, textField } from '../../../formats/fields.ts';
+
+/** Points in ascending order of size. The times never decrease. */
+export type Curve = readonly (readonly [size: number, us: number])[];
+
+export interface Timings {
+  /** The time of one prefill pass, by the total number of prompt tokens in it. */
+  readonly prefill: Curve;
+  /** The time of one decode step, by the number of requests in the batch. */
+  readonly decode: Curve;
+}
+
+export interface ResolvedProfile extends Timings {
+  readonly name: string;
+}
+
+export const MAX_POINTS = 1_000;
+export const MAX_POINT_SIZE = 999_999_999;
+export const MAX_POINT_US = 3_600_000_000;
+
+function curveField(about: string, unit: string, example: string) {
+  const expected = `a map from ${unit} to times, e.g. ${example}`;
+  const time = durationField('The measured time.', 1, MAX_POINT_US, 'a time from 1us to 1h');
+  return z
+    .record(z.string().regex(/^[1-9]\d{0,8}$/), time, { error: expected })
+    .meta({ description: about })
+    .transform((points, { issues }): Curve => {
+      // JavaScript lists integer keys in ascending order.
+      const curve = Object.entries(points).map(([size, us]) => [Number(size), us] as const);
+      if (curve.length === 0 || curve.length > MAX_POINTS)
+        issues.push({ code: 'custom', input: points, message: `1 to ${MAX_POINTS} points in ${expected}` });
+      const fall = curve.findIndex(([, us], i) => i > 0 && us < curve[i - 1][1]);
+      if (fall > 0) {
+        const message = `a time no shorter than the time for ${curve[fall - 1][0]}`;
+        issues.push({ code: 'custom', input: points, path: [String(curve[fall][0])], message });
+      }
+      return curve;
+    });
+}
+
+export const profileSchema = mapField('The times of one model on one kind of machine, by batch.', {
+  about: textField('The source of the measurements.').optional(),
+  prefill: curveField(
+    'Time of one prefill pass, by the total number of prompt tokens in it.',
+    'prompt tokens',
+    '{ 512: 90ms, 4096: 700ms }',
+  ),
+  decode: curveField(
+    'Time of one decode step, by the number of requests in the batch.',
+    'batch sizes',
+    '{ 1: 45ms, 64: 72ms }',
+  ),
+});
+export type Profile = z.output<typeof profileSchema>;

@@ -1,0 +1,58 @@
+import { z } from 'zod';
+import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
+import {
+  chanceField,
+  choiceField,
+  countField,
+  durationField,
+  listField,
+  MODEL,
+  wordField,
+  regionPath,
+} from '../../../formats/fields.ts';
+
+/** Schema fields for trust levels, regions, models, requests and operators, which several sections share. */
+
+export const TRUST_LEVELS = ['experimental', 'peer', 'community', 'verified'] as const;
+export type TrustLevel = (typeof TRUST_LEVELS)[number];
+const EXACT_MODEL = 'the name of a model, e.g. lifeos/sense-maker-v1';
+
+export const trustLevel = (about: string) => choiceField(about, TRUST_LEVELS);
+export const modelName = (about: string) => wordField(about, MODEL, EXACT_MODEL);
+
+/** The regions in which a request may be computed. */
+export const regionsField = (about: string) =>
+  z
+    .union(
+      [
+        z.enum(['home', 'anywhere']),
+        listField('Regions.', regionPath('A region or a prefix of a region path.'), 1),
+      ],
+      { error: 'home, anywhere, or a list of regions' },
+    )
+    .meta({ description: about });
+
+/** The keys that `users` and `traces` have in common. */
+export const requestFields = () => ({
+  deadline: durationField(
+    'The request deadline. Default 30s.',
+    1,
+    MAX_DEADLINE_US,
+    'a time of at most 60s',
+  ).optional(),
+  streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+});
+
+export const operatorField = (about: string) => countField(about, 1, MAX_VOTERS);
+export const operatorsField = (about: string) =>
+  z
+    .union(
+      [operatorField('An operator.'), listField('A list of values.', operatorField('An operator.'), 1)],
+      {
+        error: `the number of an operator, counted from 1, or a list of them`,
+      },
+    )
+    .transform((found) => (typeof found === 'number' ? [found] : found))
+    .meta({ description: about });
+
+export const MAX_VOTERS = 1_000;

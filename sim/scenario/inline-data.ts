@@ -1,0 +1,84 @@
+/** Writes the data of a resolved scenario back as scenario syntax, so that a derived scenario needs no data files. */
+import { writeFault } from './faults/write-faults.ts';
+import type { RawScenario } from './raw-scenario.ts';
+import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
+import { TRUST_LEVELS } from './base/word-fields.ts';
+import { writeDuration, writeShare } from '../../formats/write-quantities.ts';
+import type { ResolvedTopology } from './data/resolved-data.ts';
+
+/** Replaces every reference to a data file. `scenario` is the resolved form of `written`. */
+export function inlineData(written: RawScenario, scenario: ResolvedScenario): RawScenario {
+  const { outages, ...inlined }: Record<string, unknown> = written;
+  if (outages !== undefined)
+    inlined['faults'] = scenario.faults.flatMap((fault) => writeFault(fault, { nodes: [] }));
+  if ('traces' in written)
+    inlined['traces'] = scenario.workloads.filter(({ trace }) => trace !== undefined).map(writeTrace);
+  if ('latencies' in written) inlined['latencies'] = writeLatencies(scenario);
+  if (scenario.topology !== undefined) inlined['topology'] = writeTopology(scenario.topology, scenario);
+  return inlined;
+}
+
+function writeTrace({
+  cluster,
+  users,
+  fromUs,
+  untilUs,
+  deadlineUs,
+  asks,
+  streaming,
+  trace,
+}: ResolvedWorkload): object {
+  const { atUs, contextTokens, generatedTokens, ask, user } = trace!;
+  const header = [
+    'time_us',
+    'context_tokens',
+    'generated_tokens',
+    'model',
+    ...(user === undefined ? [] : ['user']),
+  ];
+  const rows = atUs.map((us, i) => [
+    us - fromUs,
+    contextTokens[i],
+    generatedTokens[i],
+    asks[ask[i]].model,
+    ...(user === undefined ? [] : [user[i]]),
+  ]);
+  // A table needs a row. This one is outside the run, so that a workload without requests keeps its place.
+  if (rows.length === 0) rows.push([untilUs - fromUs, 0, 0, asks[0].model]);
+  return {
+    in: cluster,
+    from: writeDuration(fromUs),
+    until: writeDuration(untilUs),
+    deadline: writeDuration(deadlineUs),
+    people: users,
+    minTrust: TRUST_LEVELS[asks[0].minTrust - 1],
+    regions: asks[0].allowedRegions,
+    ...(streaming === undefined ? {} : { streamed: writeShare(streaming.streamedPpm) }),
+    text: csvOf([header, ...rows]),
+  };
+}
+
+function writeLatencies({ regions, network }: ResolvedScenario): object {
+  const rows = regions.flatMap((from, i) =>
+    regions.map((to, j) => [from.path, to.path, network.oneWayP95Us[i][j]]),
+  );
+  return { text: csvOf([['from', 'to', 'one_way_us'], ...rows]) };
+}
+
+function writeTopology(
+  { sites, links, siteOfRegion }: ResolvedTopology,
+  { regions }: ResolvedScenario,
+): object {
+  return {
+    sites: Object.fromEntries(regions.map(({ path }, i) => [path, sites[siteOfRegion[i]].name])),
+    links: links.map(({ between, oneWayP95Us }) => ({
+      between: between.map((i) => sites[i].name),
+      latency: writeDuration(oneWayP95Us),
+    })),
+  };
+}
+
+/** The cells are numbers and scenario names, which never need quotes. */
+function csvOf(rows: readonly (readonly (string | number)[])[]): string {
+  return rows.map((row) => `${row.join(',')}\n`).join('');
+}
