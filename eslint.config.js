@@ -93,6 +93,7 @@ const noPackages = { regex: '^[^.]', message: 'only files of this folder and wha
 const CORE_ROOMS = [
   ...['kernel', 'schema', 'base', 'trust', 'consent', 'membership', 'peering', 'pods', 'models'],
   ...['inference', 'requests', 'agents', 'directory', 'joining', 'feature', 'settings', 'governance'],
+  'documents',
 ];
 
 /** Restricts a layer of the core to importing `rooms`. Each subfolder adds one `../`, so each depth has a rule. */

@@ -5,15 +5,15 @@ import { LiveIds, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../../live/base/json-shape.ts';
 import { CallFailed, callSigned } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
-import { Agenda } from '../../live/cluster/agenda.ts';
-import { Board } from '../../live/cluster/board.ts';
+import { Agenda } from '../../core/board/agenda.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
-import { batchShape, boardShape, jsonOf, MAX_BATCHES, type Batch } from '../../live/cluster/shapes.ts';
+import { batchShape, boardShape, jsonOf, MAX_BATCHES, type Batch } from '../../core/board/shapes.ts';
 import { readState, writeState } from '../../live/cluster/state-file.ts';
 import { callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
 import { readDocuments } from '../../live/folder/documents.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { readKey } from './operator-keys.ts';
+import { type LiveBoard, liveBoard } from '../../live/cluster/live-board.ts';
 
 const CALL_MS = 45_000;
 
@@ -67,7 +67,7 @@ function callFounder(folder: string, body?: object): Fields | null {
   const [documents, state] = [readDocuments(folder, ids), readState(folder, ids)];
   if (state === null || documents?.certificate !== null || documents.seeds.length > 0) return null;
   const { genesis, parameters } = documents;
-  const board = new Board(ids, () => genesis).adopt(state.board);
+  const board = liveBoard(ids, () => genesis).adopt(state.board);
   const { batches = [] } = (body ?? {}) as Fields;
   const faults = fromJson(batchesShape, batches, ids, 'batches').flatMap(
     (one) => board.mergeBatch(one) ?? [],
@@ -83,7 +83,7 @@ const batchesShape = list(batchShape, MAX_BATCHES);
 /** A board received from a node, verified against the decision log that came with it. */
 export class BoardView {
   readonly log: DecisionLog;
-  readonly board: Board;
+  readonly board: LiveBoard;
   readonly agenda: Agenda;
   private readonly fields: Fields;
 
@@ -95,7 +95,7 @@ export class BoardView {
     this.fields = { format, decisions, admissionUs };
     this.log = new DecisionLog(decisions, ids, what);
     const { authority, genesis } = this.log;
-    this.board = new Board(ids, () => authority).review(fromJson(boardShape, board, ids, what));
+    this.board = liveBoard(ids, () => authority).review(fromJson(boardShape, board, ids, what));
     this.agenda = new Agenda(this.board, genesis, admissionUs as number);
   }
 

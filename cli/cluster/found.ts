@@ -8,16 +8,17 @@ import {
 } from '../../core/schema/parameters.ts';
 import { TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import { formatParameter, readParameter } from '../../live/client/change-text.ts';
-import { Agenda } from '../../live/cluster/agenda.ts';
-import { endorse } from '../../live/cluster/batches.ts';
+import { Agenda } from '../../core/board/agenda.ts';
+import { endorse } from '../../core/board/batches.ts';
 import { foundCluster } from '../../live/cluster/enrolment.ts';
-import { fingerprintOf } from '../../live/cluster/shapes.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { accessOf, type AccessOptions } from './board-access.ts';
 import { waitForBoot } from './membership.ts';
 import { readKey, readOperator } from './operator-keys.ts';
 import { choicesOf, operatorKey, type SignOptions } from './sign.ts';
+import { signerOf } from '../../live/cluster/live-board.ts';
 
 export interface FoundOptions extends Pick<SignOptions, 'key' | 'trust' | 'runBy'> {
   readonly name: string;
@@ -48,7 +49,7 @@ export async function found(folder: string, options: FoundOptions): Promise<numb
     if (options.key === undefined) return;
     const agenda = new Agenda(draft, draft.authority, parameters.admissionUs);
     const terms = agenda.draftAdmission(draft.applications[0]!, choices);
-    draft.mergeBatch(endorse(terms, operatorKey({ board: draft }, options), draft.ids));
+    draft.mergeBatch(endorse(terms, signerOf(operatorKey({ board: draft }, options), draft.ids)));
   });
   const isRunning = await waitForBoot(folder);
   printLine(

@@ -3,10 +3,10 @@ import { peeringHash } from '../../core/peering/peering.ts';
 import type { PeeringTerms } from '../../core/schema/border-documents.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
-import type { Item } from '../../live/cluster/agenda.ts';
-import type { Board } from '../../live/cluster/board.ts';
-import { relationsOf } from '../../live/cluster/relations.ts';
-import { fingerprintOf, type Admission, type BatchTerms } from '../../live/cluster/shapes.ts';
+import type { Item } from '../../core/board/agenda.ts';
+import type { Board } from '../../core/board/board.ts';
+import { relationsOf } from '../../core/board/relations.ts';
+import { fingerprintOf, type Admission, type BatchTerms } from '../../core/board/shapes.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import type { BoardView } from './board-access.ts';
 

@@ -5,10 +5,11 @@ import type { Left } from '../../core/membership/affiliation-bodies.ts';
 import { LiveIds } from '../../live/base/identity.ts';
 import { applyToCluster } from '../../live/cluster/enrolment.ts';
 import { parseInvitation } from '../../live/cluster/invitations.ts';
-import { fingerprintOf, LEAVE_MS } from '../../live/cluster/shapes.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
 import { readState, writeState } from '../../live/cluster/state-file.ts';
 import { AdminError, callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { LEAVE_MS } from '../../live/cluster/live-board.ts';
 
 const POLL_MS = 250;
 /** How long to wait for a node to boot. If it takes longer, e.g. to download a model, the command continues. */

@@ -4,8 +4,8 @@ import { MAX_MODELS, MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { LiveIds } from '../../live/base/identity.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { parseInvitation } from '../../live/cluster/invitations.ts';
-import { isPeered, relationsOf, type Relation } from '../../live/cluster/relations.ts';
-import { ClusterError, DAY_US, fingerprintOf } from '../../live/cluster/shapes.ts';
+import { relationsOf, type Relation } from '../../core/board/relations.ts';
+import { ClusterError, DAY_US, fingerprintOf } from '../../core/board/shapes.ts';
 import { parseAmount } from '../../formats/amounts.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -147,7 +147,7 @@ function listRelations({ board }: BoardView): number {
     printLine('This cluster knows no other cluster. `watershed cluster peer --invite` invites one.');
   for (const relation of relations) {
     printLine(escapeControls(`${relation.name}: ${stateOf(relation)}`));
-    const terms = isPeered(relation) ? relation.peering : relation.open?.terms;
+    const terms = relation.isPeered ? relation.peering : relation.open?.terms;
     for (const line of terms ? describePeering(terms, board.genesis) : [])
       printLine(`  ${escapeControls(line)}`);
   }
@@ -161,7 +161,7 @@ function stateOf(relation: Relation): string {
       ? 'no peering'
       : revocation !== null
         ? 'ended'
-        : isPeered(relation)
+        : relation.isPeered
           ? 'in force'
           : 'expired';
   return open === null

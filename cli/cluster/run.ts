@@ -2,7 +2,7 @@
 import { KeyError } from '../../live/base/identity.ts';
 import { JsonError } from '../../live/base/json-shape.ts';
 import { CallFailed } from '../../live/client/caller.ts';
-import { ClusterError } from '../../live/cluster/shapes.ts';
+import { ClusterError } from '../../core/board/shapes.ts';
 import { AdminError } from '../../live/folder/admin-socket.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';

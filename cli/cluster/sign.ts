@@ -2,15 +2,16 @@
 import { createInterface } from 'node:readline/promises';
 import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { LiveIds, type Identity } from '../../live/base/identity.ts';
-import type { AdmissionChoices, Item } from '../../live/cluster/agenda.ts';
-import { batchHash, endorse } from '../../live/cluster/batches.ts';
-import { ClusterError, fingerprintOf } from '../../live/cluster/shapes.ts';
+import type { AdmissionChoices, Item } from '../../core/board/agenda.ts';
+import { batchHash, endorse } from '../../core/board/batches.ts';
+import { ClusterError, fingerprintOf } from '../../core/board/shapes.ts';
 import { checkOutput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { accessOf, BoardView, submitBatches, type AccessOptions, type Call } from './board-access.ts';
 import { dateOf, printItem } from './item-text.ts';
 import { readKey } from './operator-keys.ts';
+import { signerOf } from '../../live/cluster/live-board.ts';
 
 export interface SignOptions extends AccessOptions {
   readonly approve?: readonly string[];
@@ -84,7 +85,7 @@ export async function signItems(
   call: Call | null,
 ): Promise<BoardView> {
   const { ids } = view.board;
-  const batches = items.map(({ terms }) => endorse(terms, key, ids));
+  const batches = items.map(({ terms }) => endorse(terms, signerOf(key, ids)));
   const { view: after, faults } =
     call === null
       ? { view, faults: batches.flatMap((batch) => view.board.mergeBatch(batch) ?? []) }

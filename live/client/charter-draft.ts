@@ -15,7 +15,8 @@ import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
 import { fieldsOf, JsonError, toJson } from '../base/json-shape.ts';
 import type { NodeCard } from './caller.ts';
 import { spellingHint, readTrackRule } from './change-text.ts';
-import { DecisionLog, readDocument } from './decision-log.ts';
+import { DecisionLog } from './decision-log.ts';
+import { readDocument } from '../../core/governance/log/exported-log.ts';
 
 export class CharterDraft {
   readonly log: DecisionLog;

@@ -1,37 +1,24 @@
 /** A cluster's decisions and open proposals, read from a node or a file and verified by the same rules as on a node. */
 import { tariffShape, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf as nameOfEntry } from '../../core/economy/ledger/names.ts';
-import { NO_DOCUMENT, openArchive, type Archive } from '../../core/governance/log/archive.ts';
-import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/log/chain.ts';
+import type { Archive } from '../../core/governance/log/archive.ts';
+import { beginChain, extendChain, type Chain } from '../../core/governance/log/chain.ts';
 import { CHANGES } from '../../core/governance/documents/changes.ts';
-import {
-  documentShape,
-  type Decision,
-  type GovernanceDocument,
-  type Proposal,
-} from '../../core/governance/documents/documents.ts';
+import type { Decision, Proposal } from '../../core/governance/documents/documents.ts';
 import { rivalsOf } from '../../core/governance/log/decisions.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import { findInForce } from '../../core/governance/rules/effects.ts';
-import { acceptDocument } from '../../core/governance/log/intake.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisShape, type Genesis } from '../../core/schema/admission-documents.ts';
-import { withOperatorTerms } from '../../core/trust/genesis.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { findNamed } from './name-matching.ts';
+import { readDocument, verifyLog, type LogFault } from '../../core/governance/log/exported-log.ts';
 
 /** A decision, with the state of the log before it. */
 export interface DecidedStep {
   readonly height: number;
   readonly decision: Decision;
   readonly before: Chain;
-}
-
-/** An invalid document and the reason. */
-export interface LogFault {
-  readonly what: string;
-  readonly reason: string;
 }
 
 /** Minimum length of an abbreviated proposal hash. */
@@ -44,7 +31,9 @@ export class DecisionLog {
   readonly wallUs: number;
   readonly genesis: Genesis;
   /** Null if the cluster has no charter yet. */
-  readonly archive: Archive | null = null;
+  readonly archive: Archive | null;
+  /** The current operators and admission threshold: the genesis record as amended by decisions. */
+  readonly authority: Genesis;
   readonly steps: readonly DecidedStep[] = [];
   readonly faults: readonly LogFault[];
   /** Tariffs by locally computed hash, so altered prices never match a proposal. Earlier releases send no tariffs. */
@@ -70,31 +59,12 @@ export class DecisionLog {
       });
     }
     const read = documents.map((one, i) => readDocument(one, ids, `${what}: documents[${i}]`));
-    const charter = read.find((one) => one.charter !== null)?.charter;
-    const fault = charter ? findCharterFault(ids, this.genesis, charter) : null;
-    if (!charter || fault !== null) {
-      this.faults = fault === null ? [] : [{ what: 'the charter', reason: fault }];
-      return;
-    }
-    this.archive = openArchive(ids, this.genesis, charter);
-    this.faults = this.applyAll(this.archive, read);
-    this.steps = this.stepsOf(this.archive);
-  }
-
-  /** Applies the documents as a node does, verifying all signatures and recounting the votes. */
-  private applyAll(archive: Archive, documents: readonly GovernanceDocument[]): LogFault[] {
-    const keeper = {
-      ...{ pure: this.ids, archive, keep: () => undefined },
-      now: { wallUs: this.wallUs, monoUs: 0 },
-    };
-    const isFirst = ({ decision, proposal }: GovernanceDocument): boolean =>
-      decision !== null || proposal !== null;
-    const others = documents.filter(({ charter }) => charter === null);
-    // Decisions and proposals go first, because other documents refer to them.
-    return [...others.filter(isFirst), ...others.filter((one) => !isFirst(one))].flatMap((document) => {
-      const reason = acceptDocument(keeper, document);
-      return reason === null ? [] : [{ what: describeDocument(document), reason }];
-    });
+    ({
+      archive: this.archive,
+      faults: this.faults,
+      authority: this.authority,
+    } = verifyLog(ids, this.genesis, read, this.wallUs));
+    if (this.archive !== null) this.steps = this.stepsOf(this.archive);
   }
 
   private stepsOf({ charter, decisions }: Archive): DecidedStep[] {
@@ -104,13 +74,6 @@ export class DecisionLog {
       chain = extendChain(this.ids, before, decision);
       return { height: i + 1, decision, before };
     });
-  }
-
-  /** The current operators and admission threshold: the genesis record as amended by decisions. */
-  get authority(): Genesis {
-    if (this.archive === null) return this.genesis;
-    const { terms, removedNodes } = findInForce(this.archive.chain, this.wallUs);
-    return withOperatorTerms(this.genesis, terms, removedNodes);
   }
 
   /** Open proposals with their hashes, oldest first. */
@@ -181,15 +144,4 @@ export function operatorLabel(
     ({ change }) => change.subject === operator && CHANGES[change.what] === 'admit-operator',
   );
   return admission?.change.name || `operator ${place + 1}`;
-}
-
-export function readDocument(json: unknown, ids: LiveIds, place: string): GovernanceDocument {
-  return fromJson(documentShape, { ...NO_DOCUMENT, ...fieldsOf(json, place) }, ids, place);
-}
-
-function describeDocument(document: GovernanceDocument): string {
-  const { decision } = document;
-  if (decision !== null) return `decision ${decision.entry.height}`;
-  const [sort] = Object.entries(document).find(([, value]) => value !== null) ?? ['document'];
-  return `a ${sort}`;
 }

@@ -11,13 +11,14 @@ import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
 import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { Board, signCard } from './board.ts';
+import { signCard } from '../../core/board/board.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
-import { ClusterError, LEAVE_MS, wallUs, type CardTerms } from './shapes.ts';
+import { ClusterError, type CardTerms } from '../../core/board/shapes.ts';
 import { readState, writeState, type ClusterState } from './state-file.ts';
-import { departedOf, displayNamesOf, suppliedDocumentsOf } from './supply.ts';
+import { departedOf, displayNamesOf, suppliedDocumentsOf } from '../../core/board/supply.ts';
 import { Sync } from './sync.ts';
+import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-board.ts';
 
 const TICK_MS = 500;
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
@@ -36,7 +37,7 @@ export function clusterOf(live: LiveNode): BoardReplica | null {
 export class BoardReplica {
   readonly live: LiveNode;
   readonly log: Logger;
-  readonly board: Board;
+  readonly board: LiveBoard;
   readonly partners: PartnerExchange;
   readonly sync: Sync;
   invitations: Issued[];
@@ -65,7 +66,7 @@ export class BoardReplica {
     this.live = live;
     this.console = console;
     this.log = log;
-    this.board = new Board(live.ids, () => live.driver.node.config.genesis).adopt(state.board);
+    this.board = liveBoard(live.ids, () => live.driver.node.config.genesis).adopt(state.board);
     this.storedRevision = this.board.revision;
     this.invitations = state.invitations;
     this.hasLeft = state.hasLeft;
@@ -209,7 +210,7 @@ export class BoardReplica {
     };
     if (isDeepStrictEqual({ ...terms, signature: held?.signature }, held)) return;
     const issuedWallUs = Math.max(wallUs(), terms.issuedWallUs + 1);
-    board.mergeCard(signCard({ ...terms, issuedWallUs }, live.identity, live.ids));
+    board.mergeCard(signCard({ ...terms, issuedWallUs }, signerOf(live.identity, live.ids)));
   }
 }
 

@@ -6,12 +6,13 @@ import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { documentsFromJson, readDocuments, writeDocuments } from '../folder/documents.ts';
 import { addressOf } from '../folder/node-config.ts';
 import { readSettings } from '../folder/settings.ts';
-import { Board, signCard } from './board.ts';
+import { signCard } from '../../core/board/board.ts';
 import type { Invitation } from './invitations.ts';
 import { callPeer } from './peer-calls.ts';
-import { cardShape, ClusterError, jsonOf, wallUs, type Card } from './shapes.ts';
+import { cardShape, ClusterError, jsonOf, type Card } from '../../core/board/shapes.ts';
 import { writeState } from './state-file.ts';
-import { hasAddress } from './supply.ts';
+import { hasAddress } from '../../core/board/supply.ts';
+import { type LiveBoard, liveBoard, signerOf, wallUs } from './live-board.ts';
 
 export interface Founding {
   readonly name: string;
@@ -24,7 +25,11 @@ export interface Founding {
 }
 
 /** Founds a cluster whose first node waits for its admission. `sign` may add signatures before anything is written. */
-export function foundCluster(folder: string, founding: Founding, sign: (board: Board) => void): Board {
+export function foundCluster(
+  folder: string,
+  founding: Founding,
+  sign: (board: LiveBoard) => void,
+): LiveBoard {
   const ids = new LiveIds([]);
   const settings = readSettings(folder);
   const identity = readIdentity(folder);
@@ -37,7 +42,7 @@ export function foundCluster(folder: string, founding: Founding, sign: (board: B
   const genesis = { cluster, region, operators, threshold };
   const fault = findGenesisFault(genesis);
   if (fault !== null) throw new ClusterError(fault);
-  const board = new Board(ids, () => genesis);
+  const board = liveBoard(ids, () => genesis);
   const card = applicationOf(folder, identity, board.genesis, ids);
   if (!hasAddress(card))
     throw new ClusterError('the first node needs an address, so that others can join; set one in node.yaml');
@@ -100,7 +105,10 @@ function applicationOf(folder: string, identity: Identity, genesis: string, ids:
   const settings = readSettings(folder);
   const { name, roles, region } = settings;
   const own = { node: ids.peerOf(identity.id), name, roles, region, address: addressOf(settings) };
-  return signCard({ genesis, ...own, models: [], hasLeft: false, issuedWallUs: wallUs() }, identity, ids);
+  return signCard(
+    { genesis, ...own, models: [], hasLeft: false, issuedWallUs: wallUs() },
+    signerOf(identity, ids),
+  );
 }
 
 function alreadyEnrolled(folder: string, { cluster }: Genesis): ClusterError {

@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { integer, record, text, type Of } from '../../core/kernel/shape.ts';
 import { hashBytes } from '../base/identity.ts';
-import { ClusterError, wallUs } from './shapes.ts';
+import { ClusterError } from '../../core/board/shapes.ts';
+import { wallUs } from './live-board.ts';
 
 export const MAX_INVITATIONS = 64;
 const VALID_US = 3_600_000_000;

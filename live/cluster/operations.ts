@@ -6,10 +6,17 @@ import { fieldsOf, fromJson } from '../base/json-shape.ts';
 import { documentsToJson, readDocuments } from '../folder/documents.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
-import { currentRecordOf } from './relations.ts';
+import { currentRecordOf } from '../../core/board/relations.ts';
 import type { BoardReplica } from './board-replica.ts';
-import { batchShape, boardShape, cardShape, ClusterError, jsonOf, MAX_BATCHES } from './shapes.ts';
-import { hasAddress, memberCardsOf } from './supply.ts';
+import {
+  batchShape,
+  boardShape,
+  cardShape,
+  ClusterError,
+  jsonOf,
+  MAX_BATCHES,
+} from '../../core/board/shapes.ts';
+import { hasAddress, memberCardsOf } from '../../core/board/supply.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

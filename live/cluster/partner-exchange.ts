@@ -8,11 +8,10 @@ import { LiveIds, signHash } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { Board } from './board.ts';
 import type { Contact } from '../net/peer-replies.ts';
 import { callPeer } from './peer-calls.ts';
-import { isPeered, relationsOf } from './relations.ts';
-import { mergeReport } from './reports.ts';
+import { relationsOf } from '../../core/board/relations.ts';
+import { mergeReport } from '../../core/board/reports.ts';
 import {
   ClusterError,
   hashOf,
@@ -20,22 +19,22 @@ import {
   partnerShape,
   reportShape,
   reportTermsShape,
-  wallUs,
   type Report,
   type ReportTerms,
-} from './shapes.ts';
-import { memberCardsOf, nodeNamesOf } from './supply.ts';
+} from '../../core/board/shapes.ts';
+import { memberCardsOf, nodeNamesOf } from '../../core/board/supply.ts';
+import { type LiveBoard, wallUs } from './live-board.ts';
 
 /** An unchanged report is signed again after this time, in case a bridge with a faster clock has superseded it. */
 const REISSUE_US = 3_600_000_000;
 
 export class PartnerExchange {
   private readonly live: LiveNode;
-  private readonly board: Board;
+  private readonly board: LiveBoard;
   /** The latest report for each partner. It is signed again when its contents change. */
   private readonly issued = new Map<string, { readonly contents: string; readonly report: Report }>();
 
-  constructor(live: LiveNode, board: Board) {
+  constructor(live: LiveNode, board: LiveBoard) {
     this.live = live;
     this.board = board;
   }
@@ -79,7 +78,7 @@ export class PartnerExchange {
     const held = known === undefined ? undefined : copy(partnerShape, known);
     const partners = new Map(held === undefined ? [] : [[sender, held]]);
     const authority = copy(genesisShape, board.authority);
-    if (mergeReport({ ids, genesis: board.genesis, authority, partners }, report) !== held)
+    if (mergeReport({ ids, genesis: board.genesis, authority, partners, wallUs: wallUs() }, report) !== held)
       board.mergeReport(fromJson(reportShape, json, board.ids.forStrangers, 'report'));
     return sender;
   }
@@ -104,7 +103,7 @@ export class PartnerExchange {
     const { node } = this.live.driver;
     const relation = relationsOf(board).find((one) => one.genesis === genesis);
     const side =
-      relation !== undefined && isPeered(relation) ? sideOf(relation.peering!, board.genesis) : null;
+      relation !== undefined && relation.isPeered ? sideOf(relation.peering!, board.genesis) : null;
     const names = nodeNamesOf(board);
     const visible = memberCardsOf(board).filter(({ roles }) =>
       roles.some((role) => role === 'bridge' || role === 'compute'),

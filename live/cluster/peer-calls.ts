@@ -3,7 +3,7 @@ import type { Identity } from '../base/identity.ts';
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import { readReply, type Contact } from '../net/peer-replies.ts';
 import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
-import { ClusterError, MAX_BOARD_BYTES } from './shapes.ts';
+import { ClusterError, MAX_BOARD_BYTES } from '../../core/board/shapes.ts';
 
 const CALL_MS = 15_000;
 

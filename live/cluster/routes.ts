@@ -7,7 +7,7 @@ import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import * as operations from './operations.ts';
 import { clusterOf, type BoardReplica } from './board-replica.ts';
-import { ClusterError, MAX_BOARD_BYTES } from './shapes.ts';
+import { ClusterError, MAX_BOARD_BYTES } from '../../core/board/shapes.ts';
 
 export type Operation = (
   replica: BoardReplica,

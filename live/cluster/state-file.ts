@@ -7,7 +7,7 @@ import { writeDurably } from '../base/durable-file.ts';
 import { fieldsOf, fromJson, JsonError, parseJson } from '../base/json-shape.ts';
 import { withReserve } from '../devices/reserve.ts';
 import { issuedShape, MAX_INVITATIONS } from './invitations.ts';
-import { boardShape, jsonOf } from './shapes.ts';
+import { boardShape, jsonOf } from '../../core/board/shapes.ts';
 
 const CLUSTER_FILE = 'cluster.json';
 const FORMAT = 1;

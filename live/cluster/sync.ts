@@ -5,10 +5,10 @@ import { isRemoved } from '../../core/trust/genesis.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
 import type { Contact } from '../net/peer-replies.ts';
 import { callPeer, KeyRefused } from './peer-calls.ts';
-import { currentRecordOf } from './relations.ts';
+import { currentRecordOf } from '../../core/board/relations.ts';
 import type { BoardReplica } from './board-replica.ts';
-import { boardShape, ClusterError } from './shapes.ts';
-import { hasAddress, memberCardsOf } from './supply.ts';
+import { boardShape, ClusterError } from '../../core/board/shapes.ts';
+import { hasAddress, memberCardsOf } from '../../core/board/supply.ts';
 
 /** The number of members that a node contacts after a change. Each of them passes the change on. */
 const FANOUT = 3;

@@ -4,7 +4,7 @@ import { seedShape } from '../../core/schema/admission-documents.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from '../folder/admin-socket.ts';
-import { ClusterError } from '../cluster/shapes.ts';
+import { ClusterError } from '../../core/board/shapes.ts';
 import * as operations from '../cluster/operations.ts';
 import { type Operation, replicaOf, bodyOf } from '../cluster/routes.ts';
 

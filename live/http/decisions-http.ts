@@ -4,13 +4,14 @@ import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { tariffShape } from '../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
 import { documentsIn } from '../../core/governance/log/archive.ts';
-import { CLUSTER, documentShape } from '../../core/governance/documents/documents.ts';
+import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';
 import { findDivergences, type Divergence } from '../../core/governance/councils/guidance.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { genesisShape } from '../../core/schema/admission-documents.ts';
 import { toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { documentJson } from '../../core/governance/log/exported-log.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
 interface DecisionsResponse {
@@ -57,10 +58,7 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
       ...own.map(({ id, name }) => [id, name] as const),
       ...[...live.names].filter(([, name]) => name.startsWith(`${manifest.cluster}/`)),
     ]),
-    documents: documents.map((document) => {
-      const fields = toJson(documentShape, document, idOf) as Record<string, unknown>;
-      return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
-    }),
+    documents: documents.map((document) => documentJson(document, ids)),
     tariffs: listTariffs(live),
     configured: node.given.parameters,
     inForce: node.config.parameters,

@@ -11,10 +11,11 @@ import type { Certificate, Genesis } from '../../core/schema/admission-documents
 import { EXPERIMENTAL } from '../../core/trust/attestation.ts';
 import { genesisHash, presentSinceWallUs, withOperatorTerms } from '../../core/trust/genesis.ts';
 import { hasIdentity, readIdentity, type LiveIds } from '../base/identity.ts';
-import { endorse, grantsOf } from '../cluster/batches.ts';
-import type { Batch, BatchTerms } from '../cluster/shapes.ts';
+import { endorse, grantsOf } from '../../core/board/batches.ts';
+import type { Batch, BatchTerms } from '../../core/board/shapes.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE, UnknownFormat } from '../devices/stored-format.ts';
+import { signerOf } from '../cluster/live-board.ts';
 
 export const DAY_MS = 24 * 3_600_000;
 /** Lifetime of an admission certificate. It is renewed when half of it has passed. */
@@ -98,7 +99,9 @@ function signBatch(
     ...{ admissions: [], record: null, peerings: [], revocations: [] },
     ...contents,
   };
-  const endorsements = keys.slice(0, threshold).flatMap((key) => endorse(terms, key, ids).endorsements);
+  const endorsements = keys
+    .slice(0, threshold)
+    .flatMap((key) => endorse(terms, signerOf(key, ids)).endorsements);
   return { terms, endorsements, isComplete: true };
 }
 

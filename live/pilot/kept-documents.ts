@@ -16,7 +16,7 @@ import { isRemoved } from '../../core/trust/genesis.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readIdentity, signHash, type LiveIds, type RosterEntry } from '../base/identity.ts';
 import { formatTime } from '../client/times.ts';
-import { offersOf, recordOf } from '../cluster/batches.ts';
+import { offersOf, recordOf } from '../../core/board/batches.ts';
 import { readDocuments, writeDocuments, type Documents } from '../folder/documents.ts';
 import { CONFIG_FILE, readNodeConfig, readRoster, type LiveConfig } from '../node/config.ts';
 import {

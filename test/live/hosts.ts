@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { createProgram } from '../../cli/main.ts';
 import { trustCertificates } from '../../live/base/client-fetch.ts';
 import { openIdentity, readIdentity } from '../../live/base/identity.ts';
-import { fingerprintOf } from '../../live/cluster/shapes.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));

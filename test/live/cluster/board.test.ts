@@ -6,20 +6,20 @@ import type { Genesis } from '../../../core/schema/admission-documents.ts';
 import { admit } from '../../../core/trust/admission.ts';
 import { withOperatorTerms } from '../../../core/trust/genesis.ts';
 import { ephemeralIdentity, LiveIds, signHash, type Identity } from '../../../live/base/identity.ts';
-import { Agenda } from '../../../live/cluster/agenda.ts';
-import { endorse } from '../../../live/cluster/batches.ts';
-import { Board, signCard } from '../../../live/cluster/board.ts';
+import { Agenda } from '../../../core/board/agenda.ts';
+import { endorse } from '../../../core/board/batches.ts';
+import { Board, signCard } from '../../../core/board/board.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from '../../../live/cluster/invitations.ts';
-import { isPeered, relationsOf } from '../../../live/cluster/relations.ts';
+import { relationsOf } from '../../../core/board/relations.ts';
 import {
   DAY_US,
   hashOf,
   reportTermsShape,
-  wallUs,
   type BatchTerms,
   type ReportTerms,
-} from '../../../live/cluster/shapes.ts';
-import { nodeNamesOf } from '../../../live/cluster/supply.ts';
+} from '../../../core/board/shapes.ts';
+import { nodeNamesOf } from '../../../core/board/supply.ts';
+import { liveBoard, signerOf, wallUs } from '../../../live/cluster/live-board.ts';
 
 const CHOICES = { trust: 3, runBy: '' };
 const ids = new LiveIds([]);
@@ -47,19 +47,19 @@ class Town {
   }
 
   emptyBoard(): Board {
-    return new Board(ids, () => this.authority);
+    return liveBoard(ids, () => this.authority);
   }
 
   apply(name: string, key = ephemeralIdentity(), roles = ['compute']): BatchTerms {
     const own = { node: peerOf(key), name, roles, region: 'eu', address: `https://${name}:7400` };
     const terms = { genesis: this.board.genesis, ...own, models: [], hasLeft: false, issuedWallUs: wallUs() };
-    const card = signCard(terms, key, ids);
+    const card = signCard(terms, signerOf(key, ids));
     this.board.mergeCard(card);
     return this.agenda.draftAdmission(card, CHOICES);
   }
 
   sign(terms: BatchTerms, keys: Identity[] = this.keys.slice(0, 2)): (string | null)[] {
-    return keys.map((key) => this.board.mergeBatch(endorse(terms, key, ids)));
+    return keys.map((key) => this.board.mergeBatch(endorse(terms, signerOf(key, ids))));
   }
 
   removeFirstOperator(): void {
@@ -183,7 +183,7 @@ describe('a cluster’s board', () => {
     const claimed = {
       cards: [],
       partners: [],
-      batches: [{ ...endorse(terms, town.keys[0], ids), isComplete: true }],
+      batches: [{ ...endorse(terms, signerOf(town.keys[0], ids)), isComplete: true }],
     };
     town.board.merge(claimed);
     expect(isAdmitted(town, terms)).to.equal(false);
@@ -204,7 +204,7 @@ describe('a cluster’s board', () => {
   it('converges whichever node gets which signature, and in whatever order they merge', () => {
     const town = new Town();
     const drafts = ['a', 'b', 'c'].map((name) => town.apply(name));
-    const signed = drafts.flatMap((terms) => town.keys.map((key) => endorse(terms, key, ids)));
+    const signed = drafts.flatMap((terms) => town.keys.map((key) => endorse(terms, signerOf(key, ids))));
     const step = fc.tuple(fc.nat(8), fc.nat(2), fc.nat(2));
     fc.assert(
       fc.property(fc.array(step, { maxLength: 9 }), (steps) => {
@@ -231,7 +231,7 @@ describe('a cluster’s board', () => {
     const exchange = (): boolean[] => {
       france.tell(brazil);
       brazil.tell(france);
-      return [france, brazil].map(({ board }) => isPeered(relationsOf(board)[0]!));
+      return [france, brazil].map(({ board }) => relationsOf(board)[0]!.isPeered);
     };
     const signWaiting = (town: Town): unknown => town.sign(town.agenda.list(CHOICES)[0]!.terms);
     beforeEach(() => {
@@ -257,7 +257,7 @@ describe('a cluster’s board', () => {
       brazil.sign(brazil.agenda.draftEnding(relationsOf(brazil.board)[0]!));
       expect([exchange(), france.waiting]).to.deep.equal([[false, false], []]);
       brazil.tell(france, { revocations: [] });
-      expect(isPeered(relationsOf(france.board)[0]!), 'a later report cannot undo it').to.equal(false);
+      expect(relationsOf(france.board)[0]!.isPeered, 'a later report cannot undo it').to.equal(false);
     });
 
     it('ignores an offer with too few signatures', () => {

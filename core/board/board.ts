@@ -4,13 +4,12 @@
  * Boards merge in any order. A merge verifies every signature, and takes an operator's signature only while that
  * operator is in office. A batch that was complete stays complete when its signers leave office.
  */
-import { MAX_ADMITTED } from '../../core/documents/documents.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
-import type { Genesis } from '../../core/schema/admission-documents.ts';
-import type { ClusterRecord } from '../../core/schema/border-documents.ts';
-import { compareVersions } from '../../core/schema/manifest.ts';
-import { genesisHash, isRemoved, presentSinceWallUs, termAt } from '../../core/trust/genesis.ts';
-import { hashBytes, signHash, type Identity, type LiveIds } from '../base/identity.ts';
+import { MAX_ADMITTED } from '../documents/documents.ts';
+import type { Peer, Pure } from '../kernel/peers.ts';
+import type { Genesis } from '../schema/admission-documents.ts';
+import type { ClusterRecord } from '../schema/border-documents.ts';
+import { compareVersions } from '../schema/manifest.ts';
+import { genesisHash, isRemoved, presentSinceWallUs, termAt } from '../trust/genesis.ts';
 import { batchHash, grantsOf, isEndorsed, recordOf, type Grant } from './batches.ts';
 import { mergeReport } from './reports.ts';
 import {
@@ -19,29 +18,37 @@ import {
   ClusterError,
   DAY_US,
   hashOf,
+  hashText,
   jsonOf,
   MAX_AHEAD_US,
   MAX_BATCHES,
   MAX_CARDS,
   PENDING_US,
-  wallUs,
   type Batch,
   type BoardContents,
   type Card,
   type CardTerms,
   type Partner,
   type Report,
+  type Signer,
 } from './shapes.ts';
 
 /** An expired admission can be renewed for this long. After that the node needs a new invitation. */
 const RENEWABLE_US = 365 * DAY_US;
 
-export function signCard(terms: CardTerms, key: Identity, ids: LiveIds): Card {
-  return { ...terms, signature: signHash(key, hashOf('card', cardTermsShape, terms, ids)) };
+export function signCard(terms: CardTerms, { ids, sign }: Signer): Card {
+  return { ...terms, signature: sign(hashOf('card', cardTermsShape, terms, ids)) };
 }
 
-export class Board {
-  readonly ids: LiveIds;
+/** The inputs that a driver provides to a board. */
+export interface BoardContext {
+  /** Returns the genesis record as amended by the decisions so far. */
+  authority(): Genesis;
+  wallUs(): number;
+}
+
+export class Board<Ids extends Pure = Pure> {
+  readonly ids: Ids;
   /** The cluster's genesis hash. */
   readonly genesis: string;
   readonly cards = new Map<Peer, Card>();
@@ -51,17 +58,20 @@ export class Board {
   readonly partners = new Map<string, Partner>();
   /** Incremented on every change. */
   revision = 0;
-  private readonly authorityOf: () => Genesis;
+  private readonly context: BoardContext;
 
-  /** `authorityOf` returns the genesis record as amended by the decisions so far. */
-  constructor(ids: LiveIds, authorityOf: () => Genesis) {
+  constructor(ids: Ids, context: BoardContext) {
     this.ids = ids;
-    this.authorityOf = authorityOf;
-    this.genesis = genesisHash(ids, authorityOf());
+    this.context = context;
+    this.genesis = genesisHash(ids, context.authority());
   }
 
   get authority(): Genesis {
-    return this.authorityOf();
+    return this.context.authority();
+  }
+
+  get wallUs(): number {
+    return this.context.wallUs();
   }
 
   /** Merges data without verifying it. The data must come from the node's own disk or from its invitation's sponsor. */
@@ -104,7 +114,7 @@ export class Board {
     const { node, issuedWallUs } = card;
     const held = this.cards.get(node);
     if (held !== undefined && held.issuedWallUs >= issuedWallUs) return held.signature === card.signature;
-    if (card.genesis !== this.genesis || issuedWallUs > wallUs() + MAX_AHEAD_US) return false;
+    if (card.genesis !== this.genesis || issuedWallUs > this.wallUs + MAX_AHEAD_US) return false;
     if (held === undefined && (this.cards.size >= MAX_CARDS || this.isStale(card))) return false;
     if (!this.ids.verify(node, hashOf('card', cardTermsShape, card, this.ids), card.signature)) return false;
     this.cards.set(node, card);
@@ -118,7 +128,7 @@ export class Board {
     const hash = batchHash(terms, ids);
     const held = this.batches.get(hash);
     if (terms.genesis !== this.genesis) return 'it belongs to another cluster';
-    if (terms.fromWallUs > wallUs() + MAX_AHEAD_US) return 'it is dated in the future; check the clocks';
+    if (terms.fromWallUs > this.wallUs + MAX_AHEAD_US) return 'it is dated in the future; check the clocks';
     if (terms.fromWallUs < presentSinceWallUs(authority))
       return held?.isComplete === true ? null : 'the operators have changed since it was drafted';
     const all = [...(held?.endorsements ?? [])];
@@ -156,13 +166,14 @@ export class Board {
 
   private isObsolete({ terms, isComplete }: Batch): boolean {
     const { fromWallUs, untilWallUs, peerings } = terms;
-    if (!isComplete) return fromWallUs < Math.max(wallUs() - PENDING_US, presentSinceWallUs(this.authority));
-    return Math.max(untilWallUs, ...peerings.map((one) => one.untilWallUs)) < wallUs() - RENEWABLE_US;
+    if (!isComplete)
+      return fromWallUs < Math.max(this.wallUs - PENDING_US, presentSinceWallUs(this.authority));
+    return Math.max(untilWallUs, ...peerings.map((one) => one.untilWallUs)) < this.wallUs - RENEWABLE_US;
   }
 
   private isStale({ node, issuedWallUs }: Card): boolean {
     const isNamed = ({ terms }: Batch): boolean => terms.admissions.some(({ subject }) => subject === node);
-    return issuedWallUs < wallUs() - PENDING_US && ![...this.batches.values()].some(isNamed);
+    return issuedWallUs < this.wallUs - PENDING_US && ![...this.batches.values()].some(isNamed);
   }
 
   /** The complete batches, oldest first. */
@@ -225,7 +236,7 @@ export class Board {
       ...batches.flatMap(({ endorsements }) => endorsements.map((one) => one.signatures[0])),
       ...partners.map(({ report }) => report.signature),
     ];
-    return hashBytes(signatures.join('\n'));
+    return hashText(signatures.join('\n'), this.ids);
   }
 
   toJson(): unknown {

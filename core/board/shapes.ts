@@ -1,12 +1,13 @@
 /**
  * The documents with which operators run a cluster, and their JSON form.
  *
- * Every node keeps a copy of the cluster's board (board.ts) and exchanges it with the other members (sync.ts). The board
+ * Every node keeps a copy of the cluster's board (board.ts) and exchanges it with the other members. The board
  * holds a card from each node, the batches that operators sign (batches.ts), and a report from each partner cluster
- * (reports.ts). board-replica.ts derives the node's documents from the board and supplies them to the core.
+ * (reports.ts). supply.ts derives the node's documents from the board, and agenda.ts lists the items that operators
+ * should sign. The drivers store the board and carry it between nodes.
  */
-import { knownModelShape, MAX_ADMITTED, MAX_PARTNERS } from '../../core/documents/documents.ts';
-import type { Ids } from '../../core/kernel/peers.ts';
+import { knownModelShape, MAX_ADMITTED, MAX_PARTNERS } from '../documents/documents.ts';
+import type { Ids, Peer, Pure } from '../kernel/peers.ts';
 import {
   flag,
   integer,
@@ -18,27 +19,25 @@ import {
   upTo,
   type Of,
   type Shape,
-} from '../../core/kernel/shape.ts';
-import { address, MAX_OPERATORS, operatorSignatureShape } from '../../core/schema/admission-documents.ts';
+} from '../kernel/shape.ts';
+import { address, MAX_OPERATORS, operatorSignatureShape } from '../schema/admission-documents.ts';
 import {
   clusterRecordShape,
   clusterTermsShape,
   MAX_CLUSTER_BRIDGES,
   peeringTermsShape,
   revocationShape,
-} from '../../core/schema/border-documents.ts';
-import { MAX_MODELS, name } from '../../core/schema/manifest.ts';
-import { VERIFIED } from '../../core/trust/attestation.ts';
-import { hashBytes } from '../base/identity.ts';
-import { toJson } from '../base/json-shape.ts';
+} from '../schema/border-documents.ts';
+import { MAX_MODELS, name } from '../schema/manifest.ts';
+import { VERIFIED } from '../trust/attestation.ts';
+import { toJson } from '../kernel/json-shape.ts';
+import { ByteWriter, measureText } from '../kernel/bytes.ts';
 
 export const DAY_US = 24 * 3_600_000_000;
 /** An application or a batch is dropped if it has not been fully signed within this time. */
 export const PENDING_US = 30 * DAY_US;
 /** A document dated further ahead than this is refused. */
 export const MAX_AHEAD_US = 600_000_000;
-/** The longest wait for a departure. The core's own time limits end it sooner. */
-export const LEAVE_MS = 3_600_000;
 export const MAX_CARDS = 2 * MAX_ADMITTED;
 export const MAX_BATCHES = 1_024;
 /** The number of peerings and of revocations that are kept for one partner. */
@@ -155,15 +154,27 @@ export function jsonOf<T>(shape: Shape<T>, value: T, ids: Ids): unknown {
 }
 
 /** Hashes a value's canonical JSON, whose field order the shape fixes. `domain` separates the kinds of document. */
-export function hashOf<T>(domain: string, shape: Shape<T>, value: T, ids: Ids): string {
-  return hashBytes(`watershed ${domain}\n${JSON.stringify(jsonOf(shape, value, ids))}`);
+export function hashOf<T>(domain: string, shape: Shape<T>, value: T, ids: Pure): string {
+  return hashText(`watershed ${domain}\n${JSON.stringify(jsonOf(shape, value, ids))}`, ids);
+}
+
+const writer = new ByteWriter();
+
+/** Hashes the UTF-8 bytes of a text, without the length prefix that the writer adds. */
+export function hashText(value: string, ids: Pure): string {
+  writer.clear();
+  writer.text(value);
+  return ids.hash(writer.view().subarray(writer.length - measureText(value)));
+}
+
+/** The holder of a private key, which stays in the driver. */
+export interface Signer {
+  readonly ids: Pure;
+  readonly peer: Peer;
+  readonly sign: (hash: string) => string;
 }
 
 /** Returns the first 80 bits of an id or a hash, in groups that people can read aloud. */
 export function fingerprintOf(hex: string): string {
   return hex.slice(0, 20).replace(/(.{4})(?=.)/g, '$1-');
-}
-
-export function wallUs(): number {
-  return Date.now() * 1_000;
 }

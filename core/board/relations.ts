@@ -1,9 +1,9 @@
 /** Combines a cluster's own signatures with those of its partners into peerings. */
-import { peeringHash } from '../../core/peering/peering.ts';
-import type { ClusterRecord, Peering, PeeringTerms, Revocation } from '../../core/schema/border-documents.ts';
+import { peeringHash } from '../peering/peering.ts';
+import type { ClusterRecord, Peering, PeeringTerms, Revocation } from '../schema/border-documents.ts';
 import { offersOf, revocationsOf } from './batches.ts';
 import type { Board } from './board.ts';
-import { MAX_PEERINGS, wallUs, type Offer, type Partner } from './shapes.ts';
+import { MAX_PEERINGS, type Offer, type Partner } from './shapes.ts';
 
 /** The state of the relation with one partner. */
 export interface Relation {
@@ -19,6 +19,8 @@ export interface Relation {
   /** The newest peering that both sides have signed, and its revocation by either side. */
   readonly peering: Peering | null;
   readonly revocation: Revocation | null;
+  /** True if `peering` is neither revoked nor expired. */
+  readonly isPeered: boolean;
   /** The newest peering, if only one side has signed it and it can still take effect. */
   readonly open: { readonly terms: PeeringTerms; readonly isOurs: boolean } | null;
 }
@@ -45,7 +47,7 @@ export function relationsOf(board: Board): Relation[] {
       .sort((left, right) => left.terms.version - right.terms.version)
       .at(-1);
     const isOpen =
-      newest !== undefined && revocationOf(newest) === null && newest.terms.untilWallUs > wallUs();
+      newest !== undefined && revocationOf(newest) === null && newest.terms.untilWallUs > board.wallUs;
     return {
       genesis,
       name: partner.report.record.genesis.cluster,
@@ -55,6 +57,8 @@ export function relationsOf(board: Board): Relation[] {
       ownRevocations,
       peering: agreed === undefined ? null : combine(agreed, theirs.get(hashOf(agreed))!, board.genesis),
       revocation: agreed === undefined ? null : revocationOf(agreed),
+      isPeered:
+        agreed !== undefined && revocationOf(agreed) === null && agreed.terms.untilWallUs > board.wallUs,
       open: isOpen ? { terms: newest.terms, isOurs: ours.has(hashOf(newest)) } : null,
     };
   });
@@ -72,8 +76,4 @@ function combine(ours: Offer, theirs: Offer, own: string): Peering {
     left: { ...terms.left, signatures: left.signatures },
     right: { ...terms.right, signatures: right.signatures },
   };
-}
-
-export function isPeered({ peering, revocation }: Relation): boolean {
-  return peering !== null && revocation === null && peering.untilWallUs > wallUs();
 }

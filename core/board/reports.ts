@@ -1,31 +1,31 @@
 /** Verifies another cluster's report against the operators that are in office according to its decision log. */
-import { MAX_PARTNERS } from '../../core/documents/documents.ts';
-import { clusterRecordHash } from '../../core/peering/cluster-record.ts';
-import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
-import type { Genesis, OperatorSignature } from '../../core/schema/admission-documents.ts';
-import type { PeeringTerms } from '../../core/schema/border-documents.ts';
-import { compareVersions } from '../../core/schema/manifest.ts';
-import { findGenesisFault, genesisHash, isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
-import { countSigners } from '../../core/trust/signatures.ts';
-import type { LiveIds } from '../base/identity.ts';
-import { fieldsOf, JsonError, parseJson } from '../base/json-shape.ts';
-import { DecisionLog } from '../client/decision-log.ts';
+import { MAX_PARTNERS } from '../documents/documents.ts';
+import { clusterRecordHash } from '../peering/cluster-record.ts';
+import { peeringHash, revocationHash } from '../peering/peering.ts';
+import type { Pure } from '../kernel/peers.ts';
+import { genesisShape, type Genesis, type OperatorSignature } from '../schema/admission-documents.ts';
+import type { PeeringTerms } from '../schema/border-documents.ts';
+import { compareVersions } from '../schema/manifest.ts';
+import { findGenesisFault, genesisHash, isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
+import { countSigners } from '../trust/signatures.ts';
+import { fieldsOf, JsonError, fromJson } from '../kernel/json-shape.ts';
 import {
   ClusterError,
   hashOf,
   MAX_AHEAD_US,
   MAX_PEERINGS,
   reportTermsShape,
-  wallUs,
   type Partner,
   type Report,
 } from './shapes.ts';
+import { readDocument, verifyLog } from '../governance/log/exported-log.ts';
 
 /** The cluster that receives a report. */
 interface Receiver {
-  readonly ids: LiveIds;
+  readonly ids: Pure;
   readonly genesis: string;
   readonly authority: Genesis;
+  readonly wallUs: number;
   readonly partners: ReadonlyMap<string, Partner>;
 }
 
@@ -44,7 +44,7 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   if (fault !== null) refuse(fault);
   if (!ids.verify(bridge, hashOf('report', reportTermsShape, report, ids), report.signature))
     refuse('its signature is invalid');
-  const authority = authorityOf(report, ids) ?? refuse('its decision log is invalid');
+  const authority = authorityOf(report, receiver) ?? refuse('its decision log is invalid');
   const sinceWallUs = presentSinceWallUs(authority);
   // A later operator term wins over any version number, because former operators could have inflated the version.
   if (isOld && sinceWallUs <= held.sinceWallUs) return held;
@@ -91,7 +91,8 @@ function isNewer(report: Report, held: Report): boolean {
 function findAddressingFault(receiver: Receiver, report: Report, isNew: boolean): string | null {
   const { genesis } = report.record;
   if (report.to !== receiver.genesis) return 'it is meant for another cluster';
-  if (report.issuedWallUs > wallUs() + MAX_AHEAD_US) return 'it is dated in the future; check the clocks';
+  if (report.issuedWallUs > receiver.wallUs + MAX_AHEAD_US)
+    return 'it is dated in the future; check the clocks';
   if (!isNew) return null;
   if (receiver.partners.size >= MAX_PARTNERS) return `a cluster can have ${MAX_PARTNERS} partners at most`;
   const others = [...receiver.partners.values()].map((one) => one.report.record.genesis);
@@ -105,15 +106,18 @@ function isParty({ left, right }: PeeringTerms, hash: string, { cluster }: Genes
 }
 
 /** Returns null if the report's decision log is invalid or belongs to another cluster. */
-function authorityOf({ decisions, record }: Report, ids: LiveIds): Genesis | null {
+function authorityOf({ decisions, record }: Report, { ids, wallUs }: Receiver): Genesis | null {
   if (decisions === '') return record.genesis;
   try {
-    const fields = fieldsOf(parseJson(Buffer.from(decisions), 'decisions'), 'decisions');
-    const log = new DecisionLog({ ...fields, wallMs: Date.now() }, ids, 'decisions');
-    const isSame = genesisHash(ids, log.genesis) === genesisHash(ids, record.genesis);
-    return isSame && log.faults.length === 0 ? log.authority : null;
+    const { format, genesis, documents } = fieldsOf(JSON.parse(decisions), 'decisions');
+    const isSame =
+      genesisHash(ids, fromJson(genesisShape, genesis, ids, 'genesis')) === genesisHash(ids, record.genesis);
+    if (format !== 1 || !isSame || !Array.isArray(documents)) return null;
+    const read = documents.map((one) => readDocument(one, ids, 'documents'));
+    const { faults, authority } = verifyLog(ids, record.genesis, read, wallUs);
+    return faults.length === 0 ? authority : null;
   } catch (error) {
-    if (error instanceof JsonError) return null;
+    if (error instanceof JsonError || error instanceof SyntaxError) return null;
     throw error;
   }
 }

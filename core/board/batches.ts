@@ -1,13 +1,12 @@
 /** Signs and verifies batches, and extracts the core's documents from complete ones. */
-import type { Peer } from '../../core/kernel/peers.ts';
-import { clusterRecordHash } from '../../core/peering/cluster-record.ts';
-import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
-import type { Certificate, OperatorSignature } from '../../core/schema/admission-documents.ts';
-import type { ClusterRecord, Revocation } from '../../core/schema/border-documents.ts';
-import { MAX_ATTESTATIONS, type Attestation } from '../../core/schema/manifest.ts';
-import { admissionHash } from '../../core/trust/admission.ts';
-import { EXPERIMENTAL, hashAttestation } from '../../core/trust/attestation.ts';
-import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
+import type { Peer, Pure } from '../kernel/peers.ts';
+import { clusterRecordHash } from '../peering/cluster-record.ts';
+import { peeringHash, revocationHash } from '../peering/peering.ts';
+import type { Certificate, OperatorSignature } from '../schema/admission-documents.ts';
+import type { ClusterRecord, Revocation } from '../schema/border-documents.ts';
+import { MAX_ATTESTATIONS, type Attestation } from '../schema/manifest.ts';
+import { admissionHash } from '../trust/admission.ts';
+import { EXPERIMENTAL, hashAttestation } from '../trust/attestation.ts';
 import {
   batchTermsShape,
   DAY_US,
@@ -17,16 +16,17 @@ import {
   type BatchTerms,
   type Endorsement,
   type Offer,
+  type Signer,
 } from './shapes.ts';
 
 const MAX_ATTESTATION_US = 365 * DAY_US;
 
-export function batchHash(terms: BatchTerms, ids: LiveIds): string {
+export function batchHash(terms: BatchTerms, ids: Pure): string {
   return hashOf('batch', batchTermsShape, terms, ids);
 }
 
 /** Returns the hashes that an operator signs: one for the batch, then one for each document in it. */
-function hashesOf(terms: BatchTerms, operator: Peer, ids: LiveIds): string[] {
+function hashesOf(terms: BatchTerms, operator: Peer, ids: Pure): string[] {
   const { genesis, fromWallUs, untilWallUs, admissions, record } = terms;
   return [
     batchHash(terms, ids),
@@ -48,13 +48,12 @@ function attestationTerms(
 }
 
 /** Returns a batch with one operator's signatures. */
-export function endorse(terms: BatchTerms, key: Identity, ids: LiveIds): Batch {
-  const operator = ids.peerOf(key.id);
-  const signatures = hashesOf(terms, operator, ids).map((hash) => signHash(key, hash));
+export function endorse(terms: BatchTerms, { ids, peer: operator, sign }: Signer): Batch {
+  const signatures = hashesOf(terms, operator, ids).map((hash) => sign(hash));
   return { terms, endorsements: [{ operator, signatures }], isComplete: false };
 }
 
-export function isEndorsed(terms: BatchTerms, { operator, signatures }: Endorsement, ids: LiveIds): boolean {
+export function isEndorsed(terms: BatchTerms, { operator, signatures }: Endorsement, ids: Pure): boolean {
   const hashes = hashesOf(terms, operator, ids);
   return (
     hashes.length === signatures.length &&

@@ -1,12 +1,12 @@
 /** Lists the items that need operators' signatures, and drafts their batches. It runs on the operator's machine. */
-import { MAX_ADMITTED } from '../../core/documents/documents.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
-import { peeringHash } from '../../core/peering/peering.ts';
-import type { Genesis } from '../../core/schema/admission-documents.ts';
-import type { ClusterTerms, PeeringTerms } from '../../core/schema/border-documents.ts';
-import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
-import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
-import { compareVersions } from '../../core/schema/manifest.ts';
+import { MAX_ADMITTED } from '../documents/documents.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { peeringHash } from '../peering/peering.ts';
+import type { Genesis } from '../schema/admission-documents.ts';
+import type { ClusterTerms, PeeringTerms } from '../schema/border-documents.ts';
+import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
+import { isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
+import { compareVersions } from '../schema/manifest.ts';
 import { batchHash } from './batches.ts';
 import type { Board } from './board.ts';
 import { relationsOf, type Relation } from './relations.ts';
@@ -14,12 +14,12 @@ import {
   ClusterError,
   fingerprintOf,
   MAX_PEERINGS,
-  wallUs,
   type Admission,
   type BatchTerms,
   type Card,
 } from './shapes.ts';
 import { hasAddress, memberCardsOf, nodeNamesOf } from './supply.ts';
+import { compareTexts } from '../kernel/texts.ts';
 
 export interface Item {
   readonly kind: 'admission' | 'renewal' | 'record' | 'peering' | 'ending' | 'other';
@@ -85,7 +85,9 @@ export class Agenda {
     const sinceWallUs = presentSinceWallUs(board.authority);
     if (grants.some(({ certificate }) => certificate.fromWallUs < sinceWallUs))
       return 'the operators have changed';
-    const isOld = grants.some(({ certificate, attestations }) => [certificate, ...attestations].some(isDue));
+    const isOld = grants.some(({ certificate, attestations }) =>
+      [certificate, ...attestations].some((one) => isDue(one, board.wallUs)),
+    );
     return isOld || this.duePeerings.length > 0 ? 'documents are past half their lifetime' : null;
   }
 
@@ -112,7 +114,7 @@ export class Agenda {
     terms: Omit<PeeringTerms, 'version' | 'fromWallUs' | 'untilWallUs'>,
     forUs: number,
   ): BatchTerms {
-    return this.draft({ peerings: [dated(terms, relation, forUs)] });
+    return this.draft({ peerings: [dated(terms, relation, this.board.wallUs, forUs)] });
   }
 
   /** Drafts the revocation of the peering with a cluster, and of every later peering offer by either side. */
@@ -202,7 +204,7 @@ export class Agenda {
   private get duePeerings(): Relation[] {
     return relationsOf(this.board).filter(
       ({ peering, revocation, open }) =>
-        peering !== null && revocation === null && open === null && isDue(peering),
+        peering !== null && revocation === null && open === null && isDue(peering, this.board.wallUs),
     );
   }
 
@@ -215,7 +217,12 @@ export class Agenda {
       record: this.recordWith([]),
       peerings: this.duePeerings.map((relation) => {
         const { peering } = relation;
-        return dated(peering!, relation, peering!.untilWallUs - peering!.fromWallUs - WALL_SKEW_BOUND_US);
+        return dated(
+          peering!,
+          relation,
+          this.board.wallUs,
+          peering!.untilWallUs - peering!.fromWallUs - WALL_SKEW_BOUND_US,
+        );
       }),
     });
   }
@@ -225,7 +232,7 @@ export class Agenda {
     const keysOf = ({ bridges }: ClusterTerms): string =>
       bridges
         .map(({ peer, region, address }) => `${peer} ${region} ${address}`)
-        .sort()
+        .sort(compareTexts)
         .join();
     return record !== null && keysOf(record) !== keysOf(this.recordWith([]));
   }
@@ -233,7 +240,10 @@ export class Agenda {
   /** Drafts the cluster record with the current bridges, and those among the given applicants. */
   private recordWith(applicants: readonly Card[]): ClusterTerms {
     const bridges = [...memberCardsOf(this.board), ...applicants].filter(isBridge);
-    const version = Math.max(Date.now(), (this.board.record?.version.version ?? 0) + 1);
+    const version = Math.max(
+      Math.floor(this.board.wallUs / 1_000),
+      (this.board.record?.version.version ?? 0) + 1,
+    );
     return {
       genesis: this.founding,
       region: this.founding.region,
@@ -247,11 +257,11 @@ export class Agenda {
     const { genesis, authority, complete } = this.board;
     // The start is backdated by the clock skew, but stays within the current term and after every earlier batch.
     const fromWallUs = Math.max(
-      wallUs() - WALL_SKEW_BOUND_US,
+      this.board.wallUs - WALL_SKEW_BOUND_US,
       presentSinceWallUs(authority),
       (complete.at(-1)?.terms.fromWallUs ?? 0) + 1,
     );
-    const untilWallUs = Math.min(wallUs(), fromWallUs + WALL_SKEW_BOUND_US) + this.admissionUs;
+    const untilWallUs = Math.min(this.board.wallUs, fromWallUs + WALL_SKEW_BOUND_US) + this.admissionUs;
     return {
       genesis,
       fromWallUs,
@@ -266,8 +276,11 @@ export class Agenda {
 }
 
 /** A document is due for renewal from half its lifetime. */
-function isDue({ fromWallUs, untilWallUs }: Pick<BatchTerms, 'fromWallUs' | 'untilWallUs'>): boolean {
-  return wallUs() >= (fromWallUs + untilWallUs) / 2;
+function isDue(
+  { fromWallUs, untilWallUs }: Pick<BatchTerms, 'fromWallUs' | 'untilWallUs'>,
+  nowUs: number,
+): boolean {
+  return nowUs >= (fromWallUs + untilWallUs) / 2;
 }
 
 function isBridge(card: Card): boolean {
@@ -275,17 +288,17 @@ function isBridge(card: Card): boolean {
 }
 
 function partiesOf({ left, right }: PeeringTerms): string {
-  return [left.genesis, right.genesis].sort().join();
+  return [left.genesis, right.genesis].sort(compareTexts).join();
 }
 
 function dated(
   { left, right, maxInFlight, price }: Omit<PeeringTerms, 'version' | 'fromWallUs' | 'untilWallUs'>,
   { ownOffers, partner }: Relation,
+  nowUs: number,
   forUs: number,
 ): PeeringTerms {
-  const nowUs = wallUs();
   const versions = [...ownOffers, ...partner.offers].map(({ terms }) => terms.version + 1);
-  const version = Math.max(nowUs / 1_000, ...versions);
+  const version = Math.max(Math.floor(nowUs / 1_000), ...versions);
   return {
     left,
     right,

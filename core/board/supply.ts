@@ -1,10 +1,10 @@
 /** Derives from the board what a node needs: its documents, its seeds, and the names and models of the other nodes. */
-import { MAX_ADMITTED, MAX_KNOWN_MODELS, type SuppliedDocuments } from '../../core/documents/documents.ts';
-import type { Peer } from '../../core/kernel/peers.ts';
-import type { Seed } from '../../core/schema/admission-documents.ts';
-import type { NodeConfig } from '../../core/schema/config.ts';
+import { MAX_ADMITTED, MAX_KNOWN_MODELS, type SuppliedDocuments } from '../documents/documents.ts';
+import type { Peer } from '../kernel/peers.ts';
+import type { Seed } from '../schema/admission-documents.ts';
+import type { NodeConfig } from '../schema/config.ts';
 import type { Board } from './board.ts';
-import { isPeered, relationsOf } from './relations.ts';
+import { relationsOf } from './relations.ts';
 import type { BoardContents, Card } from './shapes.ts';
 
 const SEEDS = 3;
@@ -34,7 +34,7 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     .map(({ node, address }) => ({ peer: node, address }));
   // The node's own model entries take precedence, because it reserves memory according to them.
   const models = new Map(given.models.map((model) => [model.name, model]));
-  const offered = [...cards, ...relations.filter(isPeered).map(({ partner }) => partner.report)];
+  const offered = [...cards, ...relations.filter((one) => one.isPeered).map(({ partner }) => partner.report)];
   for (const model of offered.flatMap((one) => one.models))
     if (!models.has(model.name)) models.set(model.name, model);
   return {
@@ -73,7 +73,7 @@ export function nodeNamesOf(board: Board): Map<Peer, string> {
 /** Returns names of the form `cluster/node`, for this cluster and its peers. A partner cannot rename this cluster's nodes. */
 export function displayNamesOf(board: Board): Map<Peer, string> {
   const names = new Map<Peer, string>();
-  for (const { name: cluster, partner } of relationsOf(board).filter(isPeered))
+  for (const { name: cluster, partner } of relationsOf(board).filter((one) => one.isPeered))
     for (const { node, name } of partner.report.names)
       if (!board.cards.has(node)) names.set(node, `${cluster}/${name}`);
   for (const [node, name] of nodeNamesOf(board)) names.set(node, `${board.authority.cluster}/${name}`);

@@ -1,0 +1,92 @@
+/** Converts a value of a core shape to JSON, replacing peer numbers with names or ids. */
+import { measureText } from './bytes.ts';
+import type { Ids, Peer } from './peers.ts';
+import type { Ref, Shape } from './shape.ts';
+
+export function toJson<T>(shape: Shape<T>, value: T, nameOf: (peer: Peer) => string): unknown {
+  return write(shape as Shape, value, nameOf);
+}
+
+function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): unknown {
+  switch (shape.tag) {
+    case 'peer':
+      return nameOf(value as Peer);
+    case 'optional':
+      return value === null || value === undefined ? null : write(shape.item, value, nameOf);
+    case 'list':
+      return (value as unknown[]).map((item) => write(shape.item, item, nameOf));
+    case 'record': {
+      const fields = value as Record<string, unknown>;
+      return Object.fromEntries(
+        shape.names.map((name, i) => [name, write(shape.shapes[i]!, fields[name], nameOf)]),
+      );
+    }
+    case 'shared':
+      return write(shape.shape, value, nameOf);
+    case 'table':
+    case 'own':
+      throw new TypeError(`a ${shape.tag} is state, and is not written`);
+    default:
+      return value;
+  }
+}
+
+/** JSON input does not have the expected structure. */
+export class JsonError extends Error {
+  override readonly name = 'JsonError';
+}
+
+/** Parses the output of `toJson`, in which peers are ids. Throws JsonError with the path of the bad field. */
+export function fromJson<T>(shape: Shape<T>, json: unknown, ids: Ids, place: string): T {
+  return read(shape as Shape, json, ids, place) as T;
+}
+
+function read(shape: Shape, json: unknown, ids: Ids, place: string): unknown {
+  switch (shape.tag) {
+    case 'integer':
+      if (Number.isSafeInteger(json) && (json as number) >= shape.least && (json as number) <= shape.most)
+        return json;
+      throw fault(place, `a whole number of ${shape.least} to ${shape.most}`, json);
+    case 'flag':
+      if (typeof json === 'boolean') return json;
+      throw fault(place, 'true or false', json);
+    case 'text':
+      if (typeof json === 'string' && measureText(json) <= shape.maxBytes) return json;
+      throw fault(place, `a text of at most ${shape.maxBytes} bytes`, json);
+    case 'peer':
+      if (typeof json === 'string' && /^[0-9a-f]{64}$/.test(json)) return ids.peerOf(json);
+      throw fault(place, 'an id of 64 hexadecimal digits', json);
+    case 'ref': {
+      const { hash, sizeBytes, keyId } = fieldsOf(json, place) as unknown as Ref;
+      return { hash, sizeBytes, keyId };
+    }
+    case 'optional':
+      if (json === null || (json === undefined && (shape.isLate || shape.isAdded))) return null;
+      return read(shape.item, json, ids, place);
+    case 'list':
+      if (!Array.isArray(json) || json.length > shape.maxItems)
+        throw fault(place, `a list of at most ${shape.maxItems}`, json);
+      return json.map((item, i) => read(shape.item, item, ids, `${place}[${i}]`));
+    case 'record': {
+      const fields = fieldsOf(json, place);
+      return Object.fromEntries(
+        shape.names.map((name, i) => [name, read(shape.shapes[i]!, fields[name], ids, `${place}.${name}`)]),
+      );
+    }
+    case 'shared':
+      return read(shape.shape, json, ids, place);
+    default:
+      throw new TypeError(`a ${shape.tag} is state, and is not written`);
+  }
+}
+
+export function fieldsOf(json: unknown, place: string): Record<string, unknown> {
+  if (typeof json === 'object' && json !== null && !Array.isArray(json))
+    return json as Record<string, unknown>;
+  throw fault(place, 'an object', json);
+}
+
+function fault(place: string, expected: string, found: unknown): JsonError {
+  const shown = found === undefined ? 'nothing' : JSON.stringify(found);
+  return new JsonError(`${place}: ${expected} is expected, found ${shown.slice(0, 80)}`);
+}
