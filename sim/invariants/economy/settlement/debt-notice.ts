@@ -56,6 +56,8 @@ export class DebtNoticeCheck extends Guarantee {
       // An adversary may also send the same request without lifeline priority.
       if ((body as Cross).priority === LIFELINE && speaker.adversary === null)
         this.lifelines.set(keyOf(to, from, envelope), world.nowUs);
+      // After a gateway restart, a bridge can forward the same request and attempt again at a lower priority.
+      else this.lifelines.delete(keyOf(to, from, envelope));
     } else if ((body as Refused).detail.includes(UNPAID) && speaker.adversary === null)
       this.check(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
   }
