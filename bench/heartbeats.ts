@@ -7,7 +7,8 @@ import type { ResolvedNode, ResolvedScenario } from '../sim/scenario/resolved.ts
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
 import type { Figures } from './main.ts';
-import { median, Phold, tabulateDelays } from './phold.ts';
+import { Phold, tabulateDelays } from './phold.ts';
+import { median } from '../core/kernel/quantile.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const SECOND_US = 1_000_000;

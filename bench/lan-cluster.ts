@@ -59,8 +59,3 @@ export function lanCluster(
 export function nameOf(i: number): string {
   return `lan/node-${i + 1}`;
 }
-
-export function quantile(values: readonly number[], share: number): number {
-  const sorted = [...values].sort((left, right) => left - right);
-  return sorted.length === 0 ? NaN : sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))];
-}

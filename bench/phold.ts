@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util';
 import { Schedule } from '../sim/engine/schedule.ts';
 import type { Figures } from './main.ts';
 import { compile, NS3, runPeer, WHEEL, type Compiled, type Load, type Outcome } from './phold-peers.ts';
+import { median } from '../core/kernel/quantile.ts';
 
 const LEAST_DELAY_NS = 1e8;
 const MEAN_DELAY_NS = 1e9;
@@ -106,11 +107,6 @@ function runHere(load: Load, delays: Float64Array): Outcome {
   const seconds = Number(process.hrtime.bigint() - start) / 1e9;
   const rssMb = Math.round(process.memoryUsage().rss / 2 ** 20);
   return { eventsPerSecond: Math.round(load.events / seconds), digest: phold.digest, rssMb };
-}
-
-export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((x, y) => x - y);
-  return sorted[sorted.length >> 1]!;
 }
 
 interface Request {

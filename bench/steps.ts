@@ -8,6 +8,7 @@ import { loadScenario } from '../sim/explore/load.ts';
 import { simulate } from '../sim/explore/simulate.ts';
 import type { World } from '../sim/world/world.ts';
 import type { Figures } from './main.ts';
+import { quantileOfSorted } from '../core/kernel/quantile.ts';
 
 /** One step in so many is taken again on a clone of its node, and timed. */
 const EVERY = 23;
@@ -86,5 +87,5 @@ function microseconds(): number {
 
 function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((left, right) => left - right);
-  return Math.round(sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] * 10) / 10;
+  return Math.round(quantileOfSorted(sorted, share)! * 10) / 10;
 }

@@ -3,7 +3,8 @@ import { NOTE_DEAD, NOTE_SUSPECTED, type Noted } from '../core/schema/kinds.ts';
 import type { Parameters } from '../core/schema/parameters.ts';
 import type { ResolvedFault, ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { World } from '../sim/world/world.ts';
-import { lanCluster, nameOf, quantile, SECOND_US } from './lan-cluster.ts';
+import { lanCluster, nameOf, SECOND_US } from './lan-cluster.ts';
+import { quantile } from '../core/kernel/quantile.ts';
 import { wholeNumber } from './arguments.ts';
 import type { Figures } from './main.ts';
 

@@ -8,7 +8,7 @@ import { loadScenario } from '../sim/explore/load.ts';
 import type { ResolvedFault, ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { simulate } from '../sim/explore/simulate.ts';
 import { wholeNumber } from './arguments.ts';
-import { quantile } from './lan-cluster.ts';
+import { quantile } from '../core/kernel/quantile.ts';
 import type { Figures } from './main.ts';
 import { readHeard, type Heard } from './truth/journals.ts';
 import { ask, playLive, writeScript, writeText, type Ended } from './truth/live-users.ts';

@@ -1,4 +1,4 @@
-/** The simulator as a library: `import { loadScenario, simulate } from 'watershed'`. */
+/** The simulator's part of the library. */
 export type { Checkpoint } from './world/checkpoint.ts';
 export { compareRuns, type Comparison } from './record/compare.ts';
 export { RunFolder } from './record/files.ts';
@@ -28,7 +28,6 @@ export type { CandidateView, RoutingPolicy, RoutingView } from './extensions/rou
 export type { FinishedRunView, MetricDefinition, MetricResult } from './extensions/metric.ts';
 export type { InvariantContext, InvariantDefinition } from './extensions/invariant.ts';
 export type { NodeView, RequestView, RunView } from './extensions/run-view.ts';
-export { runStudy, type StudyOptions, type VariantSource } from './study/run-study.ts';
 export type { StudyReport } from './study/report.ts';
 export { readStudy, scenarioOfRun, type StudyFile } from './study/study-folder.ts';
 export { StudyError } from './study/variant.ts';

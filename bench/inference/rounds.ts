@@ -1,4 +1,5 @@
 /** Runs two programs on the same work in alternating order, so that both see the same load on the machine. */
+import { median as medianOf } from '../../core/kernel/quantile.ts';
 
 export interface Cost {
   readonly wallMs: number;
@@ -31,9 +32,7 @@ export async function alternate(
 
 /** Returns the median over the rounds, to three significant digits. */
 export function median(rounds: readonly Round[], valueOf: (round: Round) => number): number {
-  const values = rounds.map(valueOf).sort((left, right) => left - right);
-  const middle = (values.length - 1) / 2;
-  return Number(((values[Math.floor(middle)] + values[Math.ceil(middle)]) / 2).toPrecision(3));
+  return Number(medianOf(rounds.map(valueOf)).toPrecision(3));
 }
 
 /** `ratio` is our throughput over the peer's. `cpuRatio` is the same per second of CPU time, which other load affects less. */

@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { Accelerator } from '../../live/devices/accelerator.ts';
-import { median } from '../../sim/scenario/fit-profile.ts';
+import { median } from '../../core/kernel/quantile.ts';
 import type { Figures } from '../main.ts';
 import { findModel, MODEL, type Settings } from './cluster.ts';
 

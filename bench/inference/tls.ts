@@ -1,7 +1,7 @@
 /** CPU time per request with TLS on every connection, against the same cluster without TLS. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { trustCertificates } from '../../live/base/client-fetch.ts';
+import { trustCertificates } from '../../live/base/http-client.ts';
 import { readIdentity } from '../../live/base/identity.ts';
 import { ApiKeyClient } from '../../live/client/api-keys.ts';
 import type { LiveConfig } from '../../live/node/config.ts';

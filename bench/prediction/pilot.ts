@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse, stringify } from 'yaml';
 import { readIdentity } from '../../live/base/identity.ts';
-import { quantile } from '../../live/ops/statistics.ts';
+import { quantile } from '../../core/kernel/quantile.ts';
 import { createDice } from '../../sim/engine/seeds.ts';
 import { loadScenarioText, simulate } from '../../sim/index.ts';
 import { DEFAULT_PERIODS, eventually, must, peer, type Host, type Hosts } from '../../test/live/hosts.ts';

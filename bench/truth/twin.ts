@@ -5,7 +5,7 @@ import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolve
 import { writeCosts } from '../../sim/scenario/places/write-computers.ts';
 import { writeBandwidth, writeDuration, writeShare } from '../../formats/write-quantities.ts';
 import { simulate, type Simulation } from '../../sim/explore/simulate.ts';
-import { quantile } from '../lan-cluster.ts';
+import { quantile } from '../../core/kernel/quantile.ts';
 import type { Heard } from './journals.ts';
 import type { Ended } from './live-users.ts';
 

@@ -7,7 +7,7 @@ import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { aggregatePart } from '../../sim/study/aggregate-part.ts';
-import { lineOf } from '../../sim/tables/table.ts';
+import { lineOf } from '../../formats/csv-writer.ts';
 import { RunDestination } from '../terminal/run-folder.ts';
 import type { RunOptions } from '../simulation/run.ts';
 import { printError } from '../terminal/lines.ts';

@@ -15,7 +15,7 @@ import { decimalOf, formatAmount } from '../../live/client/amount-text.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { readTransfers, type Transfer } from '../../live/client/settlement-client.ts';
-import { lineOf } from '../../sim/tables/table.ts';
+import { BYTE_ORDER_MARK, csvOf } from '../../formats/csv-writer.ts';
 import { ClusterClient, readerOf, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
 import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
@@ -228,17 +228,7 @@ function dateOf(wallUs: number): string {
 
 /** Adds a byte order mark, so that spreadsheets detect UTF-8. */
 function toCsv(rows: Rows, isExcel: boolean): Buffer {
-  return Buffer.from(`\uFEFF${rows.map((row) => (isExcel ? semicolonLineOf(row) : lineOf(row))).join('')}`);
-}
-
-/** Formats a CSV line for locales with decimal commas. Text that contains a semicolon is quoted. */
-function semicolonLineOf(row: Rows[number]): string {
-  const cells = row.map((cell) => {
-    if (typeof cell === 'number') return String(cell).replace('.', ',');
-    const text = lineOf([cell]).slice(0, -1);
-    return text.includes(';') && !text.startsWith('"') ? `"${text}"` : text;
-  });
-  return `${cells.join(';')}\n`;
+  return Buffer.from(BYTE_ORDER_MARK + csvOf(rows, isExcel));
 }
 
 /** Turns `books.csv` into `books-accounts.csv`. */

@@ -7,6 +7,7 @@ import { alignColumns, COLUMNS, counted, printLine } from '../terminal/lines.ts'
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
 import { ALIKE, formatDifference, formatEstimate, formatValue } from './study-format.ts';
 import { listWarnings } from './study-warnings.ts';
+import { median } from '../../core/kernel/quantile.ts';
 
 type Rows = string[][];
 type Report = readonly [tables: readonly Rows[], legend: readonly string[]];
@@ -88,11 +89,10 @@ function designReport({ variants }: Analysis, metrics: readonly Metric[]): Repor
       )
       .sort((left, right) => left.mean - right.mean);
     const [least, most] = [sorted[0], sorted.at(-1)!];
-    const median = (sorted[(sorted.length - 1) >> 1].mean + sorted[sorted.length >> 1].mean) / 2;
     const rowOf = ({ row }: typeof least): string => (least.mean === most.mean ? '' : String(row));
     return [
       labelOf(metric),
-      formatValue(median),
+      formatValue(median(sorted.map(({ mean }) => mean))),
       formatValue(least.mean),
       rowOf(least),
       formatValue(most.mean),

@@ -56,7 +56,7 @@ export class CliCommand extends Command {
   }
 
   private async trust(ca: string): Promise<void> {
-    const { trustCertificates } = await import('../../live/base/client-fetch.ts');
+    const { trustCertificates } = await import('../../live/base/http-client.ts');
     try {
       trustCertificates(readFileSync(ca, 'utf8'));
     } catch (error) {

@@ -1,8 +1,8 @@
 import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { ConformError, openLiveWire, type LiveWire } from '../../live/client/conform-wire.ts';
+import { ConformError, openLiveWire, type LiveWire } from '../../live/conform/conform-wire.ts';
 import { KeyError, openIdentity, type Identity } from '../../live/base/identity.ts';
-import { readSignedReport, signReport } from '../../live/client/signed-report.ts';
+import { readSignedReport, signReport } from '../../live/conform/signed-report.ts';
 import { testConformance } from '../../sim/conform/conform.ts';
 import { DISCOVERY } from '../../sim/conform/discovery-suite.ts';
 import { MODELS } from '../../sim/conform/models-suite.ts';

@@ -3,7 +3,7 @@ import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import { clientFetch, type ClientRequest } from '../base/client-fetch.ts';
+import { clientFetch, type ClientRequest } from '../base/http-client.ts';
 import { joinContents, toBase64, type FrameContent, type OutgoingFrame } from '../base/frames.ts';
 import { LiveIds, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { CLUSTERS, FIND_CLUSTERS, type Clusters } from '../../core/schema/kinds.ts';
 import { describeCluster, type Cluster } from '../node/cluster-discovery.ts';
-import { trustCertificates } from '../base/client-fetch.ts';
+import { trustCertificates } from '../base/http-client.ts';
 import { readIdentity, type Identity } from '../base/identity.ts';
 import type { AnswerJson } from '../devices/payloads.ts';
 import type { ListedModel } from '../http/models-http.ts';

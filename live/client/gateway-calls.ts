@@ -1,7 +1,7 @@
 /** Sends a signed HTTP request to each gateway in turn, until one succeeds or refuses definitively. */
 import { randomUUID } from 'node:crypto';
 import { ALLOWS_NOTHING } from '../../core/schema/location-policy.ts';
-import { exchange, ExchangeError, type Answer, type ExchangeOptions } from '../base/exchange.ts';
+import { exchange, ExchangeError, type Answer, type ExchangeOptions } from '../base/http-client.ts';
 import { authorize, authorizeAt, nextExpiryMs } from '../base/signed-request.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import { memberIdIn } from '../base/relay-path.ts';

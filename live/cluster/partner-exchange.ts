@@ -8,7 +8,7 @@ import { LiveIds, signHash } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
 import { describeDecisions } from '../http/decisions-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { Contact } from '../net/peer-replies.ts';
+import type { Contact } from '../net/peer-tls.ts';
 import { callPeer } from './peer-calls.ts';
 import { relationsOf } from '../../core/board/relations.ts';
 import { mergeReport } from '../../core/board/reports.ts';

@@ -1,8 +1,8 @@
 /** JSON requests to another node's peer port, pinned to that node's key. */
 import type { Identity } from '../base/identity.ts';
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
-import { readReply, type Contact } from '../net/peer-replies.ts';
-import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
+import { readReply } from '../base/http-client.ts';
+import { peerRequest, WrongPeer, type Contact } from '../net/peer-tls.ts';
 import { ClusterError, MAX_BOARD_BYTES } from '../../core/board/shapes.ts';
 
 const CALL_MS = 15_000;

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { certificateShape } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
-import type { Contact } from '../net/peer-replies.ts';
+import type { Contact } from '../net/peer-tls.ts';
 import { callPeer, KeyRefused } from './peer-calls.ts';
 import { currentRecordOf } from '../../core/board/relations.ts';
 import type { BoardReplica } from './board-replica.ts';

@@ -2,9 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
-import { createServer, request, type IncomingMessage, type RequestListener } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
 import { join, relative, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { sendRequest } from '../base/http-client.ts';
 
 export const ADMIN_SOCKET = 'admin.sock';
 /** The longest socket path that Linux, macOS and the BSDs all accept. Node silently truncates longer ones. */
@@ -65,9 +66,11 @@ export async function callAdmin<T>(
     const socket = locate(folder);
     ({ release } = socket);
     const headers = { 'content-type': 'application/json' };
-    const sent = request({ socketPath: socket.path, method, path: route, headers, signal, agent: false });
-    sent.end(body === undefined ? undefined : JSON.stringify(body));
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    const options = { socketPath: socket.path, method, path: route, headers, signal, agent: false };
+    const response = await sendRequest(new URL('http://localhost'), {
+      ...options,
+      body: JSON.stringify(body),
+    });
     const reply = await json(response);
     if (response.statusCode! >= 400) throw new AdminError((reply as { error: string }).error);
     return reply as T;

@@ -1,9 +1,10 @@
 /** The measurements behind `node status`: connections to other nodes, their clocks, and free ports. */
-import { get, type IncomingMessage } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:net';
 import type { Identity } from '../base/identity.ts';
 import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
 import type { Endpoint } from '../folder/settings-schema.ts';
+import { sendRequest } from '../base/http-client.ts';
 
 const PROBE_MS = 4_000;
 
@@ -24,7 +25,7 @@ export async function probeNode(identity: Identity, id: string, address: string)
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       signal.addEventListener('abort', () => reject(new Error('timed out')));
       // Only the nodes of `watershed live` use plain HTTP.
-      if (url.protocol === 'http:') get(url, { signal, agent: false }, resolve).on('error', reject);
+      if (url.protocol === 'http:') sendRequest(url, { signal, agent: false }).then(resolve, reject);
       else peerRequest(identity, id, url, { signal }).then(resolve, reject);
     });
     response.destroy();

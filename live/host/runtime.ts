@@ -25,7 +25,7 @@ import type { LiveConfig } from '../node/config.ts';
 import { LiveConsole } from '../node/console.ts';
 import { LiveNode } from '../node/live-node.ts';
 import type { Expiring } from '../ops/host-metrics.ts';
-import { Operations } from '../ops/operations.ts';
+import { Operations } from './operations.ts';
 import { expiriesOfNode } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
 import { routeVouches } from './vouching.ts';

@@ -1,6 +1,5 @@
 /** Lists members and relays requests to them. A member checks the caller's signature; the relay adds no rights. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { request as send } from 'node:https';
 import { pipeline } from 'node:stream';
 import type { Express, Request, Response } from 'express';
 import { ALIVE, bitOfType, LEFT, typesOf } from '../../core/membership/member.ts';
@@ -13,6 +12,7 @@ import { hrefOf } from '../net/link.ts';
 import { isRelayed, PeerAgent, secured } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { nameOf, sendError } from './http-replies.ts';
+import { openRequest } from '../base/http-client.ts';
 
 /** Longer than the longest time that a request may ask a member to wait. */
 const RELAY_MS = 70_000;
@@ -82,7 +82,7 @@ function relay(live: LiveNode, agents: Map<string, PeerAgent>, request: Request,
   const agent = agents.get(key) ?? new PeerAgent(identity, id, true, openStream);
   agents.set(key, agent);
   const options = { agent, method: request.method, path: target, headers: relayedHeaders(request.headers) };
-  const sent = send(secured(new URL(href)), { ...options, timeout: RELAY_MS }, (answer) => {
+  const sent = openRequest(secured(new URL(href)), { ...options, timeout: RELAY_MS }, (answer) => {
     if (answer.statusCode! < 200) return void sent.destroy(new Error('invalid HTTP status'));
     // A member must not be able to serve a page under the gateway's origin.
     const safety = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };

@@ -1,10 +1,10 @@
 /** Downloads one large blob over HTTP, and resumes with a range request after an interruption. */
-import { get, type IncomingMessage } from 'node:http';
 import type { Identity } from '../base/identity.ts';
 import { peerRequest } from './peer-tls.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { isContentOf } from '../devices/contents.ts';
 import { urlOf } from './link.ts';
+import { sendRequest } from '../base/http-client.ts';
 
 /** Idle timeout for one attempt. */
 const SILENT_MS = 5_000;
@@ -90,9 +90,7 @@ async function resume(
   try {
     const signal = AbortSignal.any([silence.signal, ended]);
     const response = await (tlsIdentity === null
-      ? new Promise<IncomingMessage>((resolve, reject) =>
-          get(url, { headers, signal }, resolve).on('error', reject),
-        )
+      ? sendRequest(url, { headers, signal })
       : peerRequest(tlsIdentity, id, url, { headers, signal }));
     if (response.statusCode !== 206) {
       response.destroy();

@@ -6,11 +6,12 @@
  */
 import { constants, sign } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { Agent, createServer, request, type RequestOptions, type Server } from 'node:https';
+import { Agent, createServer, type RequestOptions, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { connect, createSecureContext, TLSSocket, type SecureContext } from 'node:tls';
 import { bitString, certificatePem, commonName, der, oid, sequence } from '../base/der.ts';
 import { idOfPublicKey, type Identity } from '../base/identity.ts';
+import { sendRequest } from '../base/http-client.ts';
 
 const HANDSHAKE_MS = 5_000;
 /** The ALPN protocol of a connection on which a gateway relays its users' requests. */
@@ -121,18 +122,13 @@ export class PeerAgent extends Agent {
 }
 
 /** Sends an HTTP request to another node's peer listener. Rejects with WrongPeer if the node has another id. */
-export function peerRequest(
+export async function peerRequest(
   identity: Identity,
   expectedId: string | null,
   url: URL,
-  { body, ...options }: Pick<RequestOptions, 'method' | 'headers' | 'signal'> & { readonly body?: string },
+  options: Pick<RequestOptions, 'method' | 'headers' | 'signal'> & { readonly body?: string },
 ): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    const agent = new PeerAgent(identity, expectedId);
-    request(secured(url), { ...options, agent }, resolve)
-      .on('error', reject)
-      .end(body);
-  });
+  return sendRequest(secured(url), { ...options, agent: new PeerAgent(identity, expectedId) });
 }
 
 /** Returns the URL with the scheme `https`, so that an announced address can never switch TLS off. */
@@ -160,4 +156,10 @@ export function certificateOf({ id, publicKey, privateKey }: Identity): string {
   const subjectKey = sequence(ed25519, bitString(Buffer.from(publicKey, 'base64url')));
   const signed = sequence(serialNumber, ed25519, name, validity, name, subjectKey);
   return certificatePem(sequence(signed, ed25519, bitString(sign(null, signed, privateKey))));
+}
+
+/** Another node and its announced address. */
+export interface Contact {
+  readonly id: string;
+  readonly address: string;
 }

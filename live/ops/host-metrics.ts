@@ -7,7 +7,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { membersOf, partnersOf } from './neighbours.ts';
 import { probe } from './peer-calls.ts';
-import { median } from './statistics.ts';
+import { median } from '../../core/kernel/quantile.ts';
 
 const CLOCK_PERIOD_MS = 60_000;
 const CLOCK_PEERS = 5;

@@ -6,7 +6,7 @@ import { Registry } from 'prom-client';
 import { findSiteFault, isLoopback } from '../../formats/host-check.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { addProcessMetrics } from './host-metrics.ts';
-import type { Operations } from './operations.ts';
+import type { Operations } from '../host/operations.ts';
 
 const NO_CLUSTER = 'the node belongs to no cluster yet, or is loading its models';
 

@@ -10,7 +10,7 @@ import { sideOf } from '../../core/peering/peering.ts';
 import { NODE_TYPES, type Load, type Manifest } from '../../core/schema/manifest.ts';
 import { ownTrust } from '../../core/trust/attestation.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { Contact } from '../net/peer-replies.ts';
+import type { Contact } from '../net/peer-tls.ts';
 
 export const idSchema = z.string().regex(/^[0-9a-f]{64}$/);
 export const textSchema = z.string().max(512);

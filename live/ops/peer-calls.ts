@@ -1,13 +1,12 @@
 /** HTTP requests to other nodes, for monitoring. Under TLS they are pinned to the other node's key. */
-import { Agent, get, type IncomingMessage } from 'node:http';
-import { get as getSecurely } from 'node:https';
+import { Agent } from 'node:http';
 import type { ZodType } from 'zod';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { hrefOf } from '../net/link.ts';
-import { readReply, type Contact } from '../net/peer-replies.ts';
-import { PeerAgent, secured } from '../net/peer-tls.ts';
+import { readReply, sendRequest } from '../base/http-client.ts';
+import { PeerAgent, secured, type Contact } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { median } from './statistics.ts';
+import { median } from '../../core/kernel/quantile.ts';
 
 const TIMEOUT_MS = 5_000;
 const MAX_BYTES = 8 << 20;
@@ -39,9 +38,7 @@ export class PeerCalls {
     const url = new URL(path, this.isSecure ? secured(new URL(base)) : base);
     const options = { agent: this.agent, headers, signal: AbortSignal.timeout(TIMEOUT_MS) };
     try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        (this.isSecure ? getSecurely : get)(url, options, resolve).on('error', reject);
-      });
+      const response = await sendRequest(url, options);
       const text = (await readReply(response, MAX_BYTES)).toString('utf8');
       return { status: response.statusCode!, dateMs: Date.parse(response.headers.date ?? ''), text };
     } catch {

@@ -3,13 +3,13 @@
  * no identity and reads no bodies. It passes on the browser's Host, Origin and Authorization headers, so the gateway's
  * own guard decides.
  */
-import { request as sendRequest } from 'node:http';
 import { pipeline } from 'node:stream';
 import { Router, type Request, type Response } from 'express';
 import type { AskTargets } from '../../viz/data/ask-targets.ts';
 import { isDirectlyLocal } from '../../formats/host-check.ts';
 import { sendError } from '../http/http-replies.ts';
 import type { Federation, RunningNode } from './federation.ts';
+import { openRequest } from '../base/http-client.ts';
 
 export function relayAsks(federation: Pick<Federation, 'nodes'>): Router {
   const gateways = (): RunningNode[] => federation.nodes.filter(({ types }) => types.includes('gateway'));
@@ -38,10 +38,14 @@ function relay({ name, url, isRunning }: RunningNode, request: Request, response
   if (!isRunning) return fail();
   const headers = { ...request.headers };
   delete headers.cookie;
-  const outgoing = sendRequest(`${url}/v1/ask`, { method: 'POST', headers, agent: false }, (reply) => {
-    response.writeHead(reply.statusCode!, { ...reply.headers, 'cache-control': 'no-store' });
-    pipeline(reply, response, () => undefined);
-  });
+  const outgoing = openRequest(
+    new URL(`${url}/v1/ask`),
+    { method: 'POST', headers, agent: false },
+    (reply) => {
+      response.writeHead(reply.statusCode!, { ...reply.headers, 'cache-control': 'no-store' });
+      pipeline(reply, response, () => undefined);
+    },
+  );
   outgoing.on('error', fail);
   // Closing the connection makes the gateway cancel the request.
   response.on('close', () => outgoing.destroy());

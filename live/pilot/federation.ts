@@ -14,8 +14,8 @@ import { isFull } from '../base/durable-file.ts';
 import { removeFederationFile, writeFederationFile } from './federation-file.ts';
 import { lockFolder } from '../base/folder-lock.ts';
 import { LiveMoney } from './live-money.ts';
-import { FRAME_PERIOD_MS, LiveRecorder } from '../ops/live-recorder.ts';
-import { SessionWriter } from '../ops/session-writer.ts';
+import { FRAME_PERIOD_MS, LiveRecorder } from '../recording/live-recorder.ts';
+import { SessionWriter } from '../recording/session-writer.ts';
 import { openLog } from '../base/log.ts';
 import { NodeChild } from './node-child.ts';
 import type { NodeView } from '../node/node-view.ts';
@@ -25,7 +25,7 @@ import { findPorts, HOST } from './ports.ts';
 import { keepReserve, withReserve } from '../devices/reserve.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat } from '../devices/stored-format.ts';
-import type { NodeReport } from '../ops/report-messages.ts';
+import type { NodeReport } from '../recording/report-messages.ts';
 import { Renewals, type Renewable } from './renewals.ts';
 
 export interface FederationOptions extends LayoutOptions {

@@ -3,7 +3,7 @@ import { dayOf, startOfDay, type Billing } from '../../core/economy/billing/cale
 import { LIFELINE } from '../../core/schema/priority.ts';
 import { LIFELINE_START_US } from '../../sim/checks/lifelines.ts';
 import type { LifelineDay } from '../../viz/data/money.ts';
-import type { RequestEnded } from '../ops/report-messages.ts';
+import type { RequestEnded } from '../recording/report-messages.ts';
 
 const NONE = { lifelines: 0, begunSoon: 0, refused: 0, others: 0, othersRefused: 0 };
 type Counts = typeof NONE;

@@ -15,8 +15,8 @@ import type { RequestOutcome } from '../http/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { openLog } from '../base/log.ts';
 import { readinessOf } from '../node/readiness.ts';
-import { DecisionReports } from '../ops/decision-reports.ts';
-import { NodeReports } from '../ops/node-reports.ts';
+import { DecisionReports } from '../recording/decision-reports.ts';
+import { NodeReports } from '../recording/node-reports.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 
 const REPORT_MS = 1_000;

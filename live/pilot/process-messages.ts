@@ -1,4 +1,4 @@
-import type { ReportMessage } from '../ops/report-messages.ts';
+import type { ReportMessage } from '../recording/report-messages.ts';
 
 /** Messages from a node's process to the launcher. */
 export type FromNode =

@@ -1,5 +1,5 @@
 /** HTTP requests to a Solid server (https://solidproject.org/TR/protocol). */
-import { exchange, ExchangeError, type Answer } from '../base/exchange.ts';
+import { exchange, ExchangeError, type Answer } from '../base/http-client.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';
 
 /** A pod's location on a Solid server. */

@@ -1,7 +1,7 @@
 /** HTTP requests to one upstream server, over keep-alive connections. Redirects are never followed. */
-import http from 'node:http';
-import https from 'node:https';
-import { urlToHttpOptions } from 'node:url';
+import { Agent, type OutgoingHttpHeaders } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
+import { openRequest } from '../base/http-client.ts';
 import { errorOf, parseObject, UpstreamError } from './errors.ts';
 
 export interface Limits {
@@ -19,21 +19,21 @@ const MAX_ERROR_CHARACTERS = 64 << 10;
 export type Ending = 'complete' | 'aborted' | 'unsent';
 
 export class Connection {
-  private readonly transport: typeof http | typeof https;
-  private readonly agent: http.Agent;
-  private readonly target: http.RequestOptions;
+  private readonly agent: Agent;
+  private readonly origin: URL;
   private readonly basePath: string;
   private readonly limits: Limits;
   /** A private field, so that logging the object cannot print the key. */
-  readonly #headers: http.OutgoingHttpHeaders;
+  readonly #headers: OutgoingHttpHeaders;
   private isClosed = false;
 
   constructor(baseUrl: string, apiKey: string | undefined, limits: Limits) {
     const url = new URL(baseUrl);
-    const { hostname, port } = urlToHttpOptions(url);
-    this.transport = url.protocol === 'https:' ? https : http;
-    this.agent = new this.transport.Agent({ keepAlive: true, timeout: limits.idleMs });
-    this.target = { hostname, port, method: 'POST', agent: this.agent, timeout: limits.idleMs };
+    this.origin = new URL(url.origin);
+    this.agent = new (url.protocol === 'https:' ? TlsAgent : Agent)({
+      keepAlive: true,
+      timeout: limits.idleMs,
+    });
     this.basePath = url.pathname.replace(/\/$/, '');
     this.limits = limits;
     this.#headers = {
@@ -52,8 +52,10 @@ export class Connection {
       return Promise.reject(new UpstreamError('the connection to the upstream server is closed'));
     const { connectMs, idleMs, maxResponseBytes } = this.limits;
     return new Promise((resolve, reject) => {
-      const request = this.transport.request({
-        ...this.target,
+      const request = openRequest(this.origin, {
+        method: 'POST',
+        agent: this.agent,
+        timeout: idleMs,
         path: this.basePath + path,
         headers: this.#headers,
       });

@@ -5,6 +5,7 @@ import type { Machine } from '../world/machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Truth } from '../scenario/resolved-expectations.ts';
 import type { Watcher, World } from '../world/world.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 /** Time allowed for news of a restarted member to spread. */
 const GOSSIP_US = 1_000_000;
@@ -151,6 +152,6 @@ function isCutFrom({ network }: World, from: Machine, to: Machine, kind: number)
 function delaysOf(us: readonly number[]): Delays {
   const sorted = [...us].sort((left, right) => left - right);
   const at = (share: number): number | null =>
-    sorted.length === 0 ? null : Math.round(sorted[Math.ceil(share * sorted.length) - 1] / 1000);
+    sorted.length === 0 ? null : Math.round(quantileOfSorted(sorted, share)! / 1000);
   return { count: sorted.length, p50: at(0.5), p99: at(0.99) };
 }

@@ -4,6 +4,7 @@ import type { ResolvedLevel } from '../scenario/resolved-expectations.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 export function endedOf(requests: readonly UserRequest[]): UserRequest[] {
   return requests.filter(({ code }) => code >= 0);
@@ -54,8 +55,8 @@ export function missesOf(world: World, level: ResolvedLevel): string[] {
     .filter(({ code }) => code === OK)
     .map(({ askedUs, endedUs }) => endedUs - askedUs)
     .sort((left, right) => left - right);
-  const p95 = times[Math.ceil(0.95 * times.length) - 1];
-  if (p95Us !== null && p95 !== undefined && p95 > p95Us)
+  const p95 = quantileOfSorted(times, 0.95);
+  if (p95Us !== null && p95 !== null && p95 > p95Us)
     misses.push(`service level (${where}): p95 latency was ${p95} µs, expected at most ${p95Us} µs`);
   return misses;
 }

@@ -1,4 +1,5 @@
 import type { Figures } from '../record/figures.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 /** The metrics of one fuzz campaign. Later campaigns are compared with it as a whole, because single runs vary too much. */
 export interface Baseline {
@@ -32,8 +33,7 @@ export interface Deviation {
 
 /** Returns the bounds above the 90th percentile, above the median, below the median and below the 10th percentile. */
 function boundsOf(sorted: readonly number[]): number[] {
-  const at = (share: number): number =>
-    sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))];
+  const at = (share: number): number => quantileOfSorted(sorted, share)!;
   return [
     Math.floor(at(0.9) * (1 + MARGIN)),
     Math.floor(at(0.5) * (1 + MARGIN)),

@@ -4,6 +4,7 @@ import type { Shape } from '../../core/kernel/shape.ts';
 import { OK } from '../../core/schema/outcomes.ts';
 import { endedOf } from '../checks/service-levels.ts';
 import type { World } from '../world/world.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 /** A run's metrics by name. A missing metric is 0. */
 export type Figures = Readonly<Record<string, number>>;
@@ -47,8 +48,8 @@ function addTimes(
 ): void {
   const times = ended.map(({ askedUs, endedUs }) => endedUs - askedUs).sort((left, right) => left - right);
   if (times.length === 0) return;
-  add(`ms until half of the ${what}`, Math.ceil(times[Math.floor(times.length / 2)] / 1_000));
-  add(`ms until nine tenths of the ${what}`, Math.ceil(times[Math.floor(times.length * 0.9)] / 1_000));
+  add(`ms until half of the ${what}`, Math.ceil(quantileOfSorted(times, 0.5)! / 1_000));
+  add(`ms until nine tenths of the ${what}`, Math.ceil(quantileOfSorted(times, 0.9)! / 1_000));
 }
 
 /** Counts the entries of each table in a node's state, which exposes leaks. */

@@ -20,6 +20,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { wrapResolved } from '../scenario/resolved-file.ts';
 import type { Summary } from './summary.ts';
 import { Tracer, type EnvelopeLine } from './tracer.ts';
+import { lineOf } from '../../formats/csv-writer.ts';
 
 const BUFFER_CHARACTERS = 1 << 16;
 
@@ -89,7 +90,7 @@ export class RunFolder implements Reel {
   private readonly facts: LineFile;
   /** Null if the scenario has no pods. */
   private readonly podStories: LineFile | null;
-  private readonly rows: string[] = [METRICS.map(({ name }) => name).join(',')];
+  private readonly rows: string[] = [lineOf(METRICS.map(({ name }) => name))];
 
   constructor(path: string, scenario: ResolvedScenario, header: FrameHeader, withTrace: boolean) {
     this.path = path;
@@ -114,7 +115,7 @@ export class RunFolder implements Reel {
 
   frame(frame: Frame): void {
     this.frames.write(frame);
-    this.rows.push(METRICS.map(({ of }) => of(frame)).join(','));
+    this.rows.push(lineOf(METRICS.map(({ of }) => of(frame))));
   }
 
   story(story: RequestStory): void {
@@ -148,7 +149,7 @@ export class RunFolder implements Reel {
     this.stories.close();
     this.podStories?.close();
     this.trace?.close();
-    writeFileSync(join(this.path, 'metrics.csv'), `${this.rows.join('\n')}\n`);
+    writeFileSync(join(this.path, 'metrics.csv'), this.rows.join(''));
     const partial = join(this.path, 'summary.json.partial');
     writeFileSync(partial, `${JSON.stringify(summary, null, 1)}\n`);
     renameSync(partial, join(this.path, 'summary.json'));

@@ -26,6 +26,7 @@ import { VERSION } from '../../core/node/version.ts';
 import type { World } from '../world/world.ts';
 import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 /** Latency percentiles of successful requests, in ms. They are null if no request succeeded. */
 export interface Latencies {
@@ -354,6 +355,6 @@ function latenciesOf(
     .map((request) => untilUs(request) - request.askedUs)
     .sort((left, right) => left - right);
   const at = (share: number): number | null =>
-    sorted.length === 0 ? null : Math.round(sorted[Math.ceil(share * sorted.length) - 1] / 100) / 10;
+    sorted.length === 0 ? null : Math.round(quantileOfSorted(sorted, share)! / 100) / 10;
   return { count: sorted.length, p50: at(0.5), p95: at(0.95), p99: at(0.99) };
 }

@@ -5,6 +5,7 @@ import type { TimingRow } from './data/timing-table.ts';
 import { MAX_POINTS, type Curve, type Timings } from './base/profile-schema.ts';
 import { writeDuration } from '../../formats/write-quantities.ts';
 import { groupBy } from '../base/group-by.ts';
+import { median } from '../../core/kernel/quantile.ts';
 
 export interface ProfileFit extends Timings {
   /** The median times of each setting (a batch size and a prompt length) that the fit uses. */
@@ -110,10 +111,4 @@ export function formatProfile(name: string, about: string, { prefill, decode }: 
     ...pointsOf(decode),
     '',
   ].join('\n');
-}
-
-export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((left, right) => left - right);
-  const middle = (sorted.length - 1) / 2;
-  return (sorted[Math.floor(middle)] + sorted[Math.ceil(middle)]) / 2;
 }

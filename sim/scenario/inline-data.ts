@@ -5,6 +5,7 @@ import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
 import { TRUST_LEVELS } from './base/word-fields.ts';
 import { writeDuration, writeShare } from '../../formats/write-quantities.ts';
 import type { ResolvedTopology } from './data/resolved-data.ts';
+import { csvOf } from '../../formats/csv-writer.ts';
 
 /** Replaces every reference to a data file. `scenario` is the resolved form of `written`. */
 export function inlineData(written: RawScenario, scenario: ResolvedScenario): RawScenario {
@@ -76,9 +77,4 @@ function writeTopology(
       latency: writeDuration(oneWayP95Us),
     })),
   };
-}
-
-/** The cells are numbers and scenario names, which never need quotes. */
-function csvOf(rows: readonly (readonly (string | number)[])[]): string {
-  return rows.map((row) => `${row.join(',')}\n`).join('');
 }

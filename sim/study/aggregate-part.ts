@@ -3,7 +3,7 @@ import type { AggregateResult } from '../aggregate/simulation.ts';
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { nameRun } from '../tables/record.ts';
-import type { Cell } from '../tables/table.ts';
+import type { Cell } from '../../formats/csv-writer.ts';
 import { customTable, runsTable, type ColumnInfo, type PartTable } from './part-table.ts';
 import type { Part } from './part.ts';
 

@@ -1,6 +1,6 @@
 import { TABLES } from '../tables/all.ts';
 import type { RunRecord } from '../tables/record.ts';
-import { lineOf, type Cell } from '../tables/table.ts';
+import { lineOf, type Cell } from '../../formats/csv-writer.ts';
 
 /** A column's entry in the codebook. */
 export interface ColumnInfo {

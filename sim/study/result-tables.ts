@@ -1,5 +1,5 @@
 /** The tables that summarise runs: `measures.csv`, `estimates.csv` and `differences.csv`. */
-import type { Cell } from '../tables/table.ts';
+import type { Cell } from '../../formats/csv-writer.ts';
 import type { Analysis } from './analysis.ts';
 import { labelOf, type Metric } from './metric.ts';
 import { RUN_COLUMN, type ColumnInfo } from './part-table.ts';

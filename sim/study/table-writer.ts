@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSy
 import { join } from 'node:path';
 import { makeFolder } from '../record/files.ts';
 import { TABLES } from '../tables/all.ts';
-import { BYTE_ORDER_MARK, forExcel, lineOf } from '../tables/table.ts';
+import { BYTE_ORDER_MARK, forExcel, lineOf } from '../../formats/csv-writer.ts';
 import type { ColumnInfo, PartTable } from './part-table.ts';
 import { LabelColumns, type WholeTable } from './result-tables.ts';
 import { StudyError, type RunLabel } from './variant.ts';

@@ -1,6 +1,5 @@
 import type { RunRecord } from './record.ts';
-
-export type Cell = string | number | boolean | null;
+import { type Cell, lineOf } from '../../formats/csv-writer.ts';
 
 /** A column definition, from which the CSV header, the codebook and the reference docs are generated. */
 export interface Column<Row> {
@@ -57,30 +56,4 @@ export function rowsOf<Row>(table: Table<Row>, record: RunRecord): string {
   let written = '';
   for (const row of table.list(record)) written += lineOf(columns.map(({ of }) => of(row, record)));
   return written;
-}
-
-/** Formats an RFC 4180 CSV line. Text that a spreadsheet would treat as a formula gets a leading apostrophe. */
-export function lineOf(cells: readonly Cell[]): string {
-  return `${cells.map(cellOf).join(',')}\n`;
-}
-
-function cellOf(cell: Cell): string {
-  if (cell === null) return '';
-  if (typeof cell !== 'string') return String(cell);
-  const harmless = /^[=+\-@\t\r]/.test(cell) ? `'${cell}` : cell;
-  return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
-}
-
-/** Excel reads a CSV file as UTF-8 only if it begins with this character. */
-export const BYTE_ORDER_MARK = '\uFEFF';
-
-/** Converts lines from `lineOf` to the CSV dialect of Excel in locales with a decimal comma: `a,0.5` becomes `a;0,5`. */
-export function forExcel(csv: string): string {
-  // A doubled quote ends one match and begins the next, so quoted cells pass through unchanged.
-  return csv.replace(/"[^"]*"|[^",\n]+|,/g, (token) => {
-    if (token === ',') return ';';
-    if (token.startsWith('"')) return token;
-    if (token.includes(';')) return `"${token}"`;
-    return /^-?\d+\.\d+(e[-+]\d+)?$/.test(token) ? token.replace('.', ',') : token;
-  });
 }

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { SignedReport } from '../../live/client/signed-report.ts';
+import type { SignedReport } from '../../live/conform/signed-report.ts';
 import { freePort } from '../free-port.ts';
 
 const MAIN = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));

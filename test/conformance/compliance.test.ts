@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { openIdentity } from '../../live/base/identity.ts';
-import { readSignedReport, signReport } from '../../live/client/signed-report.ts';
+import { readSignedReport, signReport } from '../../live/conform/signed-report.ts';
 import { testConformance } from '../../sim/conform/conform.ts';
 import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
 import { attachTester } from '../../sim/conform/simulated.ts';

@@ -8,7 +8,7 @@ import { Encoder } from '../../core/node/codec.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { JOIN } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
-import { ConformError, openLiveWire, type LiveWire } from '../../live/client/conform-wire.ts';
+import { ConformError, openLiveWire, type LiveWire } from '../../live/conform/conform-wire.ts';
 import { writeEmbeddingModel } from '../../live/devices/embedding-model.ts';
 import { layOut, PUBLISHER_FOLDER } from '../../live/pilot/layout.ts';
 import { createHttp } from '../../live/http/http.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { exchange, ExchangeError } from '../../live/base/exchange.ts';
+import { exchange, ExchangeError } from '../../live/base/http-client.ts';
 
 describe('a request over a slow connection', () => {
   let server: Server;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { createProgram } from '../../cli/main.ts';
-import { trustCertificates } from '../../live/base/client-fetch.ts';
+import { trustCertificates } from '../../live/base/http-client.ts';
 import { openIdentity, readIdentity } from '../../live/base/identity.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';

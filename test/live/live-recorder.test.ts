@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { LiveRecorder } from '../../live/ops/live-recorder.ts';
-import { LiveStandings } from '../../live/ops/live-standings.ts';
-import type { StandingReport } from '../../live/ops/standing-report.ts';
+import { LiveRecorder } from '../../live/recording/live-recorder.ts';
+import { LiveStandings } from '../../live/recording/live-standings.ts';
+import type { StandingReport } from '../../live/recording/standing-report.ts';
 import { findChanges } from '../../viz/data/standings.ts';
-import type { NodeReport } from '../../live/ops/report-messages.ts';
+import type { NodeReport } from '../../live/recording/report-messages.ts';
 import type { NodeView, MemberStatus } from '../../live/node/node-view.ts';
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { until } from './pilot.ts';

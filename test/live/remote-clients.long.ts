@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { expect } from 'chai';
 import { AGENTS, LEAVE, LEFT } from '../../core/schema/kinds.ts';
-import { clientFetch } from '../../live/base/client-fetch.ts';
+import { clientFetch } from '../../live/base/http-client.ts';
 import { ephemeralIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { authorizeAt } from '../../live/base/signed-request.ts';
 import { Caller } from '../../live/client/caller.ts';

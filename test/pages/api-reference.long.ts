@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
-import * as api from '../../sim/index.ts';
+import * as api from '../../index.ts';
 import { API_PAGE, fillPage } from './made-pages.ts';
 
 describe('the API reference', function () {

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { readHouse, ROOT } from '../teeth/house.ts';
 
 /** The parts of the checkout that the examples need. */
-const COPIED = ['core', 'formats', 'sim', 'live', 'viz', 'test', 'package.json', 'tsconfig.json'];
+const COPIED = ['index.ts', 'core', 'formats', 'sim', 'live', 'viz', 'test', 'package.json', 'tsconfig.json'];
 /** Type-checked separately, with the DOM library. */
 const PAGE = 'viz/page/';
 

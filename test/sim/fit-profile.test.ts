@@ -4,7 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { errorOf, holdOut, simulateBatch } from '../../bench/profiles.ts';
 import { readTimingTable } from '../../sim/scenario/data/timing-table.ts';
-import { fitProfile, formatProfile, median } from '../../sim/scenario/fit-profile.ts';
+import { fitProfile, formatProfile } from '../../sim/scenario/fit-profile.ts';
+import { median } from '../../core/kernel/quantile.ts';
 import { profileSchema } from '../../sim/scenario/base/profile-schema.ts';
 
 const TABLE = new URL('../../../shared/data/gpu-timings.csv', import.meta.url);

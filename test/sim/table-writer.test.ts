@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { customTable, runsTable } from '../../sim/study/part-table.ts';
 import { writeTables, type LabelledTables } from '../../sim/study/table-writer.ts';
 import { TABLES } from '../../sim/tables/all.ts';
-import { forExcel, lineOf } from '../../sim/tables/table.ts';
+import { forExcel, lineOf } from '../../formats/csv-writer.ts';
 
 describe('writing tables', () => {
   let folder: string;

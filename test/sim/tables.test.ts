@@ -8,7 +8,7 @@ import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolve
 import { TABLES } from '../../sim/tables/all.ts';
 import { RunRecord } from '../../sim/tables/record.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
-import { lineOf } from '../../sim/tables/table.ts';
+import { lineOf } from '../../formats/csv-writer.ts';
 import { timelineOf } from '../../sim/tables/timeline.ts';
 import { LEVELS } from '../../sim/tables/trust-tables.ts';
 import { at, SECOND_US, withFaults } from './harmed-world.ts';

@@ -8,6 +8,7 @@ import { readHouse, ROOT } from './house.ts';
 /** What the tests of rules need of the tree. */
 const COPIED = [
   'cli',
+  'index.ts',
   'core',
   'formats',
   'sim',

@@ -8,7 +8,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SOURCE_FOLDERS = ['core', 'formats', 'sim', 'live', 'viz', 'cli'];
 const MAX_LINES = 450;
 
-/** DESIGN, section 4, and what tools must find beside package.json. */
+/** The entries that the top level of the repository may have. */
 const TOP_LEVEL = new Set([
   ...[
     'core',
@@ -23,7 +23,7 @@ const TOP_LEVEL = new Set([
     'README.md',
   ],
   ...['cli', 'bench', 'deploy', 'docs', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'],
-  ...['examples', 'package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
+  ...['index.ts', 'examples', 'package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
 ]);
 /** Never committed; .gitignore names them. */
 const MADE = new Set(['node_modules', 'dist', 'runs', 'coverage']);
@@ -42,8 +42,8 @@ const tests = filesBelow('test');
 const isCode = (path: string): boolean => /\.(ts|js|mjs)$/.test(path);
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
-describe('the house', () => {
-  it('has at its top what DESIGN names, dot-files of tools, and nothing else', () => {
+describe('the repository', () => {
+  it('has only the listed entries and dot-files at its top level', () => {
     const found = readdirSync(ROOT).filter((name) => !name.startsWith('.') && !MADE.has(name));
     expect(found.filter((name) => !TOP_LEVEL.has(name) && !name.endsWith('.tgz'))).to.deep.equal([]);
     for (const name of [

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BYTE_ORDER_MARK, forExcel } from '../../sim/tables/table.ts';
+import { BYTE_ORDER_MARK, forExcel } from '../../formats/csv-writer.ts';
 import { linearScale } from '../../viz/figures/chart.ts';
 import { rankCorrelation } from '../../viz/figures/factors-chart.ts';
 import { metricCharts } from '../../viz/figures/study-charts.ts';
@@ -96,8 +96,8 @@ describe('the figures of a study', function () {
     const { month, mean, p5, p95 } = readCsv(join(figures, 'months-cash.csv'))[11];
     expect(month).to.equal('12');
     expect(Number(mean)).to.be.closeTo(totals.reduce((a, b) => a + b) / 5, 0.1);
-    expect(Number(p5)).to.be.closeTo(0.8 * totals[0] + 0.2 * totals[1], 0.1);
-    expect(Number(p95)).to.be.closeTo(0.2 * totals[3] + 0.8 * totals[4], 0.1);
+    expect(Number(p5)).to.be.closeTo(totals[0], 0.1);
+    expect(Number(p95)).to.be.closeTo(totals[4], 0.1);
   });
 
   it('are valid SVG with fixed colours, in which labels stay text', () => {
@@ -164,7 +164,7 @@ describe('the figures of a study', function () {
     });
 
   it("are also in the report that runStudy writes, which never replaces a user's file", async () => {
-    const { runStudy } = await import(new URL('../../dist/sim/index.js', import.meta.url).href);
+    const { runStudy } = await import(new URL('../../dist/index.js', import.meta.url).href);
     const [out, path] = [join(folder, 'library'), join(folder, 'library', 'report.html')];
     const options = {
       variants: [{ file: join(folder, 'co-op.yaml') }],

@@ -1,4 +1,5 @@
 import type { RequestRow } from './view.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 /** Latency percentiles, or null if no request was answered. */
 export interface Latencies {
@@ -49,9 +50,8 @@ export class LatencyBuckets {
   all(): LatencyBucket[] {
     return this.spansUs.map((spansUs, i) => {
       const sorted = Float64Array.from(spansUs).sort();
-      const at = (percent: number): number | null =>
-        sorted[Math.ceil((percent * sorted.length) / 100) - 1] ?? null;
-      return { count: sorted.length, p50Us: at(50), p95Us: at(95), slowest: this.slowest[i] };
+      const [p50Us, p95Us] = [0.5, 0.95].map((share) => quantileOfSorted(sorted, share));
+      return { count: sorted.length, p50Us, p95Us, slowest: this.slowest[i] };
     });
   }
 }

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../../sim/record/files.ts';
-import { lineOf } from '../../sim/tables/table.ts';
+import { csvOf } from '../../formats/csv-writer.ts';
 import {
   captionOfRun,
   hasSubscribers,
@@ -29,7 +29,7 @@ export function writeFigures(
     // A column name from study.json must not lead out of the folder.
     const name = chart.name.replace(/[^\p{L}\p{M}\p{N}_-]+/gu, '-');
     writeFileSync(join(folder, `${name}.svg`), figureFile(chart, caption));
-    writeFileSync(join(folder, `${name}.csv`), [chart.columns, ...chart.rows].map(lineOf).join(''));
+    writeFileSync(join(folder, `${name}.csv`), csvOf([chart.columns, ...chart.rows]));
     return name;
   });
 }

@@ -1,9 +1,10 @@
 /** Summarises a study's months.csv as a mean and a band for each month. */
-import { mean, quantileSorted } from 'd3-array';
+import { mean } from 'd3-array';
 import type { MonthRecord } from '../../sim/aggregate/records.ts';
 import { byMonth, QUANTITIES, type Band } from '../figures/months.ts';
 import type { MonthlyLine } from '../figures/study-data.ts';
 import { readRows, recordOf, textIn } from './csv-rows.ts';
+import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 export interface RunGroup {
   readonly label: string;
@@ -53,6 +54,6 @@ export async function readMonthlyLines(path: string, groups: readonly RunGroup[]
 function bandOf(values: readonly (number | null)[]): Band | null {
   const sorted = values.filter((one) => one !== null).sort((a, b) => a - b);
   if (sorted.length === 0) return null;
-  const [low, high] = [0.05, 0.95].map((share) => rounded(quantileSorted(sorted, share)!));
+  const [low, high] = [0.05, 0.95].map((share) => rounded(quantileOfSorted(sorted, share)!));
   return [rounded(mean(sorted)!), low, high];
 }

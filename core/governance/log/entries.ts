@@ -21,6 +21,7 @@ import { clusterOf, countDeclaration, findRfcFault, isDeclaration } from '../cou
 import { findSeatsFault, isSeating, makeSeating } from '../councils/seating.ts';
 import { countPolls, listedIn, isCertainToPass } from '../voting/tally.ts';
 import { isVetoed } from '../councils/veto.ts';
+import { quantile } from '../../kernel/quantile.ts';
 
 /** The verified documents available for an entry. They may include ballots and delegations that do not count. */
 export interface EntryEvidence {
@@ -86,7 +87,8 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
   if (found === null) return null;
   const contrary = findConflicting({ polls, ...found }, operators);
   const voters = isReview(proposal) ? drawReviewers(pure, chain, proposal) : operators;
-  const wallUs = Math.max(chain.wallUs, medianOf(last.map((poll) => poll.wallUs)));
+  const dates = last.map((poll) => poll.wallUs);
+  const wallUs = Math.max(chain.wallUs, quantile(dates, 0.5));
   const count = isDeclaration(chain, proposal)
     ? countDeclaration(pure, chain, proposal, wallUs)
     : isElection(proposal)
@@ -132,10 +134,6 @@ function sortCanonically<T extends { readonly operator: Peer }>(
   return [...items].sort(
     (left, right) => placeOf(left) - placeOf(right) || (textOf(left) < textOf(right) ? -1 : 1),
   );
-}
-
-function medianOf(times: readonly number[]): number {
-  return [...times].sort((left, right) => left - right)[(times.length - 1) >> 1];
 }
 
 /** Builds the entry that records new validator appointments, or returns null if there are none. */

@@ -10,7 +10,7 @@ import type { CompiledExtension } from './evaluate.ts';
 const SUFFIXES = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs'];
 
 /** The running copy of the library, which an extension gets whether or not its folder has Watershed installed. */
-const LIBRARY = new URL(`../../index${extname(import.meta.url)}`, import.meta.url).href;
+const LIBRARY = new URL(`../../../index${extname(import.meta.url)}`, import.meta.url).href;
 
 /** Throws ExtensionError if the file is missing or does not compile. It does not run any of the file's code. */
 export async function compileExtension(path: string): Promise<CompiledExtension> {

@@ -29,7 +29,7 @@ export async function evaluateExtension(compiled: CompiledExtension): Promise<Lo
     const text = Buffer.from(`${code}\n//# sourceURL=${script}`).toString('base64');
     exported = ((await import(`data:text/javascript;base64,${text}`)) as { default?: unknown }).default;
   } catch (cause) {
-    const what = String(cause).replace(/'file:[^']*\/sim\/index\.[jt]s'/, "'watershed'");
+    const what = String(cause).replace(/'file:[^']*\/index\.[jt]s'/, "'watershed'");
     throw new ExtensionError(`${locate(cause) || name}: the extension failed while loading: ${what}`);
   }
   const extension = { name, hash, definitions: checkExtension(name, exported), locate };

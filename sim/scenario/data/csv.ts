@@ -5,6 +5,7 @@
 import Papa from 'papaparse';
 import { decodeText, decodeWindows1252, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
 import { DataError, listed, quoted } from './data-error.ts';
+import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
 
 interface CsvRow {
   /** The line on which the row begins, counted from 1. */
@@ -198,7 +199,8 @@ function knownNames({ cells }: CsvRow, keys: ReadonlySet<string>): number {
 
 function headerIndex(rows: readonly CsvRow[], keys: ReadonlySet<string>): number {
   const extents = rows.map(extentOf);
-  const usual = extents.toSorted((a, b) => a - b)[extents.length >> 1]!;
+  const widestFirst = extents.toSorted((a, b) => b - a);
+  const usual = quantileOfSorted(widestFirst, 0.5)!;
   const known = rows.map((row, i) => (extents[i]! >= usual ? knownNames(row, keys) : 0));
   const most = Math.max(...known);
   return most > 0 ? known.indexOf(most) : extents.findIndex((extent) => extent >= usual);

@@ -25,6 +25,7 @@ import { readCsv, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 import type { Trace } from './data-schema.ts';
 import { Columns, footerNotes, Names } from './names.ts';
+import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
 
 const COLUMNS = {
   time: withUnits([
@@ -366,5 +367,5 @@ function requestsOf(
 
 function quantilesOf(values: readonly number[]): number[] {
   const sorted = Float64Array.from(values).sort();
-  return Array.from({ length: 101 }, (_, i) => sorted[Math.round((i * (sorted.length - 1)) / 100)] ?? 0);
+  return Array.from({ length: 101 }, (_, i) => quantileOfSorted(sorted, i / 100) ?? 0);
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { io } from 'socket.io-client';
-import { clientFetch } from '../../../live/base/client-fetch.ts';
+import { clientFetch } from '../../../live/base/http-client.ts';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { DAY_MS } from '../../../live/host/expiry.ts';
 import type { NodeStatus } from '../../../live/host/status.ts';

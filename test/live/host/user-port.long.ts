@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parseDocument } from 'yaml';
-import { clientFetch } from '../../../live/base/client-fetch.ts';
+import { clientFetch } from '../../../live/base/http-client.ts';
 import { admit, cli, eventually, Hosts, must, type Cluster, type Host } from '../hosts.ts';
 
 const MODEL = 'lifeos/local-v1';

@@ -4,7 +4,7 @@ import { get } from 'node:http';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Page } from 'playwright-core';
-import { clientFetch } from '../../../live/base/client-fetch.ts';
+import { clientFetch } from '../../../live/base/http-client.ts';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { peerRequest } from '../../../live/net/peer-tls.ts';
 import { GRANT_HEADER, signGrant } from '../../../live/ops/grant.ts';

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { OK } from '../../../core/schema/outcomes.ts';
-import { exportScenario } from '../../../live/ops/scenario-export.ts';
-import { fitServiceTime, median, quantileTable, sumOf } from '../../../live/ops/statistics.ts';
-import type { Survey } from '../../../live/ops/survey.ts';
+import { exportScenario } from '../../../live/recording/scenario-export.ts';
+import { fitServiceTime, quantileTable, sumOf } from '../../../live/recording/statistics.ts';
+import { median } from '../../../core/kernel/quantile.ts';
+import type { Survey } from '../../../live/recording/survey.ts';
 import type { Member } from '../../../live/ops/topology.ts';
 import { loadScenarioText } from '../../../sim/explore/load.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { SessionWriter } from '../../../live/ops/session-writer.ts';
+import { SessionWriter } from '../../../live/recording/session-writer.ts';
 import type { Frame, RequestStory } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';

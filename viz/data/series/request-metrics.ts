@@ -2,6 +2,7 @@
 import { OPEN } from '../../words/outcomes.ts';
 import { rowOf, type RequestRow, type View } from '../view.ts';
 import { Intervals, meanOf, sumOf, type Metric, type MetricInfo } from './metric.ts';
+import { quantile } from '../../../core/kernel/quantile.ts';
 
 interface RequestMetric extends Omit<MetricInfo, 'group'> {
   /** Returns null or undefined if the request does not count. */
@@ -15,17 +16,14 @@ const REQUESTS_PER_PART = 5;
 const perSecond = (values: number[], seconds: number): number => sumOf(values) / seconds;
 
 /** Returns a function that takes a nearest-rank percentile of times in µs, and converts it to seconds. */
-function percentile(percent: number): RequestMetric['reduce'] {
-  return (values) => {
-    const rank = Math.ceil((values.length * percent) / 100);
-    return rank === 0 ? null : values.sort((left, right) => left - right)[rank - 1] / 1_000_000;
-  };
+function secondsAt(share: number): RequestMetric['reduce'] {
+  return (values) => (values.length === 0 ? null : quantile(values, share) / 1_000_000);
 }
 
 function timings(id: string, label: string, about: string, of: RequestMetric['of']): RequestMetric[] {
   return [
-    { id, label: `${label}, median`, unit: 'seconds', about, of, reduce: percentile(50) },
-    { id: `${id}-p95`, label: `${label}, p95`, unit: 'seconds', about, of, reduce: percentile(95) },
+    { id, label: `${label}, median`, unit: 'seconds', about, of, reduce: secondsAt(0.5) },
+    { id: `${id}-p95`, label: `${label}, p95`, unit: 'seconds', about, of, reduce: secondsAt(0.95) },
   ];
 }
 

@@ -1,9 +1,7 @@
-import Papa from 'papaparse';
 import { buttonOf, element } from '../elements.ts';
 import type { Store } from '../store.ts';
 import { standaloneSvg, type Figure } from './standalone-svg.ts';
-
-type Cell = string | number | boolean | null;
+import { csvOf, type Cell } from '../../../formats/csv-writer.ts';
 
 export interface ChartData {
   /** Column names in snake case, with units, e.g. `time_s`. */
@@ -48,14 +46,11 @@ export function drawDownloads(chart: DownloadableChart): HTMLElement {
     'div',
     'downloads',
     buttonFor('svg', 'image/svg+xml', () => standaloneSvg(chart.figure(), origin.caption)),
-    buttonFor('csv', 'text/csv', () => csvOf(chart.data())),
+    buttonFor('csv', 'text/csv', () => {
+      const { columns, rows } = chart.data();
+      return csvOf([columns, ...rows]);
+    }),
   );
-}
-
-/** Text that starts like a formula gets a leading apostrophe, so that spreadsheets do not evaluate it. */
-function csvOf({ columns, rows }: ChartData): string {
-  const lines = [columns, ...rows].map((row) => [...row]);
-  return `${Papa.unparse(lines, { escapeFormulae: /^[=+\-@\t\r]/, newline: '\n' })}\n`;
 }
 
 /** Makes the browser save text as a file. */

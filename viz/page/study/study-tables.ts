@@ -4,6 +4,7 @@ import { formatMean, formatP } from '../../figures/interval-charts.ts';
 import type { Effect, StudyData } from '../../figures/study-data.ts';
 import { buttonOf, element } from '../elements.ts';
 import { tableOf, type Content } from './parts.ts';
+import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
 
 /** The table of all metrics has a column for each variant, up to this number. */
 const MAX_COLUMNS = 40;
@@ -45,7 +46,7 @@ export function overviewTable(
     button.addEventListener('click', () => onPick(i));
     if (variants.length > MAX_COLUMNS) {
       const sorted = variants.flatMap(({ means }) => means[i] ?? []).sort((a, b) => a.mean - b.mean);
-      return [button, ...[0, sorted.length >> 1, -1].map((at) => formatMean(sorted.at(at) ?? null))];
+      return [button, ...[0, 0.5, 1].map((share) => formatMean(quantileOfSorted(sorted, share)))];
     }
     const cells = variants.map(({ means, effects }) =>
       effects[i]?.isSignificant === true

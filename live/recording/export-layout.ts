@@ -3,10 +3,10 @@
  * simulator gives latencies by region and two sites in one country can be far apart.
  */
 import type { NodeType } from '../../core/schema/manifest.ts';
-import type { Partner } from './neighbours.ts';
+import type { Partner } from '../ops/neighbours.ts';
 import type { Survey } from './survey.ts';
-import { median, quantile } from './statistics.ts';
-import { commonRegion } from './topology.ts';
+import { median, quantile, quantileOfSorted } from '../../core/kernel/quantile.ts';
+import { commonRegion } from '../ops/topology.ts';
 import type { Server } from './traffic-log.ts';
 
 /** Nodes in one region that are closer than this share a site. */
@@ -92,7 +92,8 @@ export class ExportLayout {
     );
     if (pairs.length === 0) return null;
     const known = pairs.flatMap(([from, to]) => this.trips.get(keyOf(from, to)) ?? []);
-    if (known.length > 0) return known.sort((one, other) => one.us - other.us)[known.length >> 1]!;
+    known.sort((one, other) => one.us - other.us);
+    if (known.length > 0) return quantileOfSorted(known, 0.5)!;
     return { us: this.shortestUs(...pairs[0]!), basis: 'assumed' };
   }
 

@@ -3,8 +3,9 @@ import { z } from 'zod';
 import type { Answer } from '../../core/schema/kinds.ts';
 import type { InferenceRequest, RequestOutcome } from '../http/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { amountSchema as amount, idSchema, textSchema as text } from './neighbours.ts';
-import { fitServiceTime, median, quantile, quantileTable } from './statistics.ts';
+import { amountSchema as amount, idSchema, textSchema as text } from '../ops/neighbours.ts';
+import { fitServiceTime, quantileTable } from './statistics.ts';
+import { median, quantile } from '../../core/kernel/quantile.ts';
 import { groupBy } from '../../sim/base/group-by.ts';
 
 const MAX_SAMPLES = 2_048;

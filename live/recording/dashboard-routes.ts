@@ -5,8 +5,8 @@ import { sendError } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { ActivityFeed } from './activity-feed.ts';
 import type { Dashboard } from './dashboard.ts';
-import { isInForce } from './grant.ts';
-import { Sessions } from './sessions.ts';
+import { isInForce } from '../ops/grant.ts';
+import { Sessions } from '../ops/sessions.ts';
 
 const BASE = '/dashboard';
 const COOKIE: CookieOptions = { secure: true, httpOnly: true, sameSite: 'strict', path: BASE };

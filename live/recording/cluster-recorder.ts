@@ -5,12 +5,12 @@ import type { LiveNode } from '../node/live-node.ts';
 import { pageSchema, type ActivityFeed, type FeedMessage, type FeedPage } from './activity-feed.ts';
 import { coordinatesOf } from './coordinates.ts';
 import { DecisionReports } from './decision-reports.ts';
-import { GRANT_HEADER, type Grant } from './grant.ts';
+import { GRANT_HEADER, type Grant } from '../ops/grant.ts';
 import { FRAME_PERIOD_MS, LiveRecorder } from './live-recorder.ts';
-import { membersOf, type Description, type Neighbour } from './neighbours.ts';
-import { parseReply, PeerCalls } from './peer-calls.ts';
+import { membersOf, type Description, type Neighbour } from '../ops/neighbours.ts';
+import { parseReply, PeerCalls } from '../ops/peer-calls.ts';
 import type { StandingReport } from './standing-report.ts';
-import { topologyOf, type Topology } from './topology.ts';
+import { topologyOf, type Topology } from '../ops/topology.ts';
 
 /** The notes about a request can come one poll later than its outcome. */
 const STORY_DELAY_MS = 1.5 * FRAME_PERIOD_MS;

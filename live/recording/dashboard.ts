@@ -6,7 +6,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import type { ActivityFeed } from './activity-feed.ts';
 import { routeAskTargets } from './ask-targets.ts';
 import { ClusterRecorder } from './cluster-recorder.ts';
-import type { Grant } from './grant.ts';
+import type { Grant } from '../ops/grant.ts';
 import { FRAME_PERIOD_MS } from './live-recorder.ts';
 import { SessionWriter } from './session-writer.ts';
 

@@ -3,10 +3,17 @@ import { z } from 'zod';
 import { coversRegion } from '../../core/schema/regions.ts';
 import { DEFAULT_PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { GRANT_HEADER, type Grant } from './grant.ts';
-import { amountSchema, describe, descriptionSchema, idSchema, membersOf, partnersOf } from './neighbours.ts';
-import { parseReply, PeerCalls, probe } from './peer-calls.ts';
-import { topologyOf, type Topology } from './topology.ts';
+import { GRANT_HEADER, type Grant } from '../ops/grant.ts';
+import {
+  amountSchema,
+  describe,
+  descriptionSchema,
+  idSchema,
+  membersOf,
+  partnersOf,
+} from '../ops/neighbours.ts';
+import { parseReply, PeerCalls, probe } from '../ops/peer-calls.ts';
+import { topologyOf, type Topology } from '../ops/topology.ts';
 import { demandSchema, type Demand, type TrafficLog } from './traffic-log.ts';
 
 /** Every pair of members is measured, so the work grows with the square of their number. */

@@ -14,7 +14,7 @@ import {
   describe,
   idSchema,
   textSchema as text,
-} from './neighbours.ts';
+} from '../ops/neighbours.ts';
 import { NodeReports } from './node-reports.ts';
 import { standingOf, standingSchema } from './standing-report.ts';
 

@@ -18,13 +18,13 @@ import { jsonReader } from '../http/json-body.ts';
 import type { Metrics } from '../http/metrics.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { ActivityFeed } from './activity-feed.ts';
-import { DashboardRoutes } from './dashboard-routes.ts';
-import { GRANT_HEADER, readGrant, type Grant } from './grant.ts';
-import { addHostMetrics, type Expiring } from './host-metrics.ts';
-import { membersOf } from './neighbours.ts';
-import { MAX_SURVEYED, measure, surveyCluster } from './survey.ts';
-import { TrafficLog } from './traffic-log.ts';
+import { ActivityFeed } from '../recording/activity-feed.ts';
+import { DashboardRoutes } from '../recording/dashboard-routes.ts';
+import { GRANT_HEADER, readGrant, type Grant } from '../ops/grant.ts';
+import { addHostMetrics, type Expiring } from '../ops/host-metrics.ts';
+import { membersOf } from '../ops/neighbours.ts';
+import { MAX_SURVEYED, measure, surveyCluster } from '../recording/survey.ts';
+import { TrafficLog } from '../recording/traffic-log.ts';
 
 export interface OperationsHost {
   countOpen(): number;

@@ -4,7 +4,7 @@ import { hashBytes, type Identity } from '../base/identity.ts';
 import { authorize, MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { CallFailed, fetchFrom, readCard } from '../client/caller.ts';
 import { urlOf } from '../net/link.ts';
-import { MAX_GRANT_MS, signGrant } from './grant.ts';
+import { MAX_GRANT_MS, signGrant } from '../ops/grant.ts';
 import type { Survey } from './survey.ts';
 
 const ANSWER_MS = 20_000;

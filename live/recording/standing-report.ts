@@ -10,7 +10,7 @@ import { READY, type Node } from '../../core/node/node-state.ts';
 import { ownTrust } from '../../core/trust/attestation.ts';
 import { isInForce } from '../../core/trust/standing.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { amountSchema, idSchema, textSchema } from './neighbours.ts';
+import { amountSchema, idSchema, textSchema } from '../ops/neighbours.ts';
 
 /** Only the newest versions of a model are reported, in addition to the stable one. */
 const MAX_VERSIONS = 5;

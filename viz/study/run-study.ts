@@ -1,16 +1,16 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withChecks, type Checks } from '../checks/suspensions.ts';
-import { loadScenario, type LoadOptions } from '../explore/load.ts';
-import { analyse, type AnalysisOptions } from './analysis.ts';
-import { partsOnCores } from './pool.ts';
-import { DEFAULT_MAX_SEEDS } from './precision.ts';
-import { reportStudy, type StudyReport } from './report.ts';
-import { Study, type Progress } from './study.ts';
-import { writeStudyFolder } from './study-folder.ts';
-import { checkFolder } from './table-writer.ts';
-import { StudyError, type Seeds, type Variant } from './variant.ts';
+import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
+import { loadScenario, type LoadOptions } from '../../sim/explore/load.ts';
+import { analyse, type AnalysisOptions } from '../../sim/study/analysis.ts';
+import { partsOnCores } from '../../sim/study/pool.ts';
+import { DEFAULT_MAX_SEEDS } from '../../sim/study/precision.ts';
+import { reportStudy, type StudyReport } from '../../sim/study/report.ts';
+import { Study, type Progress } from '../../sim/study/study.ts';
+import { writeStudyFolder } from '../../sim/study/study-folder.ts';
+import { checkFolder } from '../../sim/study/table-writer.ts';
+import { StudyError, type Seeds, type Variant } from '../../sim/study/variant.ts';
 
 export interface VariantSource {
   /** The path of a scenario file. */
@@ -75,8 +75,8 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     if (!isValid) throw new StudyError(problem);
   const variants = sources.map((source) => loadVariant(source, checks, load));
   if (out !== undefined) checkFolder(out);
-  // The report's page is in viz/, which programs that keep no files should not have to load.
-  const reportFile = out === undefined ? null : await import('../../viz/study/report-file.ts');
+  // Programs that keep no files should not have to load the code that draws the report.
+  const reportFile = out === undefined ? null : await import('./report-file.ts');
   reportFile?.checkReport(out!);
   const folder = out ?? mkdtempSync(join(tmpdir(), 'watershed-study-'));
   try {

@@ -7,7 +7,7 @@ import type { AskTargets } from '../../viz/data/ask-targets.ts';
 import { sendError } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { ActivityFeed } from './activity-feed.ts';
-import { nodeName } from './topology.ts';
+import { nodeName } from '../ops/topology.ts';
 
 export function routeAskTargets(live: LiveNode, feed: ActivityFeed): Router {
   const { id } = live.identity;

@@ -15,10 +15,10 @@ import { LiveIds, openIdentity, readIdentity, signHash, type Identity } from '..
 import { dial, hrefOf } from '../net/link.ts';
 import { encodeModel } from '../devices/onnx-writer.ts';
 import { Transport } from '../net/transport.ts';
-import { exchange, ExchangeError } from '../base/exchange.ts';
+import { exchange, ExchangeError } from '../base/http-client.ts';
 import { JsonError } from '../base/json-shape.ts';
-import { CallFailed, readFrom } from './caller.ts';
-import { DecisionLog } from './decision-log.ts';
+import { CallFailed, readFrom } from '../client/caller.ts';
+import { DecisionLog } from '../client/decision-log.ts';
 
 export interface ConformTarget {
   /** Address of the node under test: `host:port` or a URL. */

@@ -1,0 +1,177 @@
+/**
+ * The HTTP client of nodes and commands. Lint rejects `fetch` and Node's `request` elsewhere.
+ *
+ * `openRequest` and `sendRequest` return Node's streams, for callers that choose the connection, such as a pinned peer
+ * or a Unix socket. `clientFetch` returns a standard Response, and `exchange` reads one with an idle timeout.
+ */
+import { X509Certificate } from 'node:crypto';
+import http, { type IncomingMessage } from 'node:http';
+import https, { type RequestOptions } from 'node:https';
+import { Readable } from 'node:stream';
+
+const ANY_ORIGIN = '*';
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+const BODILESS: readonly number[] = [204, 205, 304];
+const CERTIFICATE_FAULTS = /SELF_SIGNED|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER/;
+
+/** PEM certificates by origin. */
+const trusted = new Map<string, string[]>();
+
+export interface ClientRequest {
+  readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | Uint8Array;
+  readonly signal?: AbortSignal;
+}
+
+/** Starts a request. The caller writes the body and handles the events. Redirects are not followed. */
+export function openRequest(
+  url: URL,
+  options: RequestOptions,
+  onResponse?: (response: IncomingMessage) => void,
+): http.ClientRequest {
+  return (url.protocol === 'https:' ? https : http).request(url, options, onResponse);
+}
+
+/** Sends a request, and resolves when the headers of the response arrive. */
+export function sendRequest(
+  url: URL,
+  { body, ...options }: RequestOptions & { readonly body?: string | Uint8Array | undefined },
+): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const sent = openRequest(url, options, resolve).on('error', reject);
+    // Node adds no length to the body of a DELETE.
+    if (body !== undefined) sent.setHeader('Content-Length', Buffer.byteLength(body));
+    sent.end(body);
+  });
+}
+
+/** Reads a whole body. Rejects with ExchangeError as soon as it exceeds `maxBytes`, because the server may be malicious. */
+export async function readReply(
+  body: AsyncIterable<Uint8Array> | null,
+  maxBytes: number,
+  onData?: (data: Uint8Array) => void,
+): Promise<Buffer> {
+  const pieces: Uint8Array[] = [];
+  let length = 0;
+  for await (const piece of body ?? []) {
+    if ((length += piece.length) > maxBytes)
+      throw new ExchangeError(`the response has more than ${maxBytes} bytes`);
+    pieces.push(piece);
+    onData?.(piece);
+  }
+  return Buffer.concat(pieces);
+}
+
+/**
+ * Makes this process trust only the given certificates for the origin of `url`, or for all nodes without `url`.
+ * Throws if the text contains no valid PEM certificate.
+ */
+export function trustCertificates(pem: string, url?: string): void {
+  const found = (pem.match(CERTIFICATE) ?? []).map((one) => new X509Certificate(one).toString());
+  if (found.length === 0) throw new Error('no PEM certificate found');
+  trusted.set(url === undefined ? ANY_ORIGIN : new URL(url).origin, found);
+}
+
+/** Rejects like `fetch`, with the reason in the error's `cause`. */
+export async function clientFetch(target: string | URL, init: ClientRequest): Promise<Response> {
+  const url = new URL(target);
+  const ca = url.protocol === 'https:' ? (trusted.get(url.origin) ?? trusted.get(ANY_ORIGIN)) : undefined;
+  try {
+    return await (ca === undefined ? fetch(url, init as RequestInit) : fetchTrusting(ca, url, init));
+  } catch (error) {
+    const { cause } = error as { cause?: NodeJS.ErrnoException };
+    if (cause instanceof Error && CERTIFICATE_FAULTS.test(cause.code ?? ''))
+      cause.message = `its certificate is not trusted (${cause.message}); if it is private, give its file with --ca, and check that this is the port for users`;
+    throw error;
+  }
+}
+
+/** The global `fetch` cannot be given certificates to trust. */
+async function fetchTrusting(ca: string[], url: URL, init: ClientRequest): Promise<Response> {
+  try {
+    const answer = await sendRequest(url, { ...init, ca });
+    const status = answer.statusCode!;
+    if (status > 599) {
+      answer.destroy();
+      throw new Error(`invalid HTTP status ${status}`);
+    }
+    const headers = Object.entries(answer.headers).map(([name, value]) => [name, String(value)]);
+    const stream = BODILESS.includes(status) ? void answer.resume() : Readable.toWeb(answer);
+    return new Response(stream as ReadableStream, { status, headers } as ResponseInit);
+  } catch (cause) {
+    throw init.signal?.aborted ? init.signal.reason : new Error('fetch failed', { cause });
+  }
+}
+
+export interface Answer {
+  readonly ok: boolean;
+  readonly status: number;
+  readonly statusText: string;
+  readonly headers: Headers;
+  readonly bytes: Uint8Array;
+}
+
+export interface ExchangeOptions {
+  /** Idle timeout. */
+  readonly silentMs: number;
+  /** Size limit of the response body. */
+  readonly maxBytes?: number;
+  /** Receives the body of a successful response as it arrives. */
+  readonly onData?: ((data: Uint8Array) => void) | undefined;
+}
+
+/** The response was missing or incomplete. */
+export class ExchangeError extends Error {
+  override readonly name = 'ExchangeError';
+  /** The connection was refused, so the server never received the request. */
+  readonly isRefused: boolean;
+
+  constructor(message: string, isRefused = false) {
+    super(message);
+    this.isRefused = isRefused;
+  }
+}
+
+/** Minimum upload rate in bytes per ms (128 kbit/s). Upload progress is invisible because the OS buffers megabytes. */
+const MIN_UPLOAD_RATE = 16;
+
+/** Sends a request and reads the response, which may take any time as long as data keeps arriving. Throws ExchangeError. */
+export async function exchange(
+  url: string,
+  request: Omit<RequestInit, 'body' | 'signal'> & { readonly body?: string | Uint8Array },
+  { silentMs, maxBytes = Infinity, onData }: ExchangeOptions,
+): Promise<Answer> {
+  const silence = new AbortController();
+  const waitFor = (ms: number): NodeJS.Timeout =>
+    setTimeout(
+      () => silence.abort(new ExchangeError(`timed out after ${Math.ceil(ms / 1_000)} s without data`)),
+      ms,
+    );
+  let timer = waitFor(silentMs + (request.body?.length ?? 0) / MIN_UPLOAD_RATE);
+  try {
+    const init = { ...request, signal: silence.signal } as ClientRequest;
+    const { ok, status, statusText, headers, body } = await clientFetch(url, init);
+    const bytes = await readReply(body, maxBytes, (piece) => {
+      clearTimeout(timer);
+      timer = waitFor(silentMs);
+      if (ok) onData?.(piece);
+    });
+    return { ok, status, statusText, headers, bytes };
+  } catch (error) {
+    throw error instanceof ExchangeError ? error : toExchangeError(error as Error);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Extracts the real reason, which `fetch` hides in the cause (only in its code, if it tried several addresses). */
+function toExchangeError({ message, cause }: Error): ExchangeError {
+  const { message: reason = '', code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
+  if (code === 'ECONNREFUSED') return new ExchangeError(reason || 'connection refused', true);
+  const isBroken = message === 'terminated' || code === 'UND_ERR_SOCKET';
+  const said = reason || code || message;
+  return new ExchangeError(
+    isBroken ? `the connection closed before the response was complete (${said})` : said,
+  );
+}
