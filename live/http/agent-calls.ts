@@ -109,13 +109,16 @@ export class AgentCalls {
     const agents: AgentState[] = [];
     const answered = new Set<Peer>();
     let asked: readonly Peer[] = [];
+    let areHostsKnown = false;
     const hears = this.listen(ANSWER_MS, (envelope) => {
       if (envelope.kind !== AGENTS_FOUND || !isOf(envelope, id)) return false;
       const found = envelope.body as AgentsFound;
-      if (found.by === this.live.driver.node.self) asked = found.asked;
-      answered.add(found.by);
+      // This node first replies as the gateway, with the hosts that it asked. If it is one of them, it replies again.
+      if (!areHostsKnown && found.by === this.live.driver.node.self)
+        [asked, areHostsKnown] = [found.asked, true];
+      else answered.add(found.by);
       agents.push(...found.agents);
-      return answered.has(this.live.driver.node.self) && asked.every((host) => answered.has(host));
+      return areHostsKnown && asked.every((host) => answered.has(host));
     });
     this.send(id, 0, AGENTS, {});
     await hears;
