@@ -86,6 +86,11 @@ export class SignedAgents {
       keyId === 0 && brought.some((ref) => ref.hash === hash && ref.sizeBytes === sizeBytes);
     const needed = [plan.plan.proposal, ...plan.plan.steps.flatMap(({ prompt }) => prompt ?? [])];
     if (!needed.every(isBrought)) throw new JsonError('texts: a text that the plan refers to is missing');
+    // Only clients of 0.1.0 send no salt. The owner signed the budget, so the gateway cannot raise it.
+    if (salt === undefined && lacksBudgetForPods(plan))
+      throw new JsonError(
+        'budgetTokens: pods count towards the budget, but this one covers only the texts. Upgrade your client, or set a larger budgetTokens',
+      );
     return { plan, contents };
   }
 
@@ -142,4 +147,10 @@ export class SignedAgents {
     if (verdict.shut === 0) return null;
     return `the ${verdict.shut === FIRST_LOCK ? 'first' : 'second'} lock is shut: ${verdict.reason}`;
   }
+}
+
+/** Recognises the default budget of a 0.1.0 client, which is exactly the token count of the steps' texts. */
+function lacksBudgetForPods({ plan: { steps, budgetTokens } }: Plan): boolean {
+  const textTokens = steps.reduce((sum, { contextTokens }) => sum + contextTokens, 0);
+  return budgetTokens === textTokens && steps.some(({ prompt, pods }) => prompt !== null && pods.length > 0);
 }
