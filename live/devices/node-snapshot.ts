@@ -11,6 +11,7 @@ type Saved = null | boolean | number | string | readonly [number];
 type SavedObject =
   | readonly Saved[]
   | { readonly map: readonly (readonly [Saved, Saved])[] }
+  | { readonly set: readonly Saved[] }
   | { readonly numbers: string; readonly base64: string }
   | { readonly constant: string }
   | { readonly class: string | null; readonly fields: Readonly<Record<string, Saved>> };
@@ -117,6 +118,7 @@ class Saver {
       return {
         map: [...object].map(([key, item]) => [this.value(key, 'key'), this.value(item, String(key))]),
       };
+    if (object instanceof Set) return { set: [...object].map((item) => this.value(item, 'item')) };
     if (ArrayBuffer.isView(object)) {
       const bytes = Buffer.from(object.buffer, object.byteOffset, object.byteLength);
       return { numbers: object.constructor.name, base64: bytes.toString('base64') };
@@ -150,6 +152,7 @@ function restore(saved: readonly SavedObject[]): object {
     else if ('map' in object)
       for (const [key, item] of object.map)
         (made[i] as Map<unknown, unknown>).set(valueOf(key), valueOf(item));
+    else if ('set' in object) for (const item of object.set) (made[i] as Set<unknown>).add(valueOf(item));
     else if ('fields' in object)
       for (const [name, value] of Object.entries(object.fields)) (made[i] as Fields)[name] = valueOf(value);
   });
@@ -159,6 +162,7 @@ function restore(saved: readonly SavedObject[]): object {
 function makeEmpty(object: SavedObject): object {
   if (isList(object)) return [];
   if ('map' in object) return new Map();
+  if ('set' in object) return new Set();
   if ('numbers' in object) {
     const make = known(ARRAYS[object.numbers as keyof typeof ARRAYS], object.numbers);
     const bytes = Uint8Array.from(Buffer.from(object.base64, 'base64'));
