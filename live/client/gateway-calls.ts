@@ -136,6 +136,8 @@ export class GatewayCalls {
   async first(withinMs: number): Promise<Gateway> {
     let last = GatewayRefused.definitely('NO_GATEWAY', 'no gateway was named');
     for (const url of this.urls) {
+      // A gateway that responded earlier may have stopped since.
+      if (this.urls.length > 1) this.known.delete(url);
       try {
         return await this.identify(url, withinMs);
       } catch (error) {
