@@ -15,6 +15,7 @@ import { refsOf } from '../devices/content-files.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { checkStoredFormat, RECORDS_FILE } from '../devices/stored-format.ts';
 import { BackupError, decrypt, encrypt, MAX_MESSAGE_BYTES } from './backup-format.ts';
+import { packReplayTable, REPLAY_FILE } from '../http/replay-guard.ts';
 
 const CONTENTS = 'contents';
 /**
@@ -99,10 +100,13 @@ export function backUp(folder: string, passphrase: string, progress: BackupProgr
   }
 
   async function* messages(): AsyncGenerator<Buffer> {
-    const names = listFiles(folder, '');
+    const names = listFiles(folder, '').filter((name) => name !== REPLAY_FILE);
+    const replayTable = packReplayTable(folder, Date.now());
+    progress.totalBytes += replayTable?.length ?? 0;
     for (const name of names)
       progress.totalBytes += statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
     yield messageOf(SUMMARY, Buffer.from(JSON.stringify(summary)));
+    yield* fileOf(REPLAY_FILE, replayTable);
     if (names.includes(RECORDS_FILE)) yield* recordsOf();
     for (const name of names)
       if (!written.has(name) && !name.startsWith(`${CONTENTS}/`)) yield* filesOf([name]);

@@ -4,9 +4,10 @@
  */
 import { openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { writeDurably } from '../base/durable-file.ts';
 
-const FILE = 'heard-requests';
+export const REPLAY_FILE = 'heard-requests';
 /** A request's hash selects one row, which has a fixed number of entries. */
 const ROWS = 8_192;
 const ROW_ENTRIES = 8;
@@ -23,9 +24,9 @@ export class ReplayGuard {
   private readonly file: number | null;
 
   constructor(folder: string) {
-    const path = join(folder, FILE);
+    const path = join(folder, REPLAY_FILE);
     const known = readTable(path);
-    this.table = known ?? Buffer.alloc(ROWS * ROW_BYTES);
+    this.table = known ?? readTable(path, gunzipSync) ?? Buffer.alloc(ROWS * ROW_BYTES);
     this.file = openTable(path, known === null ? this.table : null);
   }
 
@@ -47,10 +48,20 @@ export class ReplayGuard {
   }
 }
 
+/** Returns the table for a backup: compressed, and without expired entries. A restored node expands it when it starts. */
+export function packReplayTable(folder: string, nowMs: number): Buffer | null {
+  const path = join(folder, REPLAY_FILE);
+  const table = readTable(path) ?? readTable(path, gunzipSync);
+  if (table === null) return null;
+  for (let at = 0; at < table.length; at += ENTRY_BYTES)
+    if (table.readDoubleLE(at) <= nowMs) table.fill(0, at, at + ENTRY_BYTES);
+  return gzipSync(table);
+}
+
 /** Returns null if the file is missing or truncated. */
-function readTable(path: string): Buffer | null {
+function readTable(path: string, decode = (bytes: Buffer): Buffer => bytes): Buffer | null {
   try {
-    const bytes = readFileSync(path);
+    const bytes = decode(readFileSync(path));
     return bytes.length === ROWS * ROW_BYTES ? bytes : null;
   } catch {
     return null;

@@ -10,6 +10,7 @@ import { RecordLog } from '../../../live/devices/record-log.ts';
 import { encrypt } from '../../../live/host/backup-format.ts';
 import { makeFolder, removeFolder } from '../pilot.ts';
 import { runLine } from '../terminal.ts';
+import { ReplayGuard } from '../../../live/http/replay-guard.ts';
 
 const PASSPHRASE = 'crème brûlée by the river';
 
@@ -53,6 +54,17 @@ describe('node backup and node restore', function () {
     expect(statSync(at('restored', 'key.pem')).mode & 0o777).to.equal(0o600);
     const log = new RecordLog(at('restored', 'records.log'), new LiveIds([]));
     expect([log.isPutBack, [...log.records.keys()]]).to.deep.equal([true, ['affiliation']]);
+  });
+
+  it('is small for an empty node, and still protects against replayed requests', async () => {
+    openIdentity(at('empty'));
+    const take = (name: string) =>
+      new ReplayGuard(at(name)).take(hashBytes('request'), Date.now() + 600_000, Date.now());
+    expect(take('empty')).to.equal('new');
+    await runLine('node backup ~/empty ~/small --passphrase-file ~/secret', folder);
+    expect(statSync(at('small')).size).to.be.below(10_000);
+    expect((await restore('small')).code).to.equal(0);
+    expect([take('restored'), take('restored')]).to.deep.equal(['heard', 'heard']);
   });
 
   const flipped = () => Buffer.from(backup).fill(backup[2e6]! ^ 1, 2e6, 2e6 + 1);
