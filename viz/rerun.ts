@@ -7,6 +7,7 @@ import type { RunView } from './data/run-view.ts';
 import { sequencesOf } from './data/sequence/jobs.ts';
 import { ViewError } from './data/view.ts';
 import type { RerunOrder, RerunReply } from './rerun-worker.ts';
+import { findNeededRelease } from '../sim/record/release.ts';
 
 const SCENARIO = 'scenario.json';
 const REMEDY = 'Run the scenario again with this version of Watershed, and open the new run.';
@@ -28,10 +29,17 @@ export function allowReruns(run: RunView): RunView {
       endUs: isWhole ? summary.simulatedUs : Math.min(summary.simulatedUs, plan.untilUs),
       events: summary.events,
     };
-    const { digest, sequence } = await runWorker(order, onProgress, signal);
+    const needed = findNeededRelease('this run', summary.version);
+    const remedy =
+      needed === null
+        ? REMEDY
+        : `${needed} Open the run with ${summary.version}, or run the scenario again and open the new run.`;
+    const { digest, sequence } = await runWorker(order, remedy, onProgress, signal);
     if (isWhole && digest !== summary.digest)
       throw new ViewError(
-        `A rerun does not reproduce this run: its digest is ${digest} instead of ${summary.digest}. Another build (version ${summary.version}) probably recorded it. ${REMEDY}`,
+        needed !== null
+          ? `The chart is drawn from a rerun, which differed from the recording. ${remedy}`
+          : `A rerun does not reproduce this run: its digest is ${digest} instead of ${summary.digest}. Another build (version ${summary.version}) probably recorded it. ${REMEDY}`,
       );
     isVerified = true;
     return sequence;
@@ -41,6 +49,7 @@ export function allowReruns(run: RunView): RunView {
 
 function runWorker(
   order: RerunOrder,
+  remedy: string,
   onProgress: (share: number) => void,
   signal: AbortSignal,
 ): Promise<Extract<RerunReply, { digest: string }>> {
@@ -52,8 +61,8 @@ function runWorker(
       'share' in reply ? onProgress(reply.share) : resolve(reply),
     );
     worker.on('error', ({ name, message }) => {
-      const remedy = name === 'ExtensionError' ? 'The flag belongs to “watershed view”.' : REMEDY;
-      reject(new ViewError(`The run cannot be rerun: ${message.replace(/\.$/, '')}. ${remedy}`));
+      const advice = name === 'ExtensionError' ? 'The flag belongs to “watershed view”.' : remedy;
+      reject(new ViewError(`The run cannot be rerun: ${message.replace(/\.$/, '')}. ${advice}`));
     });
     worker.on('exit', () => reject(new ViewError('The rerun was stopped.')));
   });

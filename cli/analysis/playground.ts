@@ -16,6 +16,7 @@ import { ViewError } from '../../viz/data/view.ts';
 import { servePlayground, type OpenedScenario } from '../../viz/playground-server.ts';
 import { printError } from '../terminal/lines.ts';
 import { serveUntilStopped } from './serve.ts';
+import { noteRecordedRelease } from '../terminal/recorded-release.ts';
 
 /** How deep below the current folder to look for the YAML file of a run. */
 const MAX_DEPTH = 2;
@@ -39,6 +40,7 @@ export function readToOpen(path: string, searchRoot = '.'): OpenedScenario {
     const text = readScenarioFile(file);
     const recorded = isResolved(text) ? readResolved(text, file) : null;
     if (recorded === null) return load(file, text).opened;
+    noteRecordedRelease(file);
     const { source, opened, differences } = findSource(recorded, searchRoot);
     if (differences === 0) return opened;
     printError(`note: the run differs from ${source}; the playground shows both, with their differences`);

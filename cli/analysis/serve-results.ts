@@ -24,7 +24,7 @@ export function findObstacle({ scenario: { extensions = [] } }: StudyFile): stri
   );
 }
 
-/** `study` is null for an aggregate run. */
+/** `study` is null for an aggregate run, and for a study that does not store its scenarios. */
 export async function serveResults(
   data: StudyData | AggregateRun,
   study: StudyFile | null,
@@ -33,10 +33,14 @@ export async function serveResults(
   const routes = express.Router();
   routes.get('/api/results', (_request, response) => void response.json(data));
   const served = await serveView({ port, page: 'study', routes });
+  if (data.kind !== 'study') return served;
+  const viewer: Viewer = {
+    build: nameBuild(),
+    obstacle: study === null ? data.missingScenarios! : findObstacle(study),
+  };
+  routes.get('/api/viewer', (_request, response) => void response.json(viewer));
   if (study === null) return served;
   const reruns = new Reruns(study, (name, folder) => served.addRun(name, folder));
-  const viewer: Viewer = { build: nameBuild(), obstacle: findObstacle(study) };
-  routes.get('/api/viewer', (_request, response) => void response.json(viewer));
   routes.get(
     '/api/results/:run',
     ({ params }, response) => void response.json(reruns.aggregateRun(params.run)),

@@ -1,4 +1,4 @@
-import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -19,6 +19,7 @@ import { printError, counted, printLine } from '../terminal/lines.ts';
 import { readSummary } from '../terminal/run-folder.ts';
 import { reportFailure } from '../experiments/study.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
+import { StudyError } from '../../sim/study/variant.ts';
 
 export interface TablesOptions extends TableOptions {
   readonly out?: string;
@@ -79,12 +80,17 @@ function* simulateEach(
     const record = scenario.aggregate === undefined ? new RunRecord(scenario, hash, untilUs) : null;
     const part = record === null ? runPart(scenario, untilUs) : partOf(record);
     const { run, digest } = part;
+    if (summary !== null && summary.digest !== digest) {
+      const cause = `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently`;
+      const runsFile = join(folder, 'runs.csv');
+      if (existsSync(runsFile) && readFileSync(runsFile, 'utf8').includes(summary.digest))
+        throw new StudyError(
+          `${cause}. ${folder} has the recorded run's tables; name another folder with --out`,
+        );
+      printError(`${cause}; the tables show the new result`);
+    }
     if (record !== null) writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
-    if (summary !== null && summary.digest !== digest)
-      printError(
-        `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently; the tables show the new result`,
-      );
     results.push([figuresOf(part)]);
     yield { label: { name, settings: {} }, tables: part.tables };
   }

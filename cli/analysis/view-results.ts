@@ -16,6 +16,8 @@ import { wordsOf } from '../experiments/study-options.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';
 import { findObstacle, serveResults } from './serve-results.ts';
+import { readEarlierStudy } from '../../viz/study/earlier-study.ts';
+import { findNeededRelease } from '../../sim/record/release.ts';
 
 export interface ResultsOptions {
   readonly port: number;
@@ -42,7 +44,7 @@ export function findMisusedOption(
 ): string | null {
   if (figures !== undefined && !hasResults(folder))
     return `--figures needs the folder of a study or an aggregate run, and ${folder} is neither. The charts of other runs have download buttons in the dashboard`;
-  if ((metrics ?? label) !== undefined && !existsSync(join(folder, 'study.json')))
+  if ((metrics ?? label) !== undefined && (!hasResults(folder) || existsSync(join(folder, 'scenario.json'))))
     return `--metrics and --label need the folder of a study, but ${folder} has no study.json`;
   return metrics !== undefined && figures === undefined
     ? '--metrics selects figures, so it needs --figures DIR'
@@ -54,13 +56,12 @@ async function readResults(
   pairs: readonly string[] = [],
 ): Promise<[StudyData | AggregateRun, StudyFile | null]> {
   if (existsSync(join(folder, 'scenario.json'))) return [await readAggregateRun(folder), null];
-  if (!existsSync(join(folder, 'study.json')))
-    throw new ViewError(
-      `${folder} has no study.json, because an earlier release wrote it; repeat the study's command`,
-    );
-  const study = openStudy(folder);
+  const study = existsSync(join(folder, 'study.json')) ? openStudy(folder) : null;
   const renames = new Map(pairs.map(parseLabel));
-  const data = await readStudyData(folder, study, VIEW_LIMITS, renames);
+  const data =
+    study === null
+      ? await readEarlierStudy(folder, VIEW_LIMITS, renames)
+      : await readStudyData(folder, study, VIEW_LIMITS, renames);
   const labels = [...data.variants, ...data.factors, ...data.factors.flatMap(({ levels }) => levels)];
   for (const [old, label] of renames)
     if (labels.every((one) => one.label !== label))
@@ -82,7 +83,9 @@ export async function serveResultsIn(folder: string, { port, label }: ResultsOpt
   const [data, study] = await readResults(folder, label);
   const obstacle = study && findObstacle(study);
   if (obstacle !== null) printError(obstacle);
-  return await serveResults(data, study, port);
+  const needed = study && findNeededRelease('a run of this study', study.version);
+  const shown = needed === null || data.kind !== 'study' ? data : { ...data, notes: [...data.notes, needed] };
+  return await serveResults(shown, study, port);
 }
 
 /** Handles `--figures` and `--export`. Returns the exit code. */

@@ -10,6 +10,7 @@ import { COLUMNS, fit, printError, printNote } from './lines.ts';
 import { findMemoryShortage } from './memory-check.ts';
 import { cliExtensions } from './extensions.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
+import { noteRecordedRelease } from './recorded-release.ts';
 
 export { USAGE };
 
@@ -26,6 +27,7 @@ export function loadForCli(
   const scenario = reportProblems(file, () =>
     loadScenario(file, { ...options, extensions: cliExtensions(), allowOutsideData: allowsOutsideData() }),
   );
+  if (scenario !== undefined) noteRecordedRelease(file);
   for (const note of scenario?.notes ?? []) {
     if (!printedNotes.has(note)) printNote(note);
     printedNotes.add(note);

@@ -77,7 +77,7 @@ function measureRequests({ requests, outcomesByPhase, faults }: Summary): Measur
   ];
 }
 
-const LATENCY_NAMES = {
+export const LATENCY_NAMES = {
   p50: 'half answered within, s',
   p95: '95 % answered within, s',
   p99: '99 % answered within, s',

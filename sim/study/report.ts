@@ -48,14 +48,22 @@ export interface StudyReport {
 export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyReport {
   const { build, variants, seeds, results } = study;
   const { done, total, precision } = study.progress;
+  const labels = variants.map((variant) => ({ ...variant, checks: checksOf(variant.scenario) }));
+  return {
+    ...{ version: VERSION, build, seeds, done, total },
+    ...(precision === null ? {} : { precision }),
+    ...reportResults(labels, results, analysis),
+  };
+}
+
+export function reportResults(
+  variants: readonly (RunLabel & Pick<VariantReport, 'checks'>)[],
+  results: StudyOutcome['results'],
+  analysis: Analysis,
+): Pick<StudyReport, 'metrics' | 'comparisons' | 'variants'> {
   const columns = nameColumns(listMetrics(results));
   const tested = analysis.selected.length > 0 ? analysis.selected : analysis.metrics;
   return {
-    version: VERSION,
-    build,
-    seeds,
-    done,
-    total,
     metrics: analysis.metrics.map((metric) => ({ ...metric, column: columns.get(metric.name)! })),
     comparisons: {
       correction: 'holm',
@@ -63,14 +71,13 @@ export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyRepor
       count: analysis.familySize,
       metrics: tested.map(({ name }) => name),
     },
-    ...(precision === null ? {} : { precision }),
-    variants: variants.map(({ name, settings, designRow, scenario }, i) => {
+    variants: variants.map(({ name, settings, designRow, checks }, i) => {
       const { base, measures, differences } = analysis.variants[i];
       return {
         name,
         settings,
         ...(designRow === undefined ? {} : { designRow }),
-        checks: checksOf(scenario),
+        checks,
         runs: results[i]
           .filter((one) => one !== null)
           .map(({ run, seed, digest, verdict }) => ({ run, seed, digest, verdict })),

@@ -151,7 +151,7 @@ describe('the figures of a study', function () {
     ['study.json', '{"format":1,"vari', 'cannot be read'],
     ['measures.csv', 'run,seed\n', 'lacks runs or columns'],
     ['measures.csv', null, 'this file is missing'],
-    ['study.json', null, 'an earlier release wrote it'],
+    ['study.json', null, 'has no study.json'],
   ] as const)
     it(`name the remedy if ${name} is ${text === null ? 'missing' : 'damaged'}`, async () => {
       const copy = mkdtempSync(join(folder, 'damaged-'));

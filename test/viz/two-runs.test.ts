@@ -77,7 +77,7 @@ describe('two runs side by side', function () {
     expect(traced.divergence).to.include({ state: 'found', method: 'trace', atUs: expected.timeUs });
     expect((await compare('late', 'early-traced', '9.9.9')).divergence).to.deep.equal({
       state: 'unknown',
-      reason: `run A was recorded by Watershed ${VERSION}, and this is 9.9.9`,
+      reason: `replaying run A needs Watershed ${VERSION}, which recorded it, and this is 9.9.9`,
     });
   });
 
@@ -202,7 +202,7 @@ describe('two runs side by side', function () {
       const page = await openExport('late', 'early', '9.9.9');
       expect(await page.textContent(at('divergence')))
         .to.contain('The runs first differ at or before 0:41')
-        .and.contain('The exact event is unknown, because run A was recorded by');
+        .and.contain('The exact event is unknown, because replaying run A needs Watershed');
       await page.close();
     });
   });

@@ -53,6 +53,8 @@ export interface StudyData extends Omit<StudyReport, 'variants'> {
   readonly kind: 'study';
   readonly scenarios: readonly { readonly name: string; readonly about: string; readonly size: string }[];
   readonly command: readonly string[] | null;
+  /** Set if the study does not store its scenarios. It explains how else to reproduce a run. */
+  readonly missingScenarios?: string;
   readonly checks: string;
   readonly extensions: readonly ExtensionId[];
   /** The caveats that the command printed below its tables. */

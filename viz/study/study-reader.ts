@@ -3,6 +3,7 @@ import { rollups } from 'd3-array';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import type { StudyReport } from '../../sim/study/report.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
 import { readStudy, type StudyFile } from '../../sim/study/study-folder.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
@@ -47,12 +48,40 @@ export async function readStudyData(
   limits: Limits,
   renames: Renames = new Map(),
 ): Promise<StudyData> {
-  const { variants: all, scenario, notes = [], ...report } = study;
+  const { scenario, command, notes = [], ...report } = study;
+  const scenarios = study.variants.map(({ changes }) => ({
+    ...scenario,
+    ...Object.fromEntries(changes.removed.map((key) => [key, undefined])),
+    ...changes.set,
+  }));
+  return {
+    ...(await describeResults(folder, report, (runs) => readValues(folder, study, runs), limits, renames)),
+    command,
+    scenarios: rollups(
+      scenarios,
+      ([first]) => describeScenario(first),
+      ({ name }) => name,
+    ).map(([, one]) => one),
+    extensions: scenario.extensions ?? [],
+    notes,
+    currency: [...new Set(scenarios.flatMap(({ aggregate }) => aggregate?.currency ?? []))].join(' or '),
+  };
+}
+
+/** Returns the data that does not depend on the study's scenarios. `valuesOf` supplies each run's values, by metric. */
+export async function describeResults(
+  folder: string,
+  study: StudyReport,
+  valuesOf: (runs: ReadonlySet<string>) => Promise<Map<string, (number | null)[]>>,
+  limits: Limits,
+  renames: Renames,
+): Promise<Omit<StudyData, 'scenarios' | 'command' | 'extensions' | 'notes' | 'currency'>> {
+  const { variants: all, ...report } = study;
   const share = Math.min(1, USUAL_METRICS / study.metrics.length);
   const shown = all.slice(0, Math.max(MAX_ROWS, Math.floor(limits.variants * share)));
   const seeds = Math.min(MAX_SEEDS, Math.ceil((limits.runs * share) / shown.length));
   const firstRuns = shown.map(({ runs }) => runs.slice(0, seeds));
-  const values = await readValues(folder, study, new Set(firstRuns.flat().map(({ run }) => run)));
+  const values = await valuesOf(new Set(firstRuns.flat().map(({ run }) => run)));
   const factors = findFactors(all, shown, renames);
   const bases = findBaselines(shown);
   const variants = shown.map((variant, i): VariantData => {
@@ -82,11 +111,6 @@ export async function readStudyData(
   const runs = [
     ...new Map(all.flatMap((variant) => variant.runs.map((one) => [one.run, { one, variant }]))).values(),
   ];
-  const scenarios = all.map(({ changes }) => ({
-    ...scenario,
-    ...Object.fromEntries(changes.removed.map((key) => [key, undefined])),
-    ...changes.set,
-  }));
   const groups = variants.map(({ label, runs: own }) => ({
     label,
     runs: own.slice(0, Math.ceil(MONTHLY_RUNS / shown.length)).map(({ run }) => run),
@@ -96,14 +120,7 @@ export async function readStudyData(
   return {
     ...report,
     kind: 'study',
-    scenarios: rollups(
-      scenarios,
-      ([first]) => describeScenario(first),
-      ({ name }) => name,
-    ).map(([, one]) => one),
     checks: all[0].checks,
-    extensions: scenario.extensions ?? [],
-    notes,
     isDesign: all[0].designRow !== undefined,
     factors,
     fixed: Object.entries(all[0].settings).filter(([path]) => factors.every((one) => one.path !== path)),
@@ -130,7 +147,6 @@ export async function readStudyData(
     months: existsSync(monthsPath)
       ? await readMonthlyLines(monthsPath, all.length > MAX_ROWS ? pooled : groups)
       : [],
-    currency: [...new Set(scenarios.flatMap(({ aggregate }) => aggregate?.currency ?? []))].join(' or '),
   };
 }
 
@@ -151,15 +167,15 @@ function describeScenario({
   durationUs,
   aggregate,
 }: ResolvedScenario): StudyData['scenarios'][number] {
+  return { name, about, size: describeSize(clusters.length, nodes.length, durationUs, aggregate?.months) };
+}
+
+export function describeSize(clusters: number, nodes: number, durationUs: number, months?: number): string {
   const time =
-    aggregate === undefined
+    months === undefined
       ? `${formatNumber(durationUs / 1_000_000)} s at the message level`
-      : `${counted(aggregate.months, 'month')} in aggregate mode`;
-  return {
-    name,
-    about,
-    size: `${counted(clusters.length, 'cluster')}, ${counted(nodes.length, 'node')}, ${time}`,
-  };
+      : `${counted(months, 'month')} in aggregate mode`;
+  return `${counted(clusters, 'cluster')}, ${counted(nodes, 'node')}, ${time}`;
 }
 
 /** Returns the values of these runs, by metric. */

@@ -97,8 +97,12 @@ export function assumptionsOf(study: StudyData): HTMLElement[] {
     'muted',
     'The file study.json has the resolved scenario of every variant, and the digest of every run.',
   );
+  const advice =
+    study.missingScenarios === undefined
+      ? [...reproduction, stored]
+      : [element('p', '', study.missingScenarios)];
   return [
     sectionOf('assumptions', 'Assumptions', element('dl', 'card', ...terms)),
-    sectionOf('reproduce', 'Reproducing the study', element('div', 'card', ...reproduction, stored)),
+    sectionOf('reproduce', 'Reproducing the study', element('div', 'card', ...advice)),
   ];
 }

@@ -48,7 +48,8 @@ export class RunPanel {
       this.button,
     );
     this.root.hidden = false;
-    if (this.viewer === null)
+    if (this.study.missingScenarios !== undefined) this.say(this.study.missingScenarios);
+    else if (this.viewer === null)
       this.say(
         'This file has only the results. To open the run, choose it in ',
         element('code', '', 'watershed view STUDY_FOLDER'),
@@ -103,7 +104,7 @@ export class RunPanel {
     const cause =
       before === now
         ? 'The build is the same, so study.json was edited or an extension is not deterministic.'
-        : `The study used build ${before}, and this is build ${now}. Repeat the study, or install its version.`;
+        : `The study used build ${before}, and this is build ${now}. Opening its runs needs that build of Watershed ${this.study.version}. Install it, or repeat the study.`;
     this.say(
       element('strong', 'warning', `This is not the study's run: its digest is ${state.digest}. `),
       `${cause} `,
