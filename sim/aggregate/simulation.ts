@@ -17,6 +17,7 @@ import type { MonthRecord, RunRecords } from './records.ts';
 import { serveMonth, type Period } from './serving.ts';
 import { shareLevy } from './treasury.ts';
 import { createBodies, TARIFF_REFUSED, type Decided, type VotingBody } from './voting-body.ts';
+import { upgradeScenario } from '../scenario/upgrade.ts';
 
 /** The result of an aggregate run. Apart from the records, a run folder stores it as summary.json. */
 export interface AggregateResult extends RunRecords {
@@ -61,6 +62,7 @@ export class AggregateSimulation {
   private hasOverflowed = false;
 
   constructor(scenario: ResolvedScenario) {
+    scenario = upgradeScenario(scenario);
     const context = (this.context = new RunContext(scenario));
     this.clusters = scenario.clusters.map((cluster) => new Cluster(context, cluster));
     for (const peering of scenario.peerings) {

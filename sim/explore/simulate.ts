@@ -8,6 +8,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { MAX_OVERRUN_US } from '../base/run-limits.ts';
 import { BothWatchers } from '../world/watcher.ts';
 import { World, type Watcher } from '../world/world.ts';
+import { upgradeScenario } from '../scenario/upgrade.ts';
 
 export interface SimulationOptions {
   /**
@@ -41,6 +42,7 @@ export class Simulation {
   private wallMs = 0;
 
   constructor(scenario: ResolvedScenario, options: SimulationOptions = {}) {
+    scenario = upgradeScenario(scenario);
     this.untilUs = Math.min(options.untilUs ?? scenario.durationUs, scenario.durationUs);
     this.latestUs = this.untilUs + (options.untilUs === undefined ? MAX_OVERRUN_US : 0);
     this.recorder = options.reel === undefined ? null : new Recorder(scenario, options.reel);

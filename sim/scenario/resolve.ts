@@ -66,6 +66,7 @@ import { swarmSchema } from './malice/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
 import { resolveUse } from './base/extension-use.ts';
 import { resolveObservers } from './resolve-observers.ts';
+import { describeDecimals } from './decimal-points.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
 
@@ -186,11 +187,11 @@ export function resolveSections(
     expectations,
     ...(calm === null ? {} : { calm }),
     ...observers,
-    ...(problems.notes.length > 0 ? { notes: problems.notes } : {}),
   };
-  return problems.isAggregate
-    ? { ...scenario, aggregate: resolveAggregate(reader, scenario, problems) }
-    : scenario;
+  const aggregate = problems.isAggregate ? { aggregate: resolveAggregate(reader, scenario, problems) } : {};
+  const { notes, decimals } = problems;
+  if (decimals.size > 0) notes.push(describeDecimals(decimals));
+  return { ...scenario, ...(notes.length > 0 ? { notes } : {}), ...aggregate };
 }
 
 function checkKeys(source: Source, known: readonly string[], problems: Problems): void {

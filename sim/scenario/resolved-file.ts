@@ -1,9 +1,9 @@
-import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { hashScenario } from './hash.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { ScenarioError } from './scenario-error.ts';
 import type { Problem } from '../../formats/problem-report.ts';
 import { problemOfFile, isResolved } from '../../formats/source.ts';
+import { upgradeScenario } from './upgrade.ts';
 
 /** A resolved scenario with its hash. `watershed resolve` prints this format, and saved runs and failures use it. */
 export interface ResolvedFile {
@@ -41,8 +41,7 @@ export function readResolved(text: string, path: string): ResolvedScenario | nul
     const changed = 'this file was edited, so its hash no longer matches. Edit the original YAML instead';
     throw new ScenarioError([problemOf(path, changed)]);
   }
-  // Files from earlier releases lack the parameters that were added since.
-  return { ...scenario, parameters: { ...DEFAULT_PARAMETERS, ...scenario.parameters } };
+  return upgradeScenario(scenario);
 }
 
 function problemOf(file: string, found: string): Problem {

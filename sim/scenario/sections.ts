@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import { describe } from '../../formats/problems.ts';
 import type { Problems } from './problems.ts';
 import { SourcePath, type Source } from '../../formats/source.ts';
+import { readDecimals } from './decimal-points.ts';
 
 export interface Item<T> {
   /** The entry's key, or its index in a list. */
@@ -110,7 +111,9 @@ export class SectionReader {
   }
 
   private parse<T extends z.ZodType>(place: SourcePath, value: unknown, schema: T): z.output<T> | null {
-    const parsed = schema.safeParse(value);
+    let parsed = schema.safeParse(value);
+    if (!parsed.success)
+      parsed = schema.safeParse(readDecimals(value, parsed.error.issues, this.problems.decimals));
     if (parsed.success) return parsed.data;
     this.problems.addIssues(place, value, parsed.error.issues);
     return null;

@@ -8,6 +8,7 @@ import { estimateTables, measuresTable } from './result-tables.ts';
 import type { Study } from './study.ts';
 import { MANIFEST, writeTables, type LabelledTables, type TableOptions } from './table-writer.ts';
 import { StudyError } from './variant.ts';
+import { upgradeScenario } from '../scenario/upgrade.ts';
 
 /** The top-level fields in which one resolved scenario differs from another. */
 interface ScenarioChanges {
@@ -104,7 +105,7 @@ export function scenarioOfRun(study: StudyFile, run: string): ResolvedScenario {
       Object.assign(scenario, set);
       for (const key of removed) delete scenario[key];
     }
-    return { ...(scenario as unknown as ResolvedScenario), seed: found.seed };
+    return upgradeScenario({ ...(scenario as unknown as ResolvedScenario), seed: found.seed });
   }
   throw new StudyError(`this study has no run "${run}"; runs.csv lists its runs`);
 }

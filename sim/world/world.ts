@@ -46,6 +46,7 @@ import { ARRIVE, ENTER, Transport } from './transport.ts';
 import { SealedContents } from '../base/sealed-contents.ts';
 import type { Fate, Watcher } from './watcher.ts';
 import type { WorldEvent } from '../base/world-events.ts';
+import { upgradeScenario } from '../scenario/upgrade.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
@@ -153,7 +154,7 @@ export class World extends DeprecatedWorldMembers {
     super();
     if (scenario.aggregate !== undefined)
       throw new Error(`${scenario.name} has "fidelity: aggregate"; run it with simulateAggregate()`);
-    this.scenario = scenario;
+    this.scenario = scenario = upgradeScenario(scenario);
     this.leadUs = scenario.start === 'settled' ? SETTLING_US : 0;
     this.nowUs = 0 - this.leadUs;
     this.watcher = watcher;

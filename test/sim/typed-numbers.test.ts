@@ -41,7 +41,6 @@ describe('typed numbers', () => {
     ['people: 10', 'people: 1.234', '9: did you mean "1234"?'],
     ['people: 10', 'people: 1 000', '9: did you mean "1000"?'],
     ['helper: 2', 'helper: 2.000', '5: did you mean "2000" or "2"?'],
-    ['60/min', '1.200/h', '10: did you mean "1200/h" or "1.2/h"?'],
     ['1400EUR', '1.400EUR', '15: did you mean "1400EUR" or "1.40EUR"?'],
     ['1400EUR', '1 400 €', '15: did you mean "1400EUR"?'],
     [
@@ -52,6 +51,20 @@ describe('typed numbers', () => {
   ] as const)
     it(`${typed.split('\n')[0]} in a scenario causes one problem, with a suggestion`, () => {
       expect(problemsOf(PLAIN.replace(plain, typed))).to.deep.equal([problem]);
+    });
+
+  for (const [plain, template, typed, decimal] of [
+    ['60/min', '#', '1.200/h', '1.2/h'],
+    ['80s', '#', '2.000min', '2min'],
+    ['users:', 'network: { insideRegion: # }\nusers:', '1.250ms', '1.25ms'],
+    ['users:', 'parameters: { gossip: # }\nusers:', '200.500ms', '200.5ms'],
+    ['users:', 'models: { m: { memory: #, reads: 1, writes: 1 } }\nusers:', '1.500GB', '1.5GB'],
+  ])
+    it(`${typed} in a scenario means ${decimal}, with a note`, () => {
+      const load = (value: string) =>
+        loadScenarioText(PLAIN.replace(plain, template.replace('#', value)), 'small.yaml');
+      const notes = [`read ${typed} as ${decimal}; if you meant thousands, remove the point`];
+      expect(load(typed)).to.deep.equal({ ...load(decimal), notes });
     });
 
   it('are checked in --set, too', () => {

@@ -4,6 +4,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { shrinkWhile } from './shrink-storm.ts';
 import { simulate, type Simulation } from '../simulate.ts';
 import { saveCounterexample } from './save-counterexample.ts';
+import { upgradeScenario } from '../../scenario/upgrade.ts';
 
 const MOST_SHRINKING_RUNS = 400;
 
@@ -12,7 +13,7 @@ export const arbitraries = {
   seeds: (): fc.Arbitrary<number> => fc.nat(),
   /** Fault schedules for a scenario, with the given kinds of fault or with all kinds. */
   storms: (scenario: ResolvedScenario, kinds?: readonly FaultKind[]): fc.Arbitrary<Storm> =>
-    stormsOver(scenario, kinds),
+    stormsOver(upgradeScenario(scenario), kinds),
 };
 
 export interface CheckOptions {
@@ -44,6 +45,7 @@ export function checkProperty(
   );
   if (unknown !== undefined)
     throw new RangeError(`unknown fault kind ${unknown}; use one of ${DRAWN_KINDS.join(', ')}`);
+  scenario = upgradeScenario(scenario);
   const storms = arbitraries.storms(scenario, kinds);
   let isAsync = false;
   const checkRun = (faulty: ResolvedScenario): void => {

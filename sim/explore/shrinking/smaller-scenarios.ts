@@ -3,6 +3,7 @@ import { parseDuration, parseGap } from '../../../formats/units.ts';
 import { writeDuration } from '../../../formats/write-quantities.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { shorten } from './write-storm.ts';
+import { asDecimal } from '../../scenario/decimal-points.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type Smaller = (written: RawScenario) => Iterable<RawScenario>;
@@ -35,7 +36,7 @@ const EVENTS = [
 const LISTS = [...EVENTS, 'peerings', 'computers'];
 
 function* withoutTime(written: RawScenario): Generator<RawScenario> {
-  const untilUs = parseDuration(String(written['duration']))!;
+  const untilUs = parseDuration(asDecimal(String(written['duration'])))!;
   for (const share of [0.1, 0.25, 0.5, 0.75, 0.9]) {
     const wholeUs = Math.ceil((untilUs * share) / 1_000_000) * 1_000_000;
     if (wholeUs < untilUs) yield shorten(written, wholeUs);
@@ -117,7 +118,7 @@ function* withFewerPeople(written: RawScenario): Generator<RawScenario> {
       });
       for (const field of ['people', 'each'])
         for (const fewer of smallerCounts(Number(entry[field] ?? 1))) yield changed({ [field]: fewer });
-      const gapUs = parseGap(String(entry['rate'])) ?? Infinity;
+      const gapUs = parseGap(asDecimal(String(entry['rate']))) ?? Infinity;
       for (const [rate, everyUs] of RATES) if (everyUs > gapUs) yield changed({ rate });
       yield* listsOf(entry).map(([field, fewer]) => changed({ [field]: fewer }));
     }
@@ -216,7 +217,7 @@ function smallerCounts(count: number): number[] {
 }
 
 function rounderTimes(text: string): string[] {
-  const us = parseDuration(text) ?? 0;
+  const us = parseDuration(asDecimal(text)) ?? 0;
   const shorter = [1_000_000, 10_000_000, Math.floor(us / 2_000_000) * 1_000_000];
   const rounded = [10_000_000, 1_000_000, 100_000].map((unit) => Math.floor(us / unit) * unit);
   return [...new Set([...shorter, ...rounded])].filter((one) => one > 0 && one < us).map(writeDuration);

@@ -23,6 +23,7 @@ import { inlineData } from '../../scenario/inline-data.ts';
 import { writeVariant } from './write-variant.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { ODD_HOST, withExtraPods, type ExtraPods } from '../generators/pods/extra-pods.ts';
+import { asDecimal } from '../../scenario/decimal-points.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -204,5 +205,5 @@ function withPlans(economy: Entry, isOver: (value: unknown) => boolean): Entry {
 }
 
 function usOf(value: unknown): number | null {
-  return typeof value === 'string' ? parseDuration(value) : null;
+  return typeof value === 'string' ? parseDuration(asDecimal(value)) : null;
 }
