@@ -56,7 +56,7 @@ describe('typed numbers', () => {
   for (const [plain, template, typed, decimal] of [
     ['60/min', '#', '1.200/h', '1.2/h'],
     ['80s', '#', '2.000min', '2min'],
-    ['users:', 'network: { insideRegion: # }\nusers:', '1.250ms', '1.25ms'],
+    ['users:', 'insideRegion: #\nusers:', '1.250ms', '1.25ms'],
     ['users:', 'parameters: { gossip: # }\nusers:', '200.500ms', '200.5ms'],
     ['users:', 'models: { m: { memory: #, reads: 1, writes: 1 } }\nusers:', '1.500GB', '1.5GB'],
   ])
