@@ -33,12 +33,12 @@ export function allowReruns(run: RunView): RunView {
     const remedy =
       needed === null
         ? REMEDY
-        : `${needed} Open the run with ${summary.version}, or run the scenario again and open the new run.`;
+        : `${needed} Run the scenario with ${summary.version} and --trace, or with this version, and open the new run.`;
     const { digest, sequence } = await runWorker(order, remedy, onProgress, signal);
     if (isWhole && digest !== summary.digest)
       throw new ViewError(
         needed !== null
-          ? `The chart is drawn from a rerun, which differed from the recording. ${remedy}`
+          ? `There is no chart, because a rerun differs from the recording. ${remedy}`
           : `A rerun does not reproduce this run: its digest is ${digest} instead of ${summary.digest}. Another build (version ${summary.version}) probably recorded it. ${REMEDY}`,
       );
     isVerified = true;

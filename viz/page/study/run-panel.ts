@@ -104,7 +104,7 @@ export class RunPanel {
     const cause =
       before === now
         ? 'The build is the same, so study.json was edited or an extension is not deterministic.'
-        : `The study used build ${before}, and this is build ${now}. Opening its runs needs that build of Watershed ${this.study.version}. Install it, or repeat the study.`;
+        : `The study used build ${before}, and this is build ${now}. Install the study's build of Watershed ${this.study.version}, or repeat the study.`;
     this.say(
       element('strong', 'warning', `This is not the study's run: its digest is ${state.digest}. `),
       `${cause} `,
