@@ -1,0 +1,165 @@
+/** Follows the upgrade runbook on a pilot of the previous release, while clients of both releases keep using it. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'chai';
+import type { Client } from '../../live/index.ts';
+import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
+import { CURRENT, PREVIOUS } from '../compat/release.ts';
+import { eventually } from '../live/hosts.ts';
+
+const MODEL = 'watershed/hashed-ngrams-v1';
+const REGIONS = { paris: 'eu/fr', lyon: 'eu/fr', berlin: 'eu/de' };
+/** Number of further writes and answers that each client must get before the next node is upgraded. */
+const PROGRESS = 6;
+
+interface Receipt {
+  readonly id: string;
+  readonly contextTokens: number;
+  readonly generatedTokens: number;
+}
+
+interface Bill {
+  readonly lines: readonly { id: string; tokens: number; freeTokens: number; micros: number }[];
+}
+
+/** Writes and asks continuously through one client, and records what the cluster acknowledged. */
+class Load {
+  /** The contents of each pod. A pod is written once, so that no later write can hide a lost one. */
+  readonly written = new Map<number, string>();
+  readonly receipts: Receipt[] = [];
+  readonly failedWrites: Error[] = [];
+  readonly failedAsks: Error[] = [];
+  private isStopped = false;
+  private readonly loops: Promise<unknown>;
+
+  constructor(connect: () => Promise<Client>, firstPod: number) {
+    const write = async (n: number): Promise<void> => {
+      const [number, terms] = [firstPod + n, { ...IN_THE_EU, encryptionRequired: n % 4 === 3 }];
+      const { pods } = await connect();
+      await pods.write(pods.signPolicy(number, 1, 'eu/fr', terms), Buffer.from(`page ${number}`));
+      this.written.set(number, `page ${number}`);
+    };
+    const ask = async (n: number): Promise<void> => {
+      const question = { model: MODEL, text: `question ${n}`, regions: ['eu'], deadlineMs: 5_000 };
+      const client = await connect();
+      this.receipts.push((await client.ask(question)).receipt as Receipt);
+    };
+    this.loops = Promise.all([this.repeat(write, this.failedWrites), this.repeat(ask, this.failedAsks)]);
+  }
+
+  private async repeat(call: (n: number) => Promise<void>, failures: Error[]): Promise<void> {
+    for (let n = 0; !this.isStopped; await sleep(500)) await call(n++).catch((error) => failures.push(error));
+  }
+
+  async makeProgress(): Promise<void> {
+    const [writes, answers] = [this.written.size + PROGRESS, this.receipts.length + PROGRESS];
+    const check = (): void => {
+      expect(this.written.size, `writes; ${this.failedWrites.at(-1)}`).to.be.at.least(writes);
+      expect(this.receipts.length, `answers; ${this.failedAsks.at(-1)}`).to.be.at.least(answers);
+    };
+    await eventually('progress', check, 90_000);
+  }
+
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    await this.loops;
+  }
+}
+
+describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
+  this.timeout(300_000).bail(true);
+  let pilot: Pilot;
+  const nodes: PilotNode[] = [];
+  const loads: Load[] = [];
+  const makeProgress = () => Promise.all(loads.map((load) => load.makeProgress()));
+  const stopLoad = () => Promise.all(loads.map((load) => load.stop()));
+
+  before(async () => {
+    pilot = new Pilot();
+    for (const [name, region] of Object.entries(REGIONS)) {
+      const options = `--region ${region} --roles gateway,index,compute,pod-host --pod-storage 100MB --model ${MODEL}=built-in`;
+      nodes.push(await pilot.init(PREVIOUS, name, options));
+    }
+    await pilot.found(nodes[0], 'europe');
+    for (const node of nodes.slice(1)) await pilot.admit(node, nodes[0]);
+    await pilot.openAccount(PREVIOUS, nodes[0]);
+    // Each client prefers a different gateway, so every node is in use when it stops.
+    for (const i of nodes.keys()) {
+      // A client of 0.2.0 asks only the gateway that it reached first, so each call connects anew.
+      const connect = () => pilot.connect(PREVIOUS, ...nodes.slice(i), ...nodes.slice(0, i));
+      loads.push(new Load(connect, (i + 1) * 1_000_000));
+    }
+    const current = await pilot.connect(CURRENT, ...nodes);
+    loads.push(new Load(() => Promise.resolve(current), 1));
+    await makeProgress();
+  });
+  after(async () => {
+    await stopLoad();
+    await pilot.close();
+  });
+  afterEach(function () {
+    if (this.currentTest?.state === 'failed') pilot.printProblems();
+  });
+
+  for (const [i, name] of Object.keys(REGIONS).entries())
+    it(`keeps serving while ${name} is upgraded`, async () => {
+      const node = nodes[i];
+      expect(await node.daemon!.stop()).to.equal(0);
+      await makeProgress();
+      node.release = CURRENT;
+      await pilot.start(node);
+      await eventually('the status', async () => {
+        const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
+        // The test machine's free disk space has nothing to do with the upgrade.
+        expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
+        const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
+        expect([...releases.values()]).to.have.members(nodes.map(({ release }) => release.version));
+      });
+      await makeProgress();
+    });
+
+  it('has every acknowledged write afterwards', async () => {
+    await stopLoad();
+    const { pods } = await pilot.connect(CURRENT, ...nodes);
+    for (const [number, text] of loads.flatMap(({ written }) => [...written]))
+      await eventually(`pod ${number}`, async () => {
+        const { versions } = await pods.read(number);
+        expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.deep.equal([text]);
+      });
+  });
+
+  it('has billed every answer exactly once, according to both gateways that store the account', async () => {
+    const receipts = loads.flatMap((load) => load.receipts);
+    const failures = loads.flatMap((load) => load.failedAsks);
+    const unknown = failures.filter((error) => !('definite' in error && error.definite));
+    async function checkBills(gateway: PilotNode): Promise<void> {
+      await CURRENT.must('receipts --export bills.json --force', pilot.at(gateway));
+      const bills: Bill[] = JSON.parse(readFileSync(join(pilot.cwd, 'bills.json'), 'utf8')).bills;
+      const lines = bills.flatMap((bill) => bill.lines).filter(({ tokens }) => tokens > 0);
+      for (const { id, contextTokens, generatedTokens } of receipts) {
+        const billed = lines.filter((line) => line.id === id).map(({ tokens }) => tokens);
+        expect(billed, `receipt ${id}`).to.deep.equal([contextTokens + generatedTokens]);
+      }
+      // A request may be billed without an answer only if its client was told that the outcome is unknown.
+      expect(lines.length).to.be.within(receipts.length, receipts.length + unknown.length);
+      for (const { tokens, freeTokens, micros } of lines)
+        expect(micros).to.equal((tokens - freeTokens) * 1_000);
+      expect(lines.some(({ micros }) => micros > 0)).to.equal(true);
+    }
+    const keepers: PilotNode[] = [];
+    for (const node of nodes)
+      if ((await CURRENT.run('receipts', pilot.at(node))).code === 0) keepers.push(node);
+    expect(keepers).to.have.length.of.at.least(2);
+    // Gateways run anti-entropy on accounts once a minute.
+    for (const node of keepers)
+      await eventually(`the bills at ${node.name}`, () => checkBills(node), 150_000);
+    await PREVIOUS.must('receipts --fetch', pilot.at(keepers[0]));
+    expect((await PREVIOUS.must('bill', pilot.at(keepers[0]))).said).to.contain('bill matches');
+    const writes = loads.flatMap(({ written }) => [...written]).length;
+    const failedWrites = loads.flatMap((load) => load.failedWrites).length;
+    console.log(
+      `    ${writes} writes (${failedWrites} more failed), ${receipts.length} answers (${failures.length} more failed)`,
+    );
+  });
+});

@@ -1,0 +1,168 @@
+/** Starts the nodes that earlier releases stored, with the real clock, and checks everything that they held. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { clientFetch, trustCertificates } from '../../live/base/http-client.ts';
+import { READY } from '../compat/pilot.ts';
+import { CURRENT, type Daemon } from '../compat/release.ts';
+import {
+  COMMITS,
+  expectKept,
+  listFields,
+  readOffered,
+  readRoutes,
+  samplePath,
+  unpack,
+} from '../compat/samples.ts';
+import { eventually } from '../live/hosts.ts';
+
+const NODES = ['paris', 'lyon', 'berlin'];
+/** The stored pilot's ports are fixed, because its documents name them. */
+const [GATEWAY, METRICS] = ['https://127.0.0.1:27441', 'http://127.0.0.1:27491'];
+const DIARY = 'And what I wrote later.\n';
+const QUESTION = { model: 'village/tiny-v1', text: 'Where does the water go?', regions: ['eu'] };
+const BOOKS = {
+  '23499b29': { bill: '3.506058', cash: /cash 10\.00/ },
+  aedcc328: { bill: '3.572', cash: /cash 1,000\.00/ },
+};
+/** The pilot's attestations and API keys last a year. From this day on, the test renews them as an operator would. */
+const isRenewalDue = Date.now() > Date.parse('2027-12-29');
+
+for (const commit of COMMITS)
+  describe(`the stored nodes of release ${commit}`, function () {
+    this.timeout(180_000);
+    const isPilot = commit === 'aedcc328';
+    const env: Record<string, string> = isPilot
+      ? {
+          WATERSHED_GATEWAY: GATEWAY,
+          WATERSHED_CA: 'paris/users-cert.pem',
+          WATERSHED_KEY: 'operator-1',
+          WATERSHED_OWNER: 'user',
+        }
+      : { WATERSHED_AT: 'live', WATERSHED_OWNER: 'owner' };
+    const daemons: Daemon[] = [];
+    let cwd: string;
+    let url = GATEWAY;
+    const run = (line: string) => CURRENT.run(line, { cwd, env });
+    const must = (line: string) => eventually(line, () => CURRENT.must(line, { cwd, env }));
+    const said = async (line: string) => (await must(line)).said;
+    const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
+
+    before(async () => {
+      cwd = unpack(commit);
+      if (!isPilot) {
+        const scenario = commit === '94c1fc3' ? 'pods-at-home.yaml' : 'village.yaml';
+        daemons.push(CURRENT.start(`live ${scenario} --dir live --port 0`, { cwd }));
+        await daemons[0].waitFor('Ctrl-C');
+        [url] = /http:\/\/[\d.:]+/.exec(daemons[0].log)!;
+        return;
+      }
+      expect(Date.now(), "the sample's admissions have expired; see test/compat/README.md").to.be.below(
+        Date.parse('2036-12-27'),
+      );
+      execFileSync(process.execPath, ['in-place.mjs', ...NODES], { cwd });
+      daemons.push(...NODES.map((name) => CURRENT.start(`node start ${name}`, { cwd })));
+      for (const daemon of daemons) await daemon.waitFor(READY);
+      trustCertificates(read('paris/users-cert.pem'), GATEWAY);
+      if (isRenewalDue) for (const name of NODES) await must(`trust attest ${name} --level verified`);
+    });
+    after(async () => {
+      await Promise.all(daemons.map((daemon) => daemon.stop(isPilot ? 'SIGKILL' : 'SIGTERM')));
+      rmSync(cwd, { recursive: true });
+    });
+
+    it('keep their pods, a legal hold and a deletion', async () => {
+      expect((await must('pod read diary')).out).to.equal(DIARY);
+      expect((await must('pod read sealed')).out.trim()).to.equal('Nobody else reads this: héhé 🙂');
+      const deletion = await run('pod delete album');
+      expect(deletion.code).to.equal(1);
+      expect(deletion.said).to.contain('legal hold');
+      await must('pod read album --out album.read');
+      expect(readFileSync(join(cwd, 'album.read'))).to.deep.equal(
+        readFileSync(samplePath('94c1fc3', 'kept/album.tree')),
+      );
+      expect((await run('pod read old')).said).to.contain('deleted');
+      await must('pod show album.pod.zip');
+    });
+
+    if (commit === '94c1fc3') return;
+
+    it('keep their decisions, receipts, bill and books, whose exports verify offline', async () => {
+      expect(await said('decisions')).to.contain('passed Five tries');
+      expect(await said('settings paris')).to.match(/retries\D+5/);
+      expect(await said('receipts')).to.contain('has recorded 23 answers');
+      expect(await said('ledger')).to.match(BOOKS[commit].cash);
+      for (const source of ['', '--receipts receipts.json --tariff tariff.json'])
+        expect(await said(`bill 2026-12 ${source}`))
+          .to.contain(BOOKS[commit].bill)
+          .and.contain('bill matches');
+      await must('decisions --verify decisions.json');
+    });
+
+    it('serve their published model', async () => {
+      expect(await said(`ask "${QUESTION.text}" --model ${QUESTION.model} --region eu`)).to.match(
+        /0\.63737\d*, ?-0\.02451/,
+      );
+    });
+
+    it('offer every released route and metric', async () => {
+      const changed: string[] = [];
+      for (const { method, path, status } of readRoutes(commit, 'node')) {
+        const target = path.replace(/OWNER|HASH|ID/, 'a'.repeat(64)).replace('NUMBER', '1');
+        const response = await clientFetch((/^\/(health|ready)z/.test(path) ? METRICS : url) + target, {
+          method,
+        });
+        const text = await response.text();
+        if (response.status !== status) changed.push(`${method} ${path}: ${response.status} ${text}`);
+      }
+      expect(changed).to.deep.equal([]);
+      const metrics = await (await fetch(`${isPilot ? METRICS : url}/metrics`)).text();
+      expectKept(readOffered(commit, 'metrics.txt'), metrics.match(/(?<=^# TYPE ).*/gm)!);
+    });
+
+    if (!isPilot) {
+      it('keep a held version, a grant and the access log, and verify a conformance report', async () => {
+        expect(await said('pod read album --version d2a4a6aa1ea2')).to.contain('A first page.');
+        expect(await said('pod log diary')).to.contain('ce949f8d');
+        expect((await must(`pod read ${read('reader/grant.txt')} --owner reader`)).out).to.equal(DIARY);
+        await must('conform --verify conformance.json');
+      });
+      return;
+    }
+
+    it("serve the release's program", () => {
+      expect(execFileSync(process.execPath, ['client.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
+    });
+
+    it('keep their API keys and revocations, and every released JSON field', async () => {
+      const call = (key: string, path: string, body?: object) =>
+        clientFetch(GATEWAY + path, {
+          headers: { Authorization: `Bearer ${key.trim()}`, 'Content-Type': 'application/json' },
+          ...(body === undefined ? { method: 'GET' } : { method: 'POST', body: JSON.stringify(body) }),
+        });
+      expect((await call(read('revoked-key.txt'), '/openai/v1/models')).status).to.equal(401);
+      const key = isRenewalDue ? (await must('key create renewed --region eu')).out : read('api-key.txt');
+      const answers = {
+        models: await (await call(key, '/openai/v1/models')).text(),
+        embeddings: await (
+          await call(key, '/openai/v1/embeddings', { model: QUESTION.model, input: 'Where?' })
+        ).text(),
+        ask: await (await call(key, '/v1/ask', QUESTION)).text(),
+        status: (await run('node status paris --json')).out,
+        trust: (await must('trust show --json')).out,
+      };
+      for (const [name, text] of Object.entries(answers))
+        expectKept(readOffered(commit, `json/${name}.txt`), listFields(JSON.parse(text)));
+    });
+
+    it('include a backup, from which a lost node is restored', async () => {
+      await daemons[1].stop('SIGKILL');
+      renameSync(join(cwd, 'lyon'), join(cwd, 'lost'));
+      await must('node restore lyon.backup lyon --passphrase-file passphrase.txt');
+      daemons[1] = CURRENT.start('node start lyon', { cwd });
+      await daemons[1].waitFor(READY);
+      const atLyon = '--gateway https://127.0.0.1:27442 --ca lyon/users-cert.pem';
+      expect((await must(`pod read diary ${atLyon}`)).out).to.equal(DIARY);
+    });
+  });
