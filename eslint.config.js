@@ -1,9 +1,10 @@
-// Who may import whom, and what may not be named where, is law here; test/tidy proves that it is enforced.
-// General mistakes in all folders, and those that only types show, are found by oxlint (.oxlintrc.json).
+// Enforces the import layers and the determinism of the core and the simulator. test/tidy checks that violations are
+// rejected, and that no folders import each other. oxlint finds general mistakes (.oxlintrc.json).
+import { dirname, relative, resolve, sep } from 'node:path';
 import tseslint from 'typescript-eslint';
 
-/** What is not deterministic, or differs between engines, cannot be named in a step or in the world's loop. */
-const UNDETERMINED_GLOBALS = [
+/** Globals that are nondeterministic, or that differ between JavaScript engines. */
+const NONDETERMINISTIC_GLOBALS = [
   'Date',
   'Promise',
   'Intl',
@@ -22,7 +23,7 @@ const UNDETERMINED_GLOBALS = [
   'eval',
   'Function',
   'FinalizationRegistry',
-].map((name) => ({ name, message: 'not deterministic: ask the driver for it' }));
+].map((name) => ({ name, message: 'It is not deterministic; request it from the driver.' }));
 
 const INEXACT_MATH = [
   'random',
@@ -52,97 +53,136 @@ const INEXACT_MATH = [
 ].map((property) => ({
   object: 'Math',
   property,
-  message: 'random, or its last bit differs between engines',
+  message: 'Its result is random or differs between engines; use seeded or integer arithmetic.',
 }));
 
-const UNDETERMINED_SYNTAX = [
+const NONDETERMINISTIC_SYNTAX = [
   {
     selector: 'ForInStatement',
-    message: 'the order of keys is not ours: use a list or Object.keys of a literal',
+    message: 'Key order depends on how the object was built; iterate over a list.',
   },
-  { selector: 'ImportExpression', message: 'a step ends before anything else happens: no async' },
-  { selector: 'AwaitExpression', message: 'a step ends before anything else happens: no async' },
-  { selector: ':function[async=true]', message: 'a step ends before anything else happens: no async' },
+  { selector: 'ImportExpression', message: 'A step must be synchronous; send an envelope instead.' },
+  { selector: 'AwaitExpression', message: 'A step must be synchronous; send an envelope instead.' },
+  { selector: ':function[async=true]', message: 'A step must be synchronous; send an envelope instead.' },
   {
     selector: 'CallExpression[callee.property.name=/^(sort|toSorted)$/][arguments.length=0]',
-    message: 'sort with a comparator: the default order is that of texts',
+    message: 'The default order is alphabetical; pass a comparator.',
   },
   {
     selector:
       'CallExpression[callee.property.name=/^(localeCompare|toLocaleString|toLocaleUpperCase|toLocaleLowerCase)$/]',
-    message: 'the locale is not ours',
+    message: 'The result depends on the locale; use a method that does not.',
   },
-  { selector: "BinaryExpression[operator='**']:not([left.type='Literal'])", message: 'Math.pow in disguise' },
+  {
+    selector: "BinaryExpression[operator='**']:not([left.type='Literal'])",
+    message: 'Like Math.pow, ** differs between engines; multiply instead.',
+  },
 ];
 
-const determined = {
-  'no-restricted-globals': ['error', ...UNDETERMINED_GLOBALS],
+const deterministic = {
+  'no-restricted-globals': ['error', ...NONDETERMINISTIC_GLOBALS],
   'no-restricted-properties': ['error', ...INEXACT_MATH],
-  'no-restricted-syntax': ['error', ...UNDETERMINED_SYNTAX],
+  'no-restricted-syntax': ['error', ...NONDETERMINISTIC_SYNTAX],
 };
 
-/** Forbids imports that match a pattern, with the reason. */
-function noImports(...patterns) {
+/** Each of these folders may import only those listed before it. `*` stands for unlisted folders and loose files. */
+const LAYERS = {
+  core: [
+    ...['kernel', 'wording', 'schema', 'base', 'trust', 'consent', 'membership', 'peering', 'pods', 'models'],
+    ...['inference', 'requests', 'agents', 'directory', 'joining', 'feature', 'settings', 'governance'],
+    ...['documents', '*', 'node'],
+  ],
+  sim: [
+    ...['engine', 'base', 'invariants', 'extensions', 'devices', 'faults', 'malice', 'people', 'scenario'],
+    ...['world', 'checks', 'record', 'aggregate', 'explore', 'conform', 'tables', 'study', 'queue', '*'],
+  ],
+  live: [
+    ...['base', 'models', 'inference', 'upstream', 'devices', 'net', 'node', 'http', 'folder', 'client'],
+    ...['portability', 'cluster', 'ops', 'recording', 'host', 'conform', 'pilot', '*'],
+  ],
+  viz: ['words', 'data', 'why', 'figures', '*', 'pair', 'study', 'page'],
+};
+
+/** The paths that each folder may import. The first key that matches a file applies. */
+const ALLOWED = {
+  'core/': ['core/'],
+  'formats/': ['core/', 'formats/'],
+  'sim/': ['core/', 'formats/', 'sim/'],
+  // The dashboard reads recorded runs, and never the state of a node.
+  'viz/': ['core/kernel/', 'core/wording/', 'formats/', 'sim/', 'viz/'],
+  'live/pilot/': ['core/', 'formats/', 'sim/', 'viz/', 'live/'],
+  'live/recording/': ['core/', 'formats/', 'sim/', 'viz/', 'live/'],
+  'live/conform/': ['core/', 'formats/', 'sim/', 'live/'],
+  'live/portability/': ['core/', 'formats/', 'live/base/', 'live/client/', 'live/portability/'],
+  'live/': ['core/', 'formats/', 'live/'],
+  'cli/': ['core/', 'formats/', 'sim/', 'viz/', 'live/', 'cli/'],
+};
+
+/** The code that invariants may call. An invariant that called the code under test would repeat its mistakes. */
+const INVARIANTS_MAY_CALL = [
+  ...['core/schema/kinds.ts', 'core/node/protocol.ts', 'core/wording/', 'sim/invariants/'],
+  ...['sim/base/tally.ts', 'sim/base/clocks.ts', 'sim/base/contents.ts'],
+];
+
+/** Returns the reason why one file may not import another, or null. Both paths are relative to this folder. */
+function findImportFault(from, to, isTypeOnly) {
+  const isAmong = (paths) => paths.some((path) => to.startsWith(path));
+  const [folder, allowed] = Object.entries(ALLOWED).find(([path]) => from.startsWith(path));
+  if (!isAmong(allowed)) return `${folder} may import only ${allowed.join(', ')}`;
+  // Every part of the simulator refers to the types of the world and the scenario.
+  if (isTypeOnly && folder === 'sim/') return null;
+  if (from.startsWith('sim/invariants/') && !isAmong(INVARIANTS_MAY_CALL))
+    return `Invariants may import only types and ${INVARIANTS_MAY_CALL.join(', ')}`;
+  const [[top, own], [otherTop, other]] = [from, to].map((path) => dirname(path).split('/'));
+  const layers = LAYERS[top];
+  if (layers === undefined || top !== otherTop || own === other) return null;
+  const rankOf = (layer) => layers.indexOf(layers.includes(layer) ? layer : '*');
+  return rankOf(other) < rankOf(own)
+    ? null
+    : `${dirname(from)}/ may import only earlier layers, not ${dirname(to)}/`;
+}
+
+/** Unlike ESLint's rule of the same name, this one resolves paths, and also checks `import()`. */
+const restrictedImports = {
+  create(context) {
+    const fromRoot = (path) => relative(import.meta.dirname, path).replaceAll(sep, '/');
+    const check = ({ type, source, importKind, exportKind }) => {
+      const path = source?.value ?? source?.quasis?.[0].value.cooked;
+      if (!path?.startsWith('.')) return;
+      const isTypeOnly = type === 'TSImportType' || (importKind ?? exportKind) === 'type';
+      const target = resolve(dirname(context.filename), path);
+      const fault = findImportFault(fromRoot(context.filename), fromRoot(target), isTypeOnly);
+      if (fault !== null)
+        context.report({ node: source, message: `${fault}. See "Layers" in ARCHITECTURE.md.` });
+    };
+    return {
+      'ImportDeclaration, ImportExpression, TSImportType, ExportAllDeclaration, ExportNamedDeclaration':
+        check,
+    };
+  },
+};
+
+function forbidPackages(...patterns) {
   return { 'no-restricted-imports': ['error', { patterns }] };
 }
 
-const notFrom = (folders, message) => ({ regex: `^(\\.\\./)+(${folders})/`, message });
-const noPackages = { regex: '^[^.]', message: 'only files of this folder and what DESIGN allows' };
-
-/** Rooms of the core: each imports those before it, types included. Features that are not listed come after them, and `node` is the last. */
-const CORE_ROOMS = [
-  ...['kernel', 'schema', 'base', 'trust', 'consent', 'membership', 'peering', 'pods', 'models'],
-  ...['inference', 'requests', 'agents', 'directory', 'joining', 'feature', 'settings', 'governance'],
-  'documents',
-];
-
-/** Restricts a layer of the core to importing `rooms`. Each subfolder adds one `../`, so each depth has a rule. */
-function afterCoreRooms(room, rooms, ignores = []) {
-  return [0, 1, 2].map((depth) => {
-    const regex = `^(\\.\\./){${depth + 1}}(?!(${rooms.join('|')})/)`;
-    const patterns = [{ regex, message: 'a layer of the core may import only earlier layers' }];
-    return {
-      files: [`core/${room}/${'*/'.repeat(depth)}*.ts`],
-      ignores,
-      rules: { '@typescript-eslint/no-restricted-imports': ['error', { patterns }] },
-    };
-  });
-}
-
-/** Rooms of the other folders, in the same order. */
-const NODE_ROOMS = ['base', 'models', 'inference', 'upstream', 'devices', 'net', 'node', 'http'];
-const LIVE_ROOMS = [...NODE_ROOMS, 'client', 'portability', 'ops', 'pilot'];
-const VIZ_ROOMS = ['words', 'data', 'why', 'page'];
-const SIM_ROOMS = [
-  ...['engine', 'base', 'extensions', 'devices', 'faults', 'people', 'scenario', 'world'],
-  ...['checks', 'record', 'aggregate', 'explore', 'conform', 'tables', 'study', 'queue'],
-];
-
-function roomsOf(folder, rooms, allowTypeImports = false) {
-  return rooms.slice(0, -1).map((room, i) => {
-    const regex = `^\\.\\./(\\.\\./)?(${rooms.slice(i + 1).join('|')})/`;
-    const patterns = [{ regex, message: 'a room imports those before it', allowTypeImports }];
-    return {
-      files: [`${folder}/${room}/**/*.ts`],
-      rules: { '@typescript-eslint/no-restricted-imports': ['error', { patterns }] },
-    };
-  });
-}
-
-/** Where the simulator reads files, starts threads and asks other machines: what happens in a world does not depend on it. */
-const AT_THE_EDGE = [
+/** The parts of the simulator that read files, start threads or use the network. They run outside its event loop. */
+const SIM_IO = [
   'sim/record/files.ts',
-  ...['conform', 'explore', 'queue', 'scenario', 'study'].map((room) => `sim/${room}/**/*.ts`),
+  ...['conform', 'explore', 'queue', 'scenario', 'study'].map((layer) => `sim/${layer}/**/*.ts`),
 ];
+
+const HTTP_CLIENT = 'live/base/http-client.ts';
+const USE_HTTP_CLIENT = `Send HTTP requests with ${HTTP_CLIENT}.`;
 
 export default tseslint.config(
-  { ignores: ['dist/', '.cache/', 'runs/', 'coverage/', 'node_modules/', 'test/tidy/bad/'] },
+  { ignores: ['dist/', '.cache/', 'runs/', 'coverage/', 'node_modules/'] },
   tseslint.configs.base,
   {
     files: ['**/*.ts'],
-    // No rule here asks what the standard library declares, and the parser would declare it anew for each file.
+    // No rule needs the standard library's declarations, which the parser would load again for each file.
     languageOptions: { parserOptions: { lib: [] } },
-    // Comments that turn off a rule of oxlint are not for ESLint to judge.
+    // Some directives are meant for oxlint.
     linterOptions: { reportUnusedDisableDirectives: 'off' },
     rules: {
       eqeqeq: 'error',
@@ -150,101 +190,39 @@ export default tseslint.config(
     },
   },
   {
+    files: Object.keys(ALLOWED).map((folder) => `${folder}**/*.ts`),
+    plugins: { layers: { rules: { 'no-restricted-imports': restrictedImports } } },
+    rules: { 'layers/no-restricted-imports': 'error' },
+  },
+  {
     files: ['core/**/*.ts'],
     rules: {
-      ...determined,
-      ...noImports(noPackages, notFrom('sim|live|viz|cli|test|bench', 'core imports core only')),
+      ...deterministic,
+      ...forbidPackages({ regex: '^[^.]', message: 'The core may not import packages.' }),
     },
   },
-  ...CORE_ROOMS.flatMap((room, i) => afterCoreRooms(room, CORE_ROOMS.slice(0, i))),
-  ...afterCoreRooms(
-    '*',
-    CORE_ROOMS,
-    [...CORE_ROOMS, 'node'].map((room) => `core/${room}/**/*.ts`),
-  ),
   {
     files: ['sim/**/*.ts'],
-    ignores: AT_THE_EDGE,
+    ignores: SIM_IO,
     rules: {
-      ...determined,
-      ...noImports(
-        {
-          regex: '^(?!\\.|seedrandom$|graphology)',
-          message: 'the world imports core, seedrandom and graphology',
-        },
-        notFrom('live|viz|cli|test|bench', 'the world imports core'),
-      ),
-    },
-  },
-  // One exception, which this rule does not see: `runStudy` loads viz/study/report-file.ts on demand.
-  { files: AT_THE_EDGE, rules: noImports(notFrom('live|viz|cli|test|bench', 'the world imports core')) },
-  ...roomsOf('sim', SIM_ROOMS, true),
-  ...roomsOf('live', LIVE_ROOMS),
-  ...roomsOf('viz', VIZ_ROOMS),
-  {
-    // A judge that called the code it judges would make the same mistakes.
-    files: ['sim/invariants/**/*.ts'],
-    rules: {
-      '@typescript-eslint/no-restricted-imports': [
-        'error',
-        {
-          patterns: [
-            {
-              regex: 'core/(?!(?:schema/kinds|node/protocol)\\.ts$)',
-              allowTypeImports: true,
-              message: 'invariants import the types of the core and its table of kinds',
-            },
-            {
-              regex: `^(\\.\\./)+(?!base/(?:tally|clocks|contents)\\.ts$)(${SIM_ROOMS.join('|')}|malice|index\\.ts)(/|$)`,
-              allowTypeImports: true,
-              message: 'invariants judge by what the world knows, and call nothing of it',
-            },
-          ],
-        },
-      ],
+      ...deterministic,
+      ...forbidPackages({
+        regex: '^(?!\\.|seedrandom$|graphology)',
+        message: 'The simulated world may use only the packages seedrandom and graphology.',
+      }),
     },
   },
   {
-    files: ['live/**/*.ts'],
-    rules: noImports(
-      notFrom('cli|test|bench', 'whoever starts nodes imports core, sim and the window’s contracts'),
-    ),
-  },
-  {
-    files: NODE_ROOMS.map((room) => `live/${room}/**/*.ts`),
-    rules: noImports(notFrom('sim|viz|cli|test|bench', 'a live node runs without the simulator')),
-  },
-  {
-    files: ['live/client/**/*.ts'],
-    rules: noImports(notFrom('viz|cli|test|bench', 'a client speaks with nodes'), {
-      regex: '^(\\.\\./)+sim/(?!scenario/|conform/(wire|report|cluster-discovery|model-sync)\\.ts$)',
-      message: 'from sim, clients may import only the scenario parser and the conformance interfaces',
-    }),
-  },
-  {
-    files: ['live/portability/**/*.ts'],
-    rules: noImports(
-      notFrom('viz|cli|test|bench', 'archives of pods import core, and of a node who signs'),
-      {
-        regex: '^(\\.\\./)+sim/(?!scenario/text-encoding\\.ts$)',
-        message: 'of the simulator, archives import how files are decoded',
-      },
-      {
-        regex:
-          '^\\.\\./(?!\\.\\./|base/(identity|json-shape|exchange)\\.ts$|client/(pod-owner|gateway-calls)\\.ts$)',
-        message:
-          'an archive is signed and said as JSON as a node does it, and an owner’s client carries it over HTTP: no more of a node',
-      },
-    ),
-  },
-  {
-    files: ['viz/**/*.ts'],
-    rules: noImports(
-      notFrom(
-        'core|live(?!/base/host-check)|cli|test|bench',
-        'the window reads frames, never the core’s insides',
-      ),
-    ),
+    files: ['live/**/*.ts', 'cli/**/*.ts'],
+    ignores: [HTTP_CLIENT],
+    rules: {
+      'no-restricted-globals': ['error', { name: 'fetch', message: USE_HTTP_CLIENT }],
+      ...forbidPackages({
+        regex: '^((node:)?https?|undici)$',
+        importNames: ['default', 'fetch', 'get', 'request'],
+        message: USE_HTTP_CLIENT,
+      }),
+    },
   },
   { files: ['**/*.test.ts'], rules: { 'max-lines': 'off' } },
   {

@@ -8,7 +8,7 @@ import { lockFolder } from '../base/folder-lock.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { withReserve } from '../devices/reserve.ts';
 import { checkStoredFormat } from '../devices/stored-format.ts';
-import { MetricsListener } from '../ops/metrics-listener.ts';
+import { MetricsListener } from './metrics-listener.ts';
 import type { AdminHost } from './admin-host.ts';
 import { createAdminApp } from './admin-routes.ts';
 import { AdminError, listenAdmin } from '../folder/admin-socket.ts';

@@ -54,14 +54,14 @@ describe('the linter refuses', function () {
     ],
     ['core/pods/metadata/lease.ts', `import '../../governance/governance.ts';`],
     ['core/pods/metadata/deeper/a.ts', `import '../../../governance/governance.ts';`],
-    ['core/economy/ledger.ts', `import '../../node/node.ts';`],
+    ['core/economy/ledger/state.ts', `import '../../node/node.ts';`],
     ['core/a-feature-of-others/a.ts', `import { boot } from '../node/node.ts';\nexport const a = boot;`],
     [WORLD, `import { readFileSync } from 'node:fs';\nexport const a = readFileSync;`],
     [WORLD, `import { z } from 'zod';\nexport const a = z;`],
     [SCHEDULE, `import { Worker } from 'node:worker_threads';\nexport const a = Worker;`],
-    [WORLD, `import '../live/node/driver.ts';`],
-    [FILES, `import '../cli/main.ts';`],
-    [FILES, `import '../test/rig.ts';`],
+    [WORLD, `import '../../live/node/driver.ts';`],
+    [FILES, `import '../../cli/main.ts';`],
+    [FILES, `import '../../test/rig.ts';`],
     ['sim/scenario/resolved.ts', `import '../../live/node/driver.ts';`],
     ['sim/invariants/all.ts', `import '../world/world.ts';`],
     ['sim/invariants/requests/deadlines.ts', `import '../../checks/lineage.ts';`],
@@ -80,11 +80,29 @@ describe('the linter refuses', function () {
     [PAGE, `import { READY } from '../core/node/node-state.ts';\nexport const a = READY;`],
     [PAGE, `import type { Node } from '../core/node/node-state.ts';\nexport type A = Node;`],
     [PAGE, `import '../live/node/driver.ts';`],
+    [PAGE, `import '../live/base/identity.ts';`],
+    ['sim/study/study.ts', `await import('../../viz/study/report-file.ts');`],
+    ['sim/study/study.ts', 'await import(`../../viz/${name}.ts`);'],
+    ['sim/study/study.ts', `export type A = import('../../viz/data/money.ts').Money;`],
+    ['sim/study/study.ts', `import '../../index.ts';`],
+    ['sim/extensions/built-ins.ts', `import '../people/users.ts';`],
+    ['formats/units.ts', `import '../sim/scenario/schema.ts';`],
+    ...['client/a', 'folder/a', 'cluster/a', 'ops/a', 'host/a', 'unlisted/a'].map(
+      (file): [string, string] => [
+        `live/${file}.ts`,
+        `import type { A } from '../../sim/scenario/resolved.ts';`,
+      ],
+    ),
+    ['live/index.ts', `export * from '../sim/conform/wire.ts';`],
+    ['live/cluster/routes.ts', `import '../host/runtime.ts';`],
+    ['live/client/own-node.ts', `await import('../host/runtime.ts');`],
+    ['cli/main.ts', `import '../test/rig.ts';`],
+    [LIVE, `import { request } from 'node:https';`],
     ['viz/data/view.ts', `import '../page/store.ts';`],
   ];
   for (const [file, code] of imports) {
     it(`in ${file}: ${code.split('\n')[0]}`, async () => {
-      // Where types may be imported it is another rule.
+      // ESLint's rule checks packages, and our rule of the same name checks files.
       expect((await brokenRules(file, code)).join()).to.include(IMPORTS);
     });
   }
@@ -135,6 +153,7 @@ describe('the linter refuses', function () {
   }
 
   const faults: [string, string, string][] = [
+    [GLOBALS, LIVE, 'export const a = fetch;'],
     ['eqeqeq', 'core/kernel/time.ts', 'export const a = (b: number) => b == 1;'],
     [
       'max-lines',
@@ -168,21 +187,26 @@ describe('the linter accepts', function () {
   this.timeout(60_000);
 
   const good: [string, string][] = [
+    ...['pilot', 'conform', 'recording'].map((folder): [string, string] => [
+      `live/${folder}/a.ts`,
+      `import '../../sim/scenario/schema.ts';`,
+    ]),
+    [PAGE, `import '../core/kernel/quantile.ts';\nimport '../formats/units.ts';`],
     [CORE, `import { assert } from './assert.ts';\nexport const a = assert;`],
     [DEEP_CORE, `import { NEVER_US } from '../kernel/time.ts';\nexport const a = NEVER_US;`],
     ['core/trust/genesis.ts', `import type { Node } from '../base/node.ts';\nexport type A = Node;`],
     ['core/pods/metadata/lease.ts', `import '../client/client.ts';\nimport '../../base/node.ts';`],
-    ['core/economy/ledger.ts', `import '../usage/state.ts';\nimport '../../pods/state.ts';`],
+    ['core/economy/ledger/state.ts', `import '../usage/state.ts';\nimport '../../pods/state.ts';`],
     ['core/a-feature-of-others/a.ts', `import { ASK } from '../schema/kinds.ts';\nexport const a = ASK;`],
     [CORE, 'export const a = [3, 1].sort((left, right) => left - right);'],
     [CORE, 'export const a = Math.floor(Math.max(1, 2) / 3) + Math.imul(3, 4) + 2 ** 51;'],
     [CORE, 'for (const item of [1]) if (item) break;'],
     ['sim/engine/seeds.ts', `import seedrandom from 'seedrandom';\nexport const a = seedrandom;`],
-    [WORLD, `import { boot } from '../core/node/node.ts';\nexport const a = boot;`],
+    [WORLD, `import { boot } from '../../core/node/node.ts';\nexport const a = boot;`],
     [FILES, `import { readFileSync } from 'node:fs';\nexport const a = readFileSync;`],
     [
       LIVE,
-      `import { boot } from '../core/node/node.ts';\nexport const a = [boot, Date.now(), Math.random()];`,
+      `import { boot } from '../../core/node/node.ts';\nexport const a = [boot, Date.now(), Math.random()];`,
     ],
     [PAGE, `import type { Frame } from '../sim/frame.ts';\nexport type A = Frame;`],
   ];

@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { VERSION } from '../../core/node/version.ts';
+import { findFolderCycle } from './folder-cycles.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const SOURCE_FOLDERS = ['core', 'formats', 'sim', 'live', 'viz', 'cli'];
@@ -127,6 +128,36 @@ describe('the repository', () => {
       .filter((path) => /eslint-disable|@ts-(ignore|expect-error|nocheck)|\bas any\b/.test(read(path)));
     expect(off).to.deep.equal([]);
   });
+});
+
+describe('the layers', () => {
+  const code = new Map(sources.filter(isCode).map((path) => [path, read(path)]));
+
+  it('have no folders that import each other at run time', () => {
+    expect(findFolderCycle(code)).to.deep.equal([]);
+  }).timeout(60_000);
+
+  it('have no comment that switches their lint rules off', () => {
+    const directive = /eslint-disable(-next-line|-line)? *($|--|\*\/)|eslint.*no-restricted-imports/m;
+    expect([...code].filter(([, text]) => directive.test(text)).map(([path]) => path)).to.deep.equal([]);
+  });
+
+  for (const [file, text, length] of [
+    ['x/b/a.ts', `import { type A } from '../a/a.ts';`, 2],
+    ['x/b/deep/a.ts', `const a = () => import('../../a/other.ts');`, 2],
+    ['x/a/deep/a.ts', `export * from '../a.ts';`, 2],
+    ['x/c/a.ts', `import '../a/a.ts';`, 3],
+    ['x/b/a.ts', `import type { A } from '../a/a.ts';`, 0],
+  ] as const) {
+    it(`would have ${length === 0 ? 'no' : 'a'} cycle with ${file}: ${text}`, () => {
+      const files = new Map([
+        ['x/a/a.ts', `import '../b/b.ts'; import './deep/a.ts';`],
+        ['x/b/b.ts', `import '../c/c.ts';`],
+        [file, text],
+      ]);
+      expect(findFolderCycle(files)).to.have.length(length);
+    });
+  }
 });
 
 /** Source without the texts in it, so that a test that quotes code is not taken for it. */

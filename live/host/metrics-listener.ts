@@ -5,8 +5,8 @@ import { hostname } from 'node:os';
 import { Registry } from 'prom-client';
 import { findSiteFault, isLoopback } from '../../formats/host-check.ts';
 import { readinessOf } from '../node/readiness.ts';
-import { addProcessMetrics } from './host-metrics.ts';
-import type { Operations } from '../host/operations.ts';
+import { addProcessMetrics } from '../ops/host-metrics.ts';
+import type { Operations } from './operations.ts';
 
 const NO_CLUSTER = 'the node belongs to no cluster yet, or is loading its models';
 
