@@ -2,11 +2,11 @@
  * Governance (R8.2). Operators vote on proposals, and their validators (tellers) agree on the results in a replicated
  * decision log (chain). A cluster, a region and a council each have their own log.
  *
- * - documents/ defines, validates, stores and gossips the signed documents.
+ * - documents/ defines the signed documents, with their tracks and changes.
  * - voting/ counts ballots, delegations and elections.
- * - consensus/ orders the results with Tendermint, and log/ verifies and applies each entry.
- * - rules/ defines the tracks and changes, and councils/ adds decisions above the cluster level.
- * - effects.ts turns the decisions in force into node configuration.
+ * - rules/ derives the rules and the node configuration in force, and councils/ adds decisions above the cluster level.
+ * - consensus/ orders the results with Tendermint, which validator.ts runs on a node.
+ * - log/ validates and stores documents, and verifies and applies each entry. gossip.ts spreads them.
  */
 import type { Peer } from '../kernel/peers.ts';
 import { integer, late, list, optional, record, shared, text, type Of } from '../kernel/shape.ts';

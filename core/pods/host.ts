@@ -77,10 +77,11 @@ import { send } from '../base/send.ts';
  * - client/ runs on gateways: it routes requests to hosts, and encrypts and decrypts contents.
  * - operations/ runs each request on a host until it is durable.
  * - metadata/ spreads policies, consent logs and tombstones (`law` in the code) to every host, under leases.
- * - replication/ places, merges and repairs replicas (`copy` in the code).
- * - access/ authorises reads, writes receipts and manages encryption keys.
+ * - replication/ sends and repairs replicas (`copy` in the code).
+ * - access/ authorises reads, writes and exports, and manages encryption keys.
+ * - base/ has the host's state, and the rules that place and merge replicas and receipts.
  *
- * This file dispatches a pod host's messages, disk events and timers. state.ts defines its state.
+ * This file dispatches a pod host's messages, disk events and timers.
  */
 
 export function restorePods(node: Node, pods: PodHost, key: string, record: DiskRecord): void {
