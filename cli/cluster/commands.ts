@@ -76,9 +76,14 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'The invitation is valid for an hour. The node joins only after the operators have signed its admission.',
     )
     .argument('[dir]', "a running member's folder on this machine, instead of --gateway")
+    .option('--tester <node>', 'instead, invite `watershed conform` to test this node; needs only your --key')
     .gatewayOptions()
     .addOption(keyOption())
-    .examples('cluster invite ./paris', 'cluster invite --gateway https://a.example.org:7443 --key ./my-key')
+    .examples(
+      'cluster invite ./paris',
+      'cluster invite ./paris --tester lyon --key ./my-key',
+      'cluster invite --gateway https://a.example.org:7443 --key ./my-key',
+    )
     .action(action('invite'));
 
   withAdmission(

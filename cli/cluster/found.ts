@@ -14,11 +14,16 @@ import { foundCluster } from '../../live/cluster/enrolment.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { accessOf, type AccessOptions } from './board-access.ts';
+import { accessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
 import { waitForBoot } from './membership.ts';
 import { readKey, readOperator } from './operator-keys.ts';
 import { choicesOf, operatorKey, type SignOptions } from './sign.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
+import { hasAddress, memberCardsOf } from '../../core/board/supply.ts';
+import { LiveIds } from '../../live/base/identity.ts';
+import { findNode } from '../../live/base/node-names.ts';
+import { inviteTester } from '../../live/conform/conform-access.ts';
+import { formatTesterInvitation } from '../../live/conform/tester-invitation.ts';
 
 export interface FoundOptions extends Pick<SignOptions, 'key' | 'trust' | 'runBy'> {
   readonly name: string;
@@ -87,11 +92,31 @@ function readParameters(pairs: readonly string[]): Parameters {
 }
 
 /** Prints only the invitation to stdout, so that scripts can capture it. */
-export async function invite(folder: string | undefined, options: AccessOptions): Promise<number> {
+export async function invite(
+  folder: string | undefined,
+  options: AccessOptions & { readonly tester?: string },
+): Promise<number> {
   const call = accessOf({ ...options, ...(folder !== undefined && { folder }) });
+  if (options.tester !== undefined) return inviteToTest(call, options.tester, options);
   const { line } = await call('/invitations', { purpose: 'join' });
   console.log(String(line));
   printError('This invitation lets one node apply within an hour. On that node, run:');
   printError('  watershed node join DIR LINE');
+  return 0;
+}
+
+async function inviteToTest(call: Call, name: string, options: AccessOptions): Promise<number> {
+  const ids = new LiveIds([]);
+  const { board } = new BoardView(await call(''), ids, 'the node');
+  const node = findNode(
+    memberCardsOf(board).map((card) => ({ ...card, id: ids.idOf(card.node) })),
+    name,
+  );
+  if (typeof node === 'string') throw new UsageError(node);
+  if (!hasAddress(node))
+    throw new UsageError(`${name} has no address, so a tester cannot reach it; set one in its node.yaml`);
+  console.log(formatTesterInvitation(inviteTester(node, board.genesis, operatorKey({ board }, options))));
+  printError('Anyone with this invitation can test the cluster for an hour. The tester runs:');
+  printError('  watershed conform LINE');
   return 0;
 }

@@ -79,19 +79,29 @@ export function addTestingCommands(program: CliCommand): void {
 
   program
     .add('conform', "Test a node's protocol conformance", 'The result is a signed report.')
-    .argument('[subject]', 'scenario in YAML, or the address of a live node (host:port or URL)')
+    .argument(
+      '[subject]',
+      'scenario in YAML, line from `cluster invite --tester` (- for stdin), or address of a live node',
+    )
     .option('--node <name>', 'scenario node to test (default: the one with the most roles)')
     .option(
       '--operator <dir...>',
-      "live node: key folders of its cluster's operators, used to admit the test node",
+      "live node: an operator's key folder, for model orders and metrics; it also replaces an invitation",
     )
     .option('--publisher <dir>', 'live node: key folder of a model publisher that it trusts')
-    .option('--host <address>', 'live node: address at which it can reach this machine', '127.0.0.1')
+    .option(
+      '--host <address>',
+      'live node: address at which it should connect back to this machine (default: none)',
+    )
     .option('--key <dir>', 'folder of the key that signs the report; created if missing', 'runs/tester')
     .option('--out <file>', 'also write the signed report to this file')
     .option('--json', 'print only the signed report, as JSON')
     .option('--verify <file>', "verify a report's signature instead of testing")
-    .examples('conform scenarios/small-world.yaml --out report.json', 'conform --verify report.json')
+    .examples(
+      'conform scenarios/small-world.yaml --out report.json',
+      'conform "$LINE" --operator ./my-key --publisher ./my-key',
+      'conform --verify report.json',
+    )
     .action(async (subject: string | undefined, options: ConformOptions) => {
       const { conform } = await import('./conform.ts');
       process.exitCode = await conform(subject, options);

@@ -1,10 +1,14 @@
 import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { ConformError, openLiveWire, type LiveWire } from '../../live/conform/conform-wire.ts';
+import { text as readText } from 'node:stream/consumers';
+import { ConformError } from '../../live/conform/conform-access.ts';
+import { ClusterError } from '../../core/board/shapes.ts';
+import { parseTesterInvitation } from '../../live/conform/tester-invitation.ts';
+import { openLiveWire, type LiveWire } from '../../live/conform/conform-wire.ts';
 import { KeyError, openIdentity, type Identity } from '../../live/base/identity.ts';
 import { readSignedReport, signReport } from '../../live/conform/signed-report.ts';
 import { testConformance } from '../../sim/conform/conform.ts';
-import { DISCOVERY } from '../../sim/conform/discovery-suite.ts';
+import { ADMITS, DISCOVERY } from '../../sim/conform/discovery-suite.ts';
 import { MODELS } from '../../sim/conform/models-suite.ts';
 import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
 import { attachTester } from '../../sim/conform/simulated.ts';
@@ -25,7 +29,7 @@ export interface ConformOptions {
   readonly json?: boolean;
   readonly out?: string;
   readonly verify?: string;
-  readonly host: string;
+  readonly host?: string;
   readonly operator?: readonly string[];
   readonly publisher?: string;
 }
@@ -40,7 +44,8 @@ const EXIT_CODES: Readonly<Record<ConformanceReport['verdict'], number>> = {
 /** `watershed conform`: tests a node's protocol conformance. Returns the exit code. */
 export async function conform(subject: string | undefined, options: ConformOptions): Promise<number> {
   if (options.verify !== undefined) return verifyReport(options.verify);
-  if (subject === undefined) return refuse('give a scenario, the address of a live node, or --verify REPORT');
+  if (subject === undefined)
+    return refuse('give a scenario, the address of a live node, an invitation, or --verify REPORT');
   const wire: (Wire & Partial<LiveWire>) | null = await openWire(subject, options);
   if (wire === null) return USAGE;
   // Check the key and the output file first, so that the user does not wait for a report that cannot be saved.
@@ -71,18 +76,20 @@ export async function conform(subject: string | undefined, options: ConformOptio
 }
 
 /** Returns a problem in the test setup that explains all failures, or null. */
-function findObstacle({ suites, driver }: ConformanceReport, host: string): string | null {
+function findObstacle({ suites, driver }: ConformanceReport, host: string | undefined): string | null {
   const failures = suites.flatMap(({ suite, checks }) =>
-    checks.filter(({ outcome }) => outcome === 'failed').map(({ detail }) => ({ suite, detail })),
+    checks.filter(({ outcome }) => outcome === 'failed').map((check) => ({ suite, ...check })),
   );
   const isNotReady = failures.some(({ detail }) => detail.includes('NOT_READY'));
   if (isNotReady && failures.every(({ suite }) => suite === DISCOVERY.name))
     return 'the node is not ready; test it once it has started and been admitted to a cluster';
   if (failures.length === 0 || driver !== 'live') return null;
-  if (failures.every(({ detail }) => detail.includes('NOT_ADMITTED: not reached at the address')))
-    return `the node cannot connect back to ${host}; use --host to give an address of this machine that it can reach`;
+  if (failures.every(({ what, detail }) => what === ADMITS.what && detail.includes('NOT_ADMITTED'))) {
+    const reach = host === undefined ? '' : `it can connect back to --host ${host}, `;
+    return `the node did not admit the tester (${failures[0].detail}); check that ${reach}it runs release 0.3.0 or later, and that the invitation is less than an hour old`;
+  }
   if (failures.every(({ suite, detail }) => suite === MODELS.name && detail.includes('NOT_ADMITTED')))
-    return "the node does not accept admin commands from the first --operator; list the key of the node's own operator first";
+    return "the node takes no model orders from the first --operator; the node's owner can list that key under `admins` in node.yaml";
   return null;
 }
 
@@ -98,23 +105,29 @@ function openTester({ key, out }: ConformOptions): Identity | null {
   }
 }
 
-/** Treats `subject` as a scenario if the file exists, and otherwise as the address of a live node. */
+/** Treats `subject` as a scenario if the file exists, and otherwise as an invitation or a live node's address. */
 async function openWire(subject: string, options: ConformOptions): Promise<Wire | null> {
   if (existsSync(subject)) return openSimulated(subject, options.node);
   const isAddress = /^https?:\/\//.test(subject) || /^[^/]+:\d+$/.test(subject);
-  if (!isAddress) {
+  const isInvitation = subject === '-' || /watershed-\w+:(?!\d+$)/.test(subject);
+  if (!isAddress && !isInvitation) {
     refuse(`${subject}: no such file; an address needs a port, e.g. 127.0.0.1:9000`);
     return null;
   }
   const { host, operator = [], publisher = null } = options;
   try {
-    const wire = await openLiveWire({ address: subject, host, operators: operator, publisher });
+    const line = subject === '-' ? await readText(process.stdin) : subject;
+    const invitation = isInvitation ? parseTesterInvitation(line) : undefined;
+    const address = invitation?.node.address ?? subject;
+    const wire = await openLiveWire({ address, invitation, host, operators: operator, publisher });
     for (const folder of wire.strangers)
       printError(`warning: ignoring ${folder}, which is not the key of an operator of that cluster`);
     return wire;
   } catch (error) {
-    if (!(error instanceof ConformError || error instanceof KeyError)) throw error;
-    refuse(error.message);
+    if (error instanceof ClusterError)
+      refuse(`${error.message} (\`watershed cluster invite --tester NODE\` invites a tester)`);
+    else if (error instanceof ConformError || error instanceof KeyError) refuse(error.message);
+    else throw error;
     return null;
   }
 }

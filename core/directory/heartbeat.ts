@@ -6,6 +6,7 @@ import { indexNodesOf } from '../membership/members.ts';
 import type { Node } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
 import { sendDueTestimony } from './trust-reports.ts';
+import { testNodesOf } from '../membership/testers.ts';
 
 export function onHeartbeatAlarm(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < node.presence.nextBeatUs) return;
@@ -25,6 +26,8 @@ function beat(node: Node, now: Now, out: Outbox): void {
   for (const index of indexNodesOf(node)) {
     out.send(BEAT, node.self, index, node.self, node.bootCount, n, 0, said);
   }
+  for (const tester of testNodesOf(node))
+    out.send(BEAT, node.self, tester, node.self, node.bootCount, n, 0, said);
 }
 
 function isBeatCurrent(node: Node, { version, load }: Beat): boolean {

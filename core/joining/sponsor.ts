@@ -27,6 +27,8 @@ import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { knownCertificate } from '../membership/members.ts';
 import { hashManifest } from '../schema/manifest-hash.ts';
 import { findFault } from '../schema/manifest-faults.ts';
+import { addTester } from '../membership/testers.ts';
+import { findTesterFault, isForTester } from '../trust/tester-certificate.ts';
 
 /** Handles an application: verifies the applicant's identity, then dials it back before admitting it (R5.1-2). */
 export function onApplication(
@@ -160,7 +162,8 @@ function findApplicationFault(
     return { reason: REFUSAL_UNREACHED, detail: 'only a compute node may join without an address' };
   if (certificate === null && config.hasSuppliedDocuments === true)
     return { reason: REFUSAL_UNADMITTED, detail: 'this cluster admits nodes by invitation only' };
-  const why = certificate === null ? null : admit(pure, config.genesis, certificate, from, now);
+  const check = certificate !== null && isForTester(certificate) ? findTesterFault : admit;
+  const why = certificate === null ? null : check(pure, config.genesis, certificate, from, now);
   return why === null ? null : { reason: REFUSAL_UNADMITTED, detail: why };
 }
 
@@ -173,6 +176,7 @@ function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, can
   if (certificate === null && (candidacy.terms?.fromWallUs ?? sinceWallUs) < sinceWallUs)
     Object.assign(candidacy, { terms: null, signatures: [] });
   if (certificate !== null) {
+    if (isForTester(certificate)) addTester(node, certificate);
     replyTo(node, out, candidacy.owed, JOINED, { certificate } satisfies Joined);
     // A certificate is sent again to an applicant that has missed it, until the application expires.
     if (candidacy.terms === null) close(affiliation, candidacy);

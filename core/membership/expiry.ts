@@ -11,10 +11,12 @@ import { certificateOf, adoptCertificate } from './affiliation.ts';
 import { isLiveState, LEFT, memberShape, type Member } from './member.ts';
 import { notifyMemberChange, endSuspicion, forget, accuserOf, spread } from './updates.ts';
 import type { Membership } from './membership-state.ts';
+import { expireTesters } from './testers.ts';
 
 /** Removes members whose certificates have expired, including this node (R5.1-2). It runs before any other work. */
 export function expireMembers(node: Node, now: Now, out: Outbox): void {
   const { membership } = node;
+  if (membership?.testers) expireTesters(node, now);
   if (membership === null || now.wallUs < membership.table.nextExpiryWallUs) return;
   const { table } = membership;
   expelWhere(node, membership, now, out, (row) => table.untilWallUsAt(row) <= now.wallUs);

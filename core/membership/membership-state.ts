@@ -1,10 +1,13 @@
 import { NOBODY } from '../kernel/peers.ts';
 import { NEVER_US } from '../kernel/time.ts';
-import { flag, integer, list, own, peer, record, type Of } from '../kernel/shape.ts';
+import { added, flag, integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
 import { GossipQueue } from './gossip.ts';
 import { outagesShape } from './health.ts';
 import { MemberTable } from './member-table.ts';
 import { suspicionShape } from './suspicion.ts';
+import { certificateShape } from '../schema/admission-documents.ts';
+import { beatBody } from '../schema/kinds.ts';
+import { announcementShape } from '../schema/registry-bodies.ts';
 
 const probeShape = record({
   /** The target, or NOBODY. */
@@ -36,6 +39,15 @@ export const MAX_RELAYS = 256;
 /** A dead or departed member, and the time at which it entered that state. */
 const departedShape = record({ peer, atUs: integer });
 
+/** A conformance tester, with its latest announcement and heartbeat. */
+const testerShape = record({
+  certificate: shared(certificateShape),
+  announced: optional(shared(announcementShape)),
+  beat: optional(shared(beatBody)),
+});
+export type Tester = Of<typeof testerShape>;
+export const MAX_TESTERS = 4;
+
 /** The bound on member lists. The `maxMembers` parameter never exceeds it. */
 const MEMBER_LIST_LIMIT = 1_000_000;
 
@@ -66,6 +78,8 @@ export const membershipShape = record({
   nextStrangerUs: integer,
   /** The number of failed attempts to reach any other member. */
   joinTries: integer,
+  /** Oldest first. Null if there is none. */
+  testers: added(list(testerShape, MAX_TESTERS)),
 });
 export type Membership = Of<typeof membershipShape>;
 
@@ -98,5 +112,6 @@ export function createMembership(table: MemberTable, nowUs: number): Membership 
     nextSyncUs: NEVER_US,
     nextStrangerUs: 0,
     joinTries: 0,
+    testers: null,
   };
 }

@@ -21,6 +21,7 @@ import { accuse } from './transitions.ts';
 import { MAX_RELAYS, type Membership } from './membership-state.ts';
 import { sampleMembers } from './members.ts';
 import { mergeUpdates, MAX_PIGGYBACK, takeUpdates } from './gossip-updates.ts';
+import { testNodesOf } from './testers.ts';
 
 /** A relay sends its NACK after this share of the probe timeout, so that the NACK arrives before the requester gives up. */
 const NACK_AFTER_PERCENT = 80;
@@ -49,6 +50,8 @@ function beginProbe(node: Node, membership: Membership, now: Now, out: Outbox): 
   const { probe, table, score } = membership;
   const { probeUs, probeTimeoutUs, buddy } = node.config.parameters;
   membership.nextProbeUs = now.monoUs + probeIntervalUs(probeUs, score);
+  // A tester is probed outside the round, so that its silence affects neither members nor this node's health score.
+  for (const tester of testNodesOf(node)) send(node, out, PING, tester, { items: [] });
   const row = nextOfRound(node, membership);
   if (row < 0) return;
   probe.peer = table.peerAt(row);

@@ -216,7 +216,13 @@ function mergeTable(
 }
 
 /** Sends the whole table. Dead and departed members are included, so that they can refute a wrong state. */
-function sendTable(node: Node, membership: Membership, out: Outbox, to: Peer, wantsBack: boolean): void {
+export function sendTable(
+  node: Node,
+  membership: Membership,
+  out: Outbox,
+  to: Peer,
+  wantsBack: boolean,
+): void {
   const { table } = membership;
   const n = node.nextN++;
   for (let first = 0, chunk = 0; first < table.count; first += MAX_ROWS, chunk++) {

@@ -16,6 +16,7 @@ import type { Holder } from '../schema/model-bodies.ts';
 import { entryOf, keysInOrder, MAX_ASKERS, type ModelHost } from './model-state.ts';
 import { stopPull } from './pull.ts';
 import { send } from '../base/send.ts';
+import { TEST_MODEL, testNodesOf } from '../membership/testers.ts';
 
 /**
  * Relays model versions between clusters, and enforces export rules (R5.2-4, R7.2-1, R8.1-2).
@@ -124,9 +125,15 @@ function isImportableFrom(node: Node, session: SessionState, entry: ModelEntry, 
   return doesExport(otherSideOf(agreement.peering, node.bridge!.agreements.own)!, entry.name);
 }
 
-/** Returns true if a peer is an acceptable source: a local compute node or bridge, or an exporting foreign bridge. */
+/** Returns the conformance testers if the version belongs to the test model, and otherwise none. */
+export function findTestSources(node: Node, host: ModelHost, id: string): readonly Peer[] {
+  return entryOf(host, id)?.name === TEST_MODEL ? testNodesOf(node) : [];
+}
+
+/** Returns true if a peer is an acceptable source: a local compute node or bridge, or a foreign or test source. */
 export function canHold(node: Node, host: ModelHost, now: Now, peer: Peer, id: string): boolean {
   if (node.membership === null) return true;
   if (hasMemberType(node, peer, 'compute') || hasMemberType(node, peer, 'bridge')) return true;
+  if (findTestSources(node, host, id).includes(peer)) return true;
   return findForeignSources(node, host, now, id).includes(peer);
 }

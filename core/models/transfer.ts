@@ -14,7 +14,7 @@ import { hasAllChunks, refOfChunk, storePage, takePage } from './local-copies.ts
 import type { ChunkBrought, ContentFalse, FindHolders, Holder, PageBrought } from '../schema/model-bodies.ts';
 import { notePulled } from './model-notes.ts';
 import { entryOf, MAX_HOLDERS, type ModelHost, type Pull, type Wanted } from './model-state.ts';
-import { canHold, findForeignSources, notifyWaiters } from './relay.ts';
+import { canHold, findForeignSources, findTestSources, notifyWaiters } from './relay.ts';
 import { stopPull, forget } from './pull.ts';
 
 export function nextPullUs({ pull }: ModelHost): number {
@@ -242,6 +242,7 @@ function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: 
     for (const to of peers) if (isAskable(node, host, to)) send(node, out, FIND_HOLDERS, to, body);
   };
   ask([...others, ...beyond], true);
+  ask(findTestSources(node, host, pull.id), false);
   // A bridge never asks another local bridge to fetch a version on its behalf.
   ask(bridges, !isBridge);
 }

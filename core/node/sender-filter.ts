@@ -28,6 +28,8 @@ import { knownContactsOf, queryUnknownSender } from '../membership/push-pull.ts'
 import { sessionWith } from '../peering/sessions.ts';
 import { ceilingOf } from '../trust/ruled-levels.ts';
 import { mayDo } from '../trust/permissions.ts';
+import { findTester } from '../membership/testers.ts';
+import { interceptsTester } from './tester-messages.ts';
 
 const REQUEST = TYPES.indexOf('REQUEST');
 /** The kinds other than requests whose senders expect a reply. */
@@ -40,9 +42,12 @@ const AGAIN_US = 500_000;
 /**
  * Rejects member-only messages if the sender or this node is not a member. Requests get NOT_ADMITTED, which is final,
  * or NOT_READY if a retry could succeed. The heartbeat detector has no member list, so it rejects nothing.
+ * Also returns true for a tester's message that needs no further handling.
  */
 export function rejectsSender(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { kind, from } = envelope;
+  const tester = findTester(node, from);
+  if (tester !== undefined) return interceptsTester(node, tester, now, out, envelope);
   if (kind === PING && node.membership !== null && node.membership.table.find(from) < 0)
     queryUnknownSender(node, node.membership, now, out, from);
   if (node.config.ruled !== undefined && rejectsDemoted(node, out, envelope)) return true;

@@ -99,7 +99,7 @@ function makePrivateKey(): KeyObject {
   return generateKeyPairSync('ed25519').privateKey;
 }
 
-function identityOf(privateKey: KeyObject): Identity {
+export function identityOf(privateKey: KeyObject): Identity {
   const publicKey = createPublicKey(privateKey).export({ format: 'jwk' }).x!;
   return { id: idOfPublicKey(publicKey), publicKey, privateKey };
 }

@@ -9,10 +9,15 @@ export const MAX_INVITATIONS = 64;
 const VALID_US = 3_600_000_000;
 const SECRET_BYTES = 16;
 const CHECKSUM_BYTES = 4;
-const FIXED_BYTES = 64 + SECRET_BYTES + CHECKSUM_BYTES;
+/** A tester's secret has several parts; see live/conform/tester-invitation.ts. */
+const TESTER_SECRET_BYTES = 134;
 
-export type Purpose = 'join' | 'peer';
-const COMMANDS: Readonly<Record<Purpose, string>> = { join: 'node join', peer: 'cluster peer' };
+export type Purpose = 'join' | 'peer' | 'test';
+const COMMANDS: Readonly<Record<Purpose, string>> = {
+  join: 'node join',
+  peer: 'cluster peer',
+  test: 'conform',
+};
 
 export interface Invitation {
   readonly purpose: Purpose;
@@ -41,12 +46,14 @@ export function formatInvitation({ purpose, address, sponsor, genesis, secret }:
 /** Ignores the spaces, line breaks and quotes that mail programs add. No error message repeats the line. */
 export function parseInvitation(line: string, purpose: Purpose): Invitation {
   const bare = line.replace(/[\s"'`<>\u200b\u2018-\u201d]/g, '');
-  const [, found, token = '', host = ''] = /^watershed-(join|peer):([\w-]+)@(.+?)\.?$/.exec(bare) ?? [];
+  const [, found, token = '', host = ''] = /^watershed-(join|peer|test):([\w-]+)@(.+?)\.?$/.exec(bare) ?? [];
   if (found !== undefined && found !== purpose)
     throw new ClusterError(`this invitation is for \`watershed ${COMMANDS[found as Purpose]}\``);
   const all = Buffer.from(token, 'base64url');
   const bytes = all.subarray(0, -CHECKSUM_BYTES);
-  const isWhole = all.length === FIXED_BYTES && checksumOf(bytes, host).equals(all.subarray(-CHECKSUM_BYTES));
+  const secretBytes = purpose === 'test' ? TESTER_SECRET_BYTES : SECRET_BYTES;
+  const isWhole =
+    bytes.length === 64 + secretBytes && checksumOf(bytes, host).equals(all.subarray(-CHECKSUM_BYTES));
   if (!isWhole || !URL.canParse(`https://${host}`))
     throw new ClusterError(
       `the invitation is incomplete or mistyped; copy the whole line, which starts with watershed-${purpose}:`,

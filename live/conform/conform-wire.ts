@@ -1,30 +1,39 @@
-/** Connects the conformance tester to a live node, using its own keys and only the node's public interfaces. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type Server } from 'node:http';
+/** Connects the conformance tester to a live node's peer port, over mutual TLS. */
+import type { Server } from 'node:https';
 import { isIPv6, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { connect as connectTls } from 'node:tls';
 import { Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
-import type { ReceivedMessage, Endpoint, Operator, Wire } from '../../sim/conform/wire.ts';
+import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import type { ReceivedMessage, Endpoint, Wire } from '../../sim/conform/wire.ts';
 import { Contents } from '../devices/contents.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../devices/embedding-model.ts';
-import { LiveIds, openIdentity, readIdentity, signHash, type Identity } from '../base/identity.ts';
-import { dial, hrefOf } from '../net/link.ts';
+import { ephemeralIdentity, LiveIds, readIdentity, signHash, type Identity } from '../base/identity.ts';
+import { hrefOf } from '../net/link.ts';
 import { encodeModel } from '../devices/onnx-writer.ts';
+import { createPeerServer } from '../net/peer-tls.ts';
 import { Transport } from '../net/transport.ts';
-import { exchange, ExchangeError } from '../base/http-client.ts';
-import { JsonError } from '../base/json-shape.ts';
-import { CallFailed, readFrom } from '../client/caller.ts';
-import { DecisionLog } from '../client/decision-log.ts';
+import { fetchFrom } from '../client/caller.ts';
+import {
+  callAs,
+  certificateIn,
+  ConformError,
+  findPeerPort,
+  inviteTester,
+  operatorAt,
+  readAuthority,
+  type FoundNode,
+  type TesterInvitation,
+} from './conform-access.ts';
 
 export interface ConformTarget {
   /** Address of the node under test: `host:port` or a URL. */
   readonly address: string;
-  /** The name or address at which the node can reach this machine. */
-  readonly host: string;
+  /** Without an invitation, the first operator's key signs one. */
+  readonly invitation?: TesterInvitation | undefined;
+  /** The name or address at which the node can reach this machine. Without it, the tester opens no port. */
+  readonly host?: string | undefined;
   /** Key folders of participating operators, and of a publisher that the node trusts. */
   readonly operators: readonly string[];
   readonly publisher: string | null;
@@ -35,12 +44,6 @@ const LOOK_US = 10_000;
 /** Time allowed for delivery. It can be short because a connection delivers messages in order. */
 const HEARD_US = 100_000;
 const SILENT_MS = 30_000;
-const HANDSHAKE_MS = 3_000;
-
-/** The tester cannot communicate with the node. */
-export class ConformError extends Error {
-  override readonly name = 'ConformError';
-}
 
 export interface LiveWire extends Wire {
   /** Key folders that the test skips because the node does not list their keys as operators. */
@@ -55,40 +58,28 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const operatorKeys = target.operators.map(readIdentity);
   const publisher = target.publisher === null ? null : readIdentity(target.publisher);
   const ids = new LiveIds([]);
-  const found = await dial(address, null, ids);
-  if (found.url === null)
-    throw new ConformError(
-      (await speaksTls(address))
-        ? `${address} uses TLS. The test joins the cluster as a node without TLS, so it cannot test a node made by \`node init\`; test the same release under \`watershed live\``
-        : found.detail,
-    );
-  const { id, url } = found;
-  const known = await readOperators(url);
-  const isOperator = (key: Identity): boolean => known?.includes(key.id) ?? true;
-  // A key that is listed twice signs once.
-  const hands = new Map(operatorKeys.filter(isOperator).map((key) => [key.id, key]));
-  const folder = mkdtempSync(join(tmpdir(), 'watershed-tester-'));
+  const found = await findPeerPort(address, target.invitation?.node.id ?? null);
+  const authorities = await Promise.all(operatorKeys.map((key) => readAuthority(key, found, ids)));
+  const operators = operatorKeys.filter((_, i) => authorities[i] !== null);
+  const authority = authorities.find((one) => one !== null);
+  const invitation =
+    target.invitation ?? (authority && inviteTester(found, genesisHash(ids, authority), operators[0]!));
   const contents = new Contents();
-  const open = async (identity: Identity, listensAt: string | null): Promise<LiveEndpoint> => {
-    const mouth = await LiveEndpoint.open(identity, ids, contents, listensAt);
-    mouth.transport.route(id, url);
-    return mouth;
-  };
-  const mouths = {
-    node: await open(openIdentity(join(folder, 'node')), host),
-    person: await open(openIdentity(join(folder, 'person')), null),
-    operators: await Promise.all([...hands.values()].map((key) => open(key, null))),
-  };
-  const peer = ids.peerOf(id);
+  const node = await LiveEndpoint.open(invitation?.key ?? ephemeralIdentity(), ids, contents, host ?? null);
+  const person = await LiveEndpoint.open(ephemeralIdentity(), ids, contents, null);
+  for (const endpoint of [node, person]) endpoint.route(found.id, found.address);
+  const closed = new AbortController();
   return {
-    strangers: target.operators.filter((_, i) => !isOperator(operatorKeys[i]!)),
+    strangers: target.operators.filter((_, i) => authorities[i] === null),
     driver: 'live',
     pure: ids,
-    target: peer,
-    name: url,
-    node: mouths.node,
-    person: mouths.person,
-    operators: mouths.operators.map((mouth): Operator => operatorOver(mouth, peer)),
+    target: ids.peerOf(found.id),
+    name: found.userUrl ?? found.address,
+    node,
+    person,
+    invitation: invitation === undefined ? null : certificateIn(invitation, ids),
+    route: (peer, at) => node.route(ids.idOf(peer), at),
+    operators: operators.map((key) => operatorAt(key, found, ids, closed.signal)),
     publisher:
       publisher === null
         ? null
@@ -104,50 +95,24 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
         put(contents, model.subarray(i * chunkBytes, (i + 1) * chunkBytes)),
       );
     },
-    metrics: () => readMetrics(url),
+    metrics:
+      operators.length === 0 && found.userUrl === undefined ? null : () => readMetrics(found, operators[0]),
     close: async () => {
-      await Promise.all([mouths.node, mouths.person, ...mouths.operators].map((mouth) => mouth.close()));
-      rmSync(folder, { recursive: true });
+      closed.abort();
+      await Promise.all([node.close(), person.close()]);
     },
   };
 }
 
-/** Returns true if a TLS handshake with the address succeeds. No data is sent, so the certificate is not checked. */
-function speaksTls(address: string): Promise<boolean> {
-  const href = hrefOf(address);
-  if (href === null) return Promise.resolve(false);
-  const { hostname, port, protocol } = new URL(href);
-  const socket = connectTls({
-    host: hostname.replace(/^\[|\]$/g, ''),
-    port: Number(port || (protocol === 'https:' ? 443 : 80)),
-    rejectUnauthorized: false,
-    timeout: HANDSHAKE_MS,
-  });
-  return new Promise<boolean>((resolve) => {
-    socket.once('secureConnect', () => resolve(true));
-    for (const event of ['error', 'timeout', 'close']) socket.on(event, () => resolve(false));
-  }).finally(() => socket.destroy());
-}
-
-/** Returns the metrics, or the error text on failure, so that the test continues and can remove its test node. */
-async function readMetrics(url: string): Promise<string> {
+/** Returns the metrics, or the error text on failure, so that the test continues and can clean up. */
+async function readMetrics(node: FoundNode, operator: Identity | undefined): Promise<string> {
+  const signal = AbortSignal.timeout(SILENT_MS);
   try {
-    const { bytes } = await exchange(new URL('/metrics', url).href, {}, { silentMs: SILENT_MS });
-    return new TextDecoder().decode(bytes);
+    if (operator !== undefined)
+      return (await callAs(operator, node, '/metrics', '', signal)).bytes.toString();
+    return await (await fetchFrom(node.userUrl!, '/metrics', { signal })).text();
   } catch (error) {
-    if (!(error instanceof ExchangeError)) throw error;
-    return `(${error.message})`;
-  }
-}
-
-/** Returns the ids of the cluster's operators, or null if the node does not list them, which is optional. */
-async function readOperators(url: string): Promise<string[] | null> {
-  try {
-    const { authority, ids } = new DecisionLog(await readFrom(url, '/v1/decisions'), new LiveIds([]), url);
-    return authority.operators.map((peer) => ids.idOf(peer));
-  } catch (error) {
-    if (error instanceof CallFailed || error instanceof JsonError) return null;
-    throw error;
+    return `(${(error as Error).message})`;
   }
 }
 
@@ -180,30 +145,17 @@ function put(contents: Contents, bytes: Uint8Array): Ref {
   return content;
 }
 
-function operatorOver(mouth: LiveEndpoint, target: number): Operator {
-  const hears = new Map<number, (kind: number, body: unknown) => void>();
-  let nextN = Date.now();
-  mouth.onHear = ({ n, kind, body }) => hears.get(n)?.(kind, body);
-  return {
-    peer: mouth.peer,
-    sign: (hash) => mouth.sign(hash),
-    order: (kind, body, hear) => {
-      const n = nextN++;
-      hears.set(n, hear);
-      mouth.send(target, { kind, origin: mouth.peer, originBoot: 1, n, attempt: 0, body });
-    },
-  };
-}
-
-/** An endpoint that signs messages with one identity. Given a `host`, it also accepts connections. */
+/** An endpoint with one key. Given a `host`, it also accepts connections. */
 class LiveEndpoint implements Endpoint {
   readonly peer: number;
   readonly address: string;
-  readonly transport: Transport;
   onHear: ((heard: ReceivedMessage) => void) | null = null;
   private readonly identity: Identity;
   private readonly ids: LiveIds;
   private readonly http: Server;
+  private readonly transport: Transport;
+  /** The ids of the nodes that this endpoint contacts. */
+  private readonly known = new Set<string>();
 
   static async open(
     identity: Identity,
@@ -211,10 +163,14 @@ class LiveEndpoint implements Endpoint {
     contents: Contents,
     host: string | null,
   ): Promise<LiveEndpoint> {
-    const http = createServer((_request, response) => response.writeHead(404).end());
-    if (host === null) return new LiveEndpoint(identity, ids, contents, http, '');
+    const http = createPeerServer(identity).on('request', (_request, response) =>
+      response.writeHead(404).end(),
+    );
+    if (host === null) return new LiveEndpoint(identity, ids, contents, http, NO_ADDRESS);
     await new Promise<void>((resolve, reject) => {
-      http.once('error', (error) => reject(new ConformError(`${host}: ${error.message}`)));
+      http.once('error', (error) =>
+        reject(new ConformError(`cannot listen at --host ${host}: ${error.message}`)),
+      );
       http.listen(0, host, resolve);
     });
     const { port } = http.address() as AddressInfo;
@@ -223,7 +179,7 @@ class LiveEndpoint implements Endpoint {
       ids,
       contents,
       http,
-      `http://${isIPv6(host) ? `[${host}]` : host}:${port}`,
+      `https://${isIPv6(host) ? `[${host}]` : host}:${port}`,
     );
   }
 
@@ -235,12 +191,18 @@ class LiveEndpoint implements Endpoint {
     this.peer = ids.peerOf(identity.id);
     this.transport = new Transport({
       ...{ http, identity, ids, contents, address },
+      tls: { standingOf: (id) => (this.known.has(id) ? 'member' : 'stranger'), members: () => [] },
       addressOf: () => '',
       deliver: ({ kind, from, origin, originBoot, n, attempt, body }) => {
         this.onHear?.({ kind, from, origin, originBoot, n, attempt, body });
         return null;
       },
     });
+  }
+
+  route(id: string, address: string): void {
+    this.known.add(id);
+    if (hrefOf(address) !== null) this.transport.route(id, address);
   }
 
   sign(hash: string): string {

@@ -82,8 +82,8 @@ function admit(
     if (error instanceof Denied && needs.length === 0) return true;
     throw error;
   }
-  // An API key must not reveal what a public route shows only to known callers.
-  if (needs.length === 0 && caller.key !== undefined) return true;
+  // An API key or a tester must not see what a public route shows only to known callers.
+  if (needs.length === 0 && (caller.key !== undefined || caller.roles.includes('tester'))) return true;
   const unmet = needs.find((allowed) => !caller.roles.some((role) => allowed.includes(role)));
   if (unmet !== undefined) throw new Denied(403, 'NOT_ADMITTED', describeNeed(caller, unmet));
   // The replay check comes last, so that strangers cannot fill its table.
@@ -142,6 +142,7 @@ const ROLE_NAMES: Readonly<Record<Role, string>> = {
   admin: "the keys under `admins` in this node's node.yaml",
   member: 'nodes of this cluster',
   bridge: 'bridges of peered clusters',
+  tester: 'conformance testers',
 };
 
 function describeNeed({ roles }: Principal, allowed: readonly Role[]): string {

@@ -14,6 +14,7 @@ import { isRemoved } from '../../core/trust/genesis.ts';
  * - `attestor`: may change trust levels.
  * - `admin`: this node's owner has listed the key under `admins` in node.yaml.
  * - `member`, `bridge`: a node of this cluster, or a bridge of a peered cluster, on the peer port.
+ * - `tester`: a conformance tester that has joined this node, on the peer port.
  */
 export type Role =
   | 'user'
@@ -24,7 +25,8 @@ export type Role =
   | 'attestor'
   | 'admin'
   | 'member'
-  | 'bridge';
+  | 'bridge'
+  | 'tester';
 
 /** Returns the roles of a key that has signed a request, according to this node's ledger and decisions. */
 export function rolesOf(node: Node, peer: Peer): Role[] {

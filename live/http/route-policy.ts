@@ -91,6 +91,6 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/reports/activity', allow: ['member'] },
   { method: 'get', path: '/v1/reports/measurements', allow: ['member'] },
 
-  { method: 'get', path: '/v1/contents/:hash', allow: ['member', 'bridge'] },
+  { method: 'get', path: '/v1/contents/:hash', allow: ['member', 'bridge', 'tester'] },
   { method: 'put', path: '/v1/contents/:hash', allow: ['publisher'] },
 ];

@@ -1,4 +1,4 @@
-/** Limits the resources that unknown keys can use on the peer listener. Members and peered bridges are exempt. */
+/** Limits the resources that unknown keys can use on the peer listener. Members, peered bridges and testers are exempt. */
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

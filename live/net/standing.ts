@@ -8,15 +8,28 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { sessionWith } from '../../core/peering/sessions.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import type { LiveIds } from '../base/identity.ts';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Joined } from '../../core/membership/affiliation-bodies.ts';
+import { findTester } from '../../core/membership/testers.ts';
+import { isForTester } from '../../core/trust/tester-certificate.ts';
 
-/** A `bridge` belongs to a peered cluster. A node that has left, expired or been removed is a `stranger`. */
-export type Standing = 'member' | 'bridge' | 'stranger';
+/** A `bridge` belongs to a peered cluster, and a `tester` to `conform`. A node that has left, expired or been removed is a `stranger`. */
+export type Standing = 'member' | 'bridge' | 'tester' | 'stranger';
 
 /** Messages that an unknown key may send, to apply or to present a certificate or peering. The core verifies them. */
 const STRANGER_KINDS: ReadonlySet<number> = new Set([
   ...[kinds.JOIN, kinds.JOINED, kinds.PENDING, kinds.REFUSED],
   ...[kinds.PING, kinds.ACK, kinds.GOSSIP, kinds.FIND_MEMBERS, kinds.MEMBERS],
   ...[kinds.CLUSTER_NEWS, kinds.PEERING, kinds.SESSION, GOVERNANCE_PAGE],
+]);
+
+/** The kinds that core/node/tester-messages.ts accepts under some condition. */
+const TESTER_KINDS: ReadonlySet<number> = new Set([
+  ...[kinds.JOIN, kinds.PING, kinds.PING_REQ, kinds.ACK, kinds.GOSSIP, kinds.FIND_MEMBERS],
+  ...[kinds.MANIFEST, kinds.MANIFEST_WANTED, kinds.BEAT, kinds.FIND, kinds.FIND_CLUSTERS],
+  ...[kinds.ASK, kinds.RUN, kinds.CROSS, kinds.POD_WRITE, kinds.POD_READ, kinds.POD_DELETE],
+  ...[kinds.MODEL, kinds.MODEL_NEWS, kinds.MODEL_ROUND, kinds.FIND_HOLDERS, kinds.HOLDER],
+  ...[kinds.PAGE_WANTED, kinds.MODEL_PAGE, kinds.CHUNK_WANTED, kinds.CHUNK],
 ]);
 
 /** The transport's view of the core's current members and peered bridges. */
@@ -33,6 +46,7 @@ export function knownPeersOf(node: Node, ids: LiveIds): KnownPeers {
 function standingOf(node: Node, peer: Peer | null): Standing {
   if (peer === null) return 'stranger';
   if ((memberStateOf(node, peer) ?? LEFT) !== LEFT) return 'member';
+  if (findTester(node, peer) !== undefined) return 'tester';
   return node.bridge !== null && sessionWith(node.bridge.sessions, peer) !== null ? 'bridge' : 'stranger';
 }
 
@@ -46,14 +60,16 @@ function memberIdsOf({ membership }: Node, ids: Ids): string[] {
   return found;
 }
 
-/** Returns true for a welcome: a message kind that is sent only to admitted or peered nodes. */
-export function isWelcome(kind: number): boolean {
-  return kind === kinds.JOINED || kind === kinds.PEERING;
+/** Returns true for a welcome: a message that is sent only to admitted or peered nodes. */
+export function isWelcome({ kind, body }: Envelope): boolean {
+  return kind === kinds.JOINED ? !isForTester((body as Joined).certificate) : kind === kinds.PEERING;
 }
 
 /** Returns true if a peer may send this kind. A newly welcomed peer may read the decision log, to verify the welcome. */
 export function maySend(standing: Standing, kind: number, isWelcomed: boolean): boolean {
   if (standing === 'member') return true;
+  // The core applies stricter limits. This one also holds for a message that is still queued when the tester leaves.
+  if (standing === 'tester') return TESTER_KINDS.has(kind);
   // A gateway's core accepts user requests from any key, so bridges must not be able to send them on this port.
   if (standing === 'bridge') return !KINDS[kind]!.isOfUsers;
   return STRANGER_KINDS.has(kind) || (isWelcomed && kind === GOVERNANCE_QUERY);

@@ -166,7 +166,7 @@ export class Transport {
   /** Sends an envelope, or drops it and counts why. */
   send(envelope: Envelope, bytes: Uint8Array): void {
     const to = this.options.ids.idOf(envelope.to);
-    if (isWelcome(envelope.kind)) this.welcomedMs.set(to, performance.now());
+    if (isWelcome(envelope)) this.welcomedMs.set(to, performance.now());
     const reason = this.trySend(envelope, bytes, to);
     const count = this.countOf(to);
     count.sent++;

@@ -1,10 +1,9 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { Application, Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
-import { ALIVE, LEFT } from '../../core/membership/member.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
-import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';
+import type { Certificate } from '../../core/schema/admission-documents.ts';
 import {
   failed,
   NOT_MEMBER,
@@ -13,37 +12,49 @@ import {
   untested,
   type Check,
   type TestSession,
-  type Finding,
   type Suite,
 } from './test-session.ts';
 import { codeOf, describeAnswer, until } from './test-client.ts';
 import type { ReceivedMessage } from './wire.ts';
+import { signTester } from '../../core/trust/tester-certificate.ts';
 
 /** Time limit for joining. It includes the node's call back to the applicant, which takes three seconds to time out. */
 const JOIN_US = 15 * SECOND_US;
 const ANSWER_US = 5 * SECOND_US;
+/** The number of other compute nodes whose heartbeats the tester collects, to learn the cluster's models. */
+const MAX_VISITED = 32;
 
-const pendings = new WeakMap<TestSession, Pending>();
+const NOT_INVITED = untested(
+  'the tester has no invitation; get one with `watershed cluster invite --tester`, or pass a key with --operator',
+);
+
+/** Returns true if the node treats the test node as unknown, by answering a probe with a membership query. */
+async function isChallenged({ wire, node }: TestSession): Promise<boolean> {
+  const before = node.challenges;
+  for (let i = 0; i < 5; i++) {
+    // Leave first, also at the start: an interrupted test may have joined with the same invitation.
+    node.leave();
+    await wire.pass(wire.heardUs);
+    node.say(kinds.PING, { items: [] });
+    if (await until(wire, () => node.challenges > before, 3 * SECOND_US)) return true;
+  }
+  return false;
+}
 
 const asksStrangers: Check = {
   what: 'challenges an unknown peer that acts as a member',
   rule: 'R5.1-2',
-  async find({ wire, node }) {
-    for (let i = 0; i < 5; i++) {
-      node.say(kinds.PING, { items: [] });
-      const heard = await node.listen(
-        ({ kind, from }) => kind === kinds.FIND_MEMBERS && from === wire.target,
-        3 * SECOND_US,
-      );
-      if (heard !== null) return passed(`the node belongs to cluster ${node.cluster}`);
-    }
-    return failed('the node sent no challenge');
+  async find(exam) {
+    return (await isChallenged(exam))
+      ? passed(`the node belongs to cluster ${exam.node.cluster}`)
+      : failed('the node sent no challenge');
   },
 };
 
 const listsClusters: Check = {
   what: 'lists the known clusters, including its own',
   rule: 'R5.1-5',
+  isForMembers: true,
   async find(exam) {
     if (!exam.is('gateway') && !exam.is('bridge'))
       return notApplicable('the node is neither a gateway nor a bridge');
@@ -72,125 +83,103 @@ const keepsStrangersOut: Check = {
   async find({ node }) {
     const find = { model: 'conform/none', withBridges: true, minTrust: 1, allowedRegions: [] };
     const heard = await node.askReady(kinds.FIND, find, [kinds.FOUND], ANSWER_US);
+    // A live node drops the lookup before its core sees it.
+    if (heard === null) return passed('the node ignored the lookup');
     const isRefused = [NOT_ADMITTED, NOT_READY].some((code) => code === codeOf(heard));
     return isRefused ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
   },
 };
 
-const refusesUnsigned: Check = {
-  what: 'rejects an application with an invalid signature',
-  rule: 'R5.1-2',
-  async find({ node, person }) {
-    const application = { ...node.application(), signature: person.mouth.sign('something else') };
-    const heard = await askToJoin(node, application);
+/** Returns a check that an application is refused. `spoil` changes one part of an otherwise valid application. */
+function refusesApplication(what: string, spoil: (exam: TestSession) => Partial<Application>): Check {
+  return {
+    what,
+    rule: 'R5.1-2',
+    async find(exam) {
+      if (exam.wire.invitation === null) return NOT_INVITED;
+      const heard = await askToJoin(exam, exam.wire.invitation, spoil(exam));
+      return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
+    },
+  };
+}
+
+const refusesUnsigned = refusesApplication(
+  'rejects an application with an invalid signature',
+  ({ person }) => ({
+    signature: person.mouth.sign('something else'),
+  }),
+);
+
+/** The applicant claims the address of the node under test, so the test makes that node contact no third party. */
+const dialsBack = refusesApplication('rejects an unreachable applicant', ({ member }) => ({
+  address: member?.address ?? '',
+}));
+
+const refusesForged: Check = {
+  what: 'rejects a certificate that no operator has signed',
+  rule: 'R9-2',
+  async find(exam) {
+    const { invitation } = exam.wire;
+    if (invitation === null) return NOT_INVITED;
+    const heard = await askToJoin(exam, { ...invitation, untilWallUs: invitation.untilWallUs - 1 });
     return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
   },
 };
 
-const dialsBack: Check = {
-  what: 'rejects an unreachable applicant',
-  rule: 'R5.1-2',
-  async find({ node }) {
-    const application = { ...node.application(), address: 'nobody.invalid:9' };
-    const heard = await askToJoin(node, application);
-    return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
-  },
-};
-
-const givesTicket: Check = {
-  what: 'issues an admission ticket to a reachable applicant',
+const awaitsOperators: Check = {
+  what: 'refuses an applicant without a certificate, or issues an admission ticket',
   rule: 'R5.1-2',
   async find(exam) {
     const { node, wire } = exam;
-    const application = node.application();
-    const heard = await askToJoin(node, application);
-    if (heard?.kind === kinds.JOINED) return takeCertificate(exam, (heard.body as Joined).certificate);
+    const heard = await askToJoin(exam, null);
+    if (codeOf(heard) === NOT_ADMITTED) return passed(describeAnswer(heard));
     if (heard?.kind !== kinds.PENDING) return failed(describeAnswer(heard));
     const pending = heard.body as Pending;
     if (pending.terms.subject !== node.peer) return failed('the ticket names a different node');
     if (pending.ticket !== admissionHash(wire.pure, pending.terms))
       return failed('the ticket is not the hash of its terms');
-    pendings.set(exam, pending);
     return passed(`${pending.signed} of ${pending.needed} required signatures`);
   },
 };
 
-const admits: Check = {
-  what: 'admits an applicant once enough operators have signed',
-  rule: 'R5.1-2',
+export const ADMITS: Check = {
+  what: 'admits a tester that an operator has invited',
+  rule: 'R9-2',
   async find(exam) {
-    const { node, wire } = exam;
-    const pending = pendings.get(exam);
-    if (pending === undefined)
-      return untested(
-        node.certificate === null
-          ? 'the node issued no ticket'
-          : 'the node admitted the tester without a ticket',
-      );
-    if (wire.operators.length < pending.needed)
-      return untested(
-        `the tester has ${wire.operators.length} of ${pending.needed} required operator keys; add them with --operator`,
-      );
-    for (const operator of wire.operators)
-      operator.order(
-        kinds.APPROVE,
-        { ticket: pending.ticket, signature: operator.sign(pending.ticket) },
-        () => undefined,
-      );
-    const heard = await node.listen(({ kind }) => kind === kinds.JOINED, JOIN_US);
-    return heard === null
-      ? failed('the node sent no certificate')
-      : takeCertificate(exam, (heard.body as Joined).certificate);
+    const { invitation } = exam.wire;
+    if (invitation === null) return NOT_INVITED;
+    const heard = await askToJoin(exam, invitation);
+    if (heard?.kind !== kinds.JOINED) return failed(describeAnswer(heard));
+    exam.node.certificate = (heard.body as Joined).certificate;
+    return passed();
   },
 };
 
-/** Accepts a certificate if it names the test node and all its signatures are valid. */
-function takeCertificate({ node, wire }: TestSession, certificate: Certificate): Finding {
-  const { genesis, subject, fromWallUs, untilWallUs, signatures } = certificate;
-  const terms: AdmissionTerms = { genesis, subject, fromWallUs, untilWallUs };
-  const hash = admissionHash(wire.pure, terms);
-  if (subject !== node.peer) return failed('the certificate names a different node');
-  const good = signatures.filter(({ operator, signature }) => wire.pure.verify(operator, hash, signature));
-  if (good.length === 0) return failed('the certificate has no valid operator signature');
-  if (good.length < signatures.length) return failed('the certificate has an invalid signature');
-  node.certificate = certificate;
-  return passed(`the certificate has ${good.length === 1 ? 'a signature' : `${good.length} signatures`}`);
-}
-
 const tellsMembers: Check = {
-  what: 'accepts a certified node and sends it the member list',
-  rule: 'R5.2-2',
+  what: 'sends the tester its member list, and does not count it as a member',
+  rule: 'R9-2',
   async find(exam) {
     const { node, wire } = exam;
     if (node.certificate === null) return NOT_MEMBER;
     for (let i = 0; i < 3 && !exam.isMember; i++) {
-      node.introduce();
-      exam.isMember = await until(
-        wire,
-        () => node.members.has(node.peer) && node.members.get(wire.target)?.state === ALIVE,
-        ANSWER_US,
-      );
+      node.askMembers();
+      exam.isMember = (await node.listen(({ kind }) => kind === kinds.MEMBERS, ANSWER_US)) !== null;
     }
-    return exam.isMember
-      ? passed(`${node.members.size} members, including the test node`)
-      : failed('the node sent no member list that includes the test node');
+    if (!exam.isMember) return failed('the node sent no member list');
+    // A long list comes in several messages.
+    await wire.pass(wire.heardUs);
+    if (node.members.has(node.peer)) return failed('the node lists the test node as a member');
+    node.visit(exam.membersOf('compute').slice(0, MAX_VISITED));
+    return passed(node.members.size === 1 ? '1 member' : `${node.members.size} members`);
   },
 };
 
 const letsLeave: Check = {
-  what: 'records the departure of a member',
-  rule: 'R5.1-3',
+  what: 'forgets a tester that has left',
+  rule: 'R9-2',
   isForMembers: true,
   async find(exam) {
-    const { node, wire } = exam;
-    node.leave();
-    const isGone = (): boolean => node.members.get(node.peer)?.state === LEFT;
-    for (let i = 0; i < 3 && !isGone(); i++) {
-      node.introduce();
-      await until(wire, isGone, ANSWER_US);
-    }
-    exam.left.push('a record that the test node left, which the cluster eventually forgets');
-    return isGone() ? passed() : failed('the node still lists the test node as a member');
+    return (await isChallenged(exam)) ? passed() : failed('the node still treats the test node as admitted');
   },
 };
 
@@ -199,19 +188,25 @@ export const DISCOVERY: Suite = {
   requirement: 'Can discover and join its cluster',
   checks: [
     asksStrangers,
-    listsClusters,
     keepsStrangersOut,
     refusesUnsigned,
     dialsBack,
-    givesTicket,
-    admits,
+    refusesForged,
+    awaitsOperators,
+    ADMITS,
     tellsMembers,
+    listsClusters,
   ],
   core: { of: 'all', checks: [tellsMembers] },
   closing: [letsLeave],
 };
 
-function askToJoin(node: TestSession['node'], application: Application): Promise<ReceivedMessage | null> {
-  const body = { application, certificate: null, seeds: [] };
+function askToJoin(
+  { node, wire }: TestSession,
+  invitation: Certificate | null,
+  changes: Partial<Application> = {},
+): Promise<ReceivedMessage | null> {
+  const certificate = invitation === null ? null : signTester(wire.pure, invitation, wire.person);
+  const body = { application: { ...node.application(), ...changes }, certificate, seeds: [] };
   return node.ask(kinds.JOIN, body, [kinds.PENDING, kinds.JOINED], JOIN_US);
 }

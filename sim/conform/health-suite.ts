@@ -27,8 +27,7 @@ const probesMembers: Check = {
   rule: 'R5.2-2',
   isForMembers: true,
   async find({ node, wire }) {
-    // A node probes one member per second, and every member once per round.
-    const withinUs = (2 * node.members.size + 5) * SECOND_US;
+    const withinUs = 20 * SECOND_US;
     const isProbed = await until(wire, () => node.pings > 0, withinUs);
     return isProbed ? passed() : failed(`the test node was not probed in ${withinUs / SECOND_US} s`);
   },
@@ -41,7 +40,7 @@ const probesForOthers: Check = {
   async find(exam) {
     const { node, wire } = exam;
     const others = [...node.members.values()].filter(
-      ({ peer, state }) => state === ALIVE && peer !== node.peer && peer !== wire.target,
+      ({ peer, state }) => state === ALIVE && peer !== wire.target,
     );
     if (others.length === 0) return untested('there is no third member');
     for (const { peer } of others.slice(0, 3)) {
@@ -96,14 +95,19 @@ const announces: Check = {
   },
 };
 
-/** A Prometheus sample: a name, optional labels and a number. */
-const SAMPLE = /^[a-zA-Z_:][\w:]*(\{[^}]*\})? [-+]?(\d|NaN|Inf)/;
+/** A Prometheus sample: a name, optional labels and a number. Prometheus ignores the case of NaN and Inf. */
+const SAMPLE = /^[a-zA-Z_:][\w:]*(\{[^}]*\})? [-+]?(\d|NaN|Inf)/i;
 
 const hasMetrics: Check = {
   what: 'exposes Prometheus metrics',
   rule: 'R9-1',
   async find({ wire }) {
-    if (wire.metrics === null) return untested('a simulated node has no HTTP');
+    if (wire.metrics === null)
+      return untested(
+        wire.driver === 'live'
+          ? 'only operators may read metrics; pass a key with --operator'
+          : 'a simulated node has no HTTP',
+      );
     const first = await wire.metrics();
     const samples = first.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
     const broken = samples.find((line) => !SAMPLE.test(line));

@@ -39,8 +39,9 @@ import {
   type Suite,
 } from './test-session.ts';
 import { codeOf, describeAnswer, until } from './test-client.ts';
-import { pointTo, publish, TEST_MODEL, withdraw, type TestVersion } from './test-model.ts';
+import { pointTo, publish, withdraw, type TestVersion } from './test-model.ts';
 import type { ReceivedMessage } from './wire.ts';
+import { TEST_MODEL } from '../../core/membership/testers.ts';
 
 const ANSWER_US = 2 * SECOND_US;
 const PULL_US = 60 * SECOND_US;
@@ -60,6 +61,7 @@ const progressByExam = new WeakMap<TestSession, Progress>();
 const obeysItsOperator: Check = {
   what: 'accepts model orders only from its operators',
   rule: 'R7.2-1',
+  isForMembers: true,
   async find({ node }) {
     const heard = await node.ask(MODEL, { order: ORDER_CHECK, model: TEST_MODEL }, [MODEL_STATE], ANSWER_US);
     if (heard === null) return untested('the node does not manage published models');
@@ -68,7 +70,7 @@ const obeysItsOperator: Check = {
 };
 
 const NO_PUBLISHER =
-  'the tester has no trusted publisher key; pass its folder with --publisher (publishers/1 in a local federation)';
+  'the tester has no trusted publisher key; pass its folder with --publisher (every operator is also a publisher)';
 
 function findObstacle(exam: TestSession): Finding | null {
   if (!exam.isMember) return NOT_MEMBER;

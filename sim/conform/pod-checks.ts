@@ -17,7 +17,6 @@ import type { PodDeleted, PodFound, PodRead, PodWrite } from '../../core/schema/
 import { CONSENT_REQUIRED, NO_CAPABLE_NODE, NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import { permit, signProposal } from '../people/signed-consent.ts';
 import {
-  ELSEWHERE,
   failed,
   NOT_MEMBER,
   passed,
@@ -29,6 +28,7 @@ import {
 } from './test-session.ts';
 import { codeOf, describeAnswer, type TestClient } from './test-client.ts';
 import type { ReceivedMessage } from './wire.ts';
+import { ELSEWHERE } from '../../core/membership/testers.ts';
 
 /** These checks write, read and delete a small pod of a new owner, and verify that forbidden accesses are rejected. */
 

@@ -2,7 +2,6 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { ANSWER, ASK, CROSS, REFUSED, RUN, type Answer } from '../../core/schema/kinds.ts';
 import { coversRegion } from '../../core/schema/regions.ts';
 import {
-  ELSEWHERE,
   failed,
   passed,
   untested,
@@ -13,6 +12,7 @@ import {
 } from './test-session.ts';
 import { POD_CHECKS, POD_CLOSING, POD_CORE } from './pod-checks.ts';
 import { describeAnswer } from './test-client.ts';
+import { ELSEWHERE } from '../../core/membership/testers.ts';
 
 const SERVED_US = 25 * SECOND_US;
 

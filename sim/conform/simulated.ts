@@ -9,6 +9,8 @@ import type { ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { World } from '../world/world.ts';
 import type { ReceivedMessage, Endpoint, Operator, Wire } from './wire.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import { signTester, testerTerms, type Signer } from '../../core/trust/tester-certificate.ts';
 
 const TEST_NODE = 'conform-node';
 const TEST_PERSON = 'conform-person';
@@ -39,6 +41,10 @@ export function attachTester(
     const word = mixWord(keyOfName('conform'), seed);
     return { hash: `conform-${hexWord(word)}${hexWord(mixWord(word, sizeBytes))}`, sizeBytes, keyId: 0 };
   };
+  const { identities } = world;
+  const { genesis } = target.node.config;
+  const signerOf = (peer: number): Signer => ({ peer, sign: (hash) => identities.mint(peer, hash) });
+  const terms = testerTerms(genesisHash(identities, genesis), node.peer, WALL_EPOCH_US + world.nowUs);
   const wire: Wire = {
     driver: 'simulated',
     pure: world.identities,
@@ -46,8 +52,9 @@ export function attachTester(
     name,
     node,
     person,
+    invitation: signTester(identities, terms, signerOf(genesis.operators[0])),
     operators: operatorsOf(world, target),
-    publisher: { peer: publisher, sign: (hash) => world.identities.mint(publisher, hash) },
+    publisher: signerOf(publisher),
     wallUs: () => WALL_EPOCH_US + world.nowUs,
     lookUs: LOOK_US,
     heardUs: HEARD_US,
@@ -136,10 +143,9 @@ class Puppet implements Endpoint, NetworkFilter {
 }
 
 function operatorsOf(world: World, target: Machine): Operator[] {
-  const { operators, identities } = world;
+  const { operators } = world;
   return target.node.config.genesis.operators.map((peer) => ({
     peer,
-    sign: (hash) => identities.mint(peer, hash),
     order: (kind, body, hear) =>
       operators.orderBy(peer, target, kind, body, (told) => hear(told.kind, told.body)),
   }));

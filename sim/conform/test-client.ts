@@ -25,11 +25,16 @@ export class TestClient {
     return this.mouth.peer;
   }
 
-  /** Sends a message to the node under test and returns its request number. */
-  say(kind: number, body: unknown, rest: Partial<Pick<ReceivedMessage, 'origin' | 'attempt'>> = {}): number {
+  /** Sends a message to the node under test, or to `to`, and returns its request number. */
+  say(
+    kind: number,
+    body: unknown,
+    rest: Partial<Pick<ReceivedMessage, 'origin' | 'attempt'>> = {},
+    to = this.wire.target,
+  ): number {
     const n = this.nextN++;
     const id = { origin: this.peer, originBoot: 1, n, attempt: 0, ...rest };
-    this.mouth.send(this.wire.target, { kind, ...id, body });
+    this.mouth.send(to, { kind, ...id, body });
     return n;
   }
 

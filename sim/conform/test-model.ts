@@ -9,9 +9,9 @@ import {
 } from '../../core/schema/model-documents.ts';
 import { channelHash, hashOfPage, idOfEntry, pagesOf, withdrawalHash } from '../../core/models/hashes.ts';
 import type { Wire } from './wire.ts';
+import { TEST_MODEL } from '../../core/membership/testers.ts';
 
-/** The model that the tester publishes. It has two small chunks, so that their order matters. */
-export const TEST_MODEL = 'conform/probe-v1';
+/** The test model has two small chunks, so that their order matters. */
 const CHUNK_BYTES = 4_096;
 const SIZE_BYTES = 6_000;
 const MEMORY_BYTES = 1_000_000;

@@ -1,13 +1,12 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Application } from '../../core/membership/affiliation-bodies.ts';
 import type { Manifest, ManifestVersion } from '../../core/schema/manifest.ts';
-import { ALIVE, DEAD, LEFT, SUSPECT, typesOf, type Member } from '../../core/membership/member.ts';
+import { ALIVE, LEFT, typesOf, type Member } from '../../core/membership/member.ts';
 import type { FindMembers, Members, GossipUpdates } from '../../core/membership/member-messages.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import type { ChunkWanted, FindHolders, Holder } from '../../core/schema/model-bodies.ts';
-import { NO_CAPABLE_NODE, NOT_READY } from '../../core/schema/outcomes.ts';
-import type { Certificate } from '../../core/schema/admission-documents.ts';
+import { NO_ADDRESS, type Certificate } from '../../core/schema/admission-documents.ts';
 import { TestClient } from './test-client.ts';
 import type { TestVersion } from './test-model.ts';
 import type { ReceivedMessage, Wire } from './wire.ts';
@@ -16,11 +15,10 @@ import type { ReceivedMessage, Wire } from './wire.ts';
 const FIRST_INCARNATION = 65_536;
 
 /**
- * A minimal cluster member that the tester controls. It answers probes, refutes suspicions, collects heartbeats as an
- * index node and serves the test model's chunks. It rejects all other work.
+ * The node that the tester controls. It answers probes, collects heartbeats and serves the test model's chunks.
  */
 export class TestNode extends TestClient {
-  readonly types = ['compute', 'index'];
+  readonly types = ['compute'];
   /** Learned from the membership query that the node under test sends to unknown peers. */
   cluster = '';
   /** Set to the region of the node under test once that is known. */
@@ -30,15 +28,17 @@ export class TestNode extends TestClient {
   readonly members = new Map<Peer, Member>();
   readonly beats = new Map<Peer, { count: number; last: kinds.Beat }>();
   readonly manifests = new Map<Peer, kinds.Announcement>();
+  /** The numbers of probes and membership queries from the node under test. */
   pings = 0;
+  challenges = 0;
   /** The test model versions that this node serves, by id. */
   readonly versions = new Map<string, TestVersion>();
   private readonly at: Wire;
   /** A node without stored state derives its epoch from the wall clock (R3-2). */
   private readonly epoch: number;
   private lastVersion = 0;
-  private incarnation = FIRST_INCARNATION;
-  private isLeaving = false;
+  /** The nodes that have admitted this one. */
+  private readonly joined = new Set<Peer>();
 
   constructor(wire: Wire) {
     super(wire, wire.node);
@@ -63,23 +63,31 @@ export class TestNode extends TestClient {
     return { manifest, version, signature, address: this.mouth.address };
   }
 
-  /** Presents the certificate to the node under test, which replies with its members. */
-  introduce(): void {
+  askMembers(): void {
     const body: FindMembers = { cluster: this.cluster, own: this.ownMember(), liveHigh: 0, liveLow: 0 };
     this.say(kinds.FIND_MEMBERS, body);
   }
 
+  /** Joins other members too, to receive their heartbeats and manifests. The test continues without those that refuse. */
+  visit(members: readonly Member[]): void {
+    const application = { ...this.application(), address: NO_ADDRESS };
+    for (const { peer, address } of members) {
+      if (peer === this.at.target || address === NO_ADDRESS) continue;
+      this.at.route?.(peer, address);
+      this.say(kinds.JOIN, { application, certificate: this.certificate, seeds: [] }, {}, peer);
+    }
+  }
+
   leave(): void {
-    this.isLeaving = true;
-    this.incarnation++;
-    this.say(kinds.GOSSIP, { items: [this.ownMember()] } satisfies GossipUpdates);
+    const body: GossipUpdates = { items: [{ ...this.ownMember(), state: LEFT }] };
+    for (const peer of this.joined.add(this.at.target)) this.say(kinds.GOSSIP, body, {}, peer);
   }
 
   ownMember(): Member {
     return {
       peer: this.peer,
-      incarnation: this.incarnation,
-      state: this.isLeaving ? LEFT : ALIVE,
+      incarnation: FIRST_INCARNATION,
+      state: ALIVE,
       types: typesOf({ types: this.types }),
       address: this.mouth.address,
       from: null,
@@ -94,22 +102,16 @@ export class TestNode extends TestClient {
     switch (kind) {
       case kinds.PING:
         if (isTarget) this.pings++;
-        this.applyGossip((body as GossipUpdates).items, isTarget);
-        if (!this.isLeaving) this.answer(heard, kinds.ACK, { items: [] });
+        this.answer(heard, kinds.ACK, { items: [] });
         return;
-      case kinds.PING_REQ:
-        this.answer(heard, kinds.NACK, {});
-        return;
-      case kinds.ACK:
-      case kinds.GOSSIP:
-        this.applyGossip((body as GossipUpdates).items, isTarget);
+      case kinds.JOINED:
+        this.joined.add(from);
         return;
       case kinds.FIND_MEMBERS:
         if (isTarget) this.recordMemberQuery(body as FindMembers);
-        if (this.certificate !== null) this.answer(heard, kinds.MEMBERS, this.ownTable(body as FindMembers));
         return;
       case kinds.MEMBERS:
-        this.applyGossip((body as Members).rows, isTarget);
+        if (isTarget) for (const row of (body as Members).rows) this.members.set(row.peer, row);
         return;
       default:
         this.handleNonMembership(heard);
@@ -132,16 +134,10 @@ export class TestNode extends TestClient {
         if (isTarget) this.region = announced.manifest.region;
         return;
       }
-      case kinds.FIND:
-        this.refuse(heard, NOT_READY, 'a test node lists nobody');
-        return;
-      case kinds.RUN:
-        this.refuse(heard, NO_CAPABLE_NODE, 'a test node runs nothing');
-        return;
       case kinds.FIND_HOLDERS: {
-        const { id, isToKeep } = body as FindHolders;
+        const { id } = body as FindHolders;
         const isWhole = this.versions.has(id);
-        const told: Holder = { id, region: this.region, isWhole, keeps: isWhole && isToKeep, busy: 0 };
+        const told: Holder = { id, region: this.region, isWhole, keeps: false, busy: 0 };
         this.answer(heard, kinds.HOLDER, told);
         return;
       }
@@ -166,25 +162,8 @@ export class TestNode extends TestClient {
   }
 
   private recordMemberQuery({ cluster, own }: FindMembers): void {
+    this.challenges++;
     if (this.cluster === '') this.cluster = cluster;
     this.members.set(own.peer, own);
-  }
-
-  private applyGossip(items: readonly Member[], isTarget: boolean): void {
-    for (const item of items) {
-      if (isTarget) this.members.set(item.peer, item);
-      const isAccused = item.peer === this.peer && (item.state === SUSPECT || item.state === DEAD);
-      if (!isAccused || this.isLeaving || item.incarnation < this.incarnation) continue;
-      this.incarnation = item.incarnation + 1;
-      this.say(kinds.GOSSIP, { items: [this.ownMember()] } satisfies GossipUpdates);
-    }
-  }
-
-  private ownTable({ liveHigh, liveLow }: FindMembers): Members {
-    return { rows: [this.ownMember()], isLast: true, wantsBack: false, liveHigh, liveLow };
-  }
-
-  private refuse(heard: ReceivedMessage, code: number, detail: string): void {
-    this.answer(heard, kinds.REFUSED, { code, retryAfterUs: 1_000_000, detail, struck: [] });
   }
 }

@@ -10,8 +10,6 @@ import { TestClient } from './test-client.ts';
 import { TestNode } from './test-node.ts';
 import type { Wire } from './wire.ts';
 
-/** A region without nodes. Any request restricted to it must be rejected. */
-export const ELSEWHERE = 'conform/elsewhere';
 const PROMPT_BYTES = 256;
 
 export interface Finding {
@@ -29,7 +27,7 @@ export const notApplicable = (reason: string): Finding => ({ outcome: 'not appli
 export interface Check {
   readonly what: string;
   readonly rule: string;
-  /** Set if this check needs the test node to be a cluster member. */
+  /** Set if this check needs the test node to be admitted. */
   readonly isForMembers?: true;
   readonly role?: NodeType;
   find(exam: TestSession): Promise<Finding>;
@@ -50,7 +48,7 @@ export class TestSession {
   readonly wire: Wire;
   readonly node: TestNode;
   readonly person: TestClient;
-  /** True once the node under test regards the test node as a member. */
+  /** True once the node under test has admitted the test node and sent it the member list. */
   isMember = false;
   /** Descriptions of the data that the test leaves on the node. */
   readonly left: string[] = [];
@@ -91,11 +89,10 @@ export class TestSession {
     return mayDo(effectiveTrust(now, announced.manifest, announced.attestations), operation);
   }
 
-  /** Returns the live members with a role, excluding the test node. */
+  /** Returns the live members with a role. */
   membersOf(type: NodeType): Member[] {
     return [...this.node.members.values()].filter(
-      ({ peer, state, types }) =>
-        state === ALIVE && peer !== this.node.peer && (types & bitOfType(type)) !== 0,
+      ({ state, types }) => state === ALIVE && (types & bitOfType(type)) !== 0,
     );
   }
 

@@ -21,6 +21,7 @@ import { TRUST_TOO_LOW } from '../../core/schema/outcomes.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
 import {
   failed,
+  notApplicable,
   passed,
   untested,
   type Check,
@@ -129,7 +130,7 @@ const refusesAboveItsLevel: Check = {
     const model = exam.modelAt(wire.target);
     if (announced === undefined || model === null) return untested('the node advertised no model');
     const level = attestedLevel(announced, wire.wallUs());
-    if (level >= VERIFIED) return untested('the node already has the highest trust level');
+    if (level >= VERIFIED) return notApplicable('the node already has the highest trust level');
     const heard = await node.ask(RUN, exam.want(model, [exam.region], level + 1), [ANSWER], SERVED_US);
     return codeOf(heard) === TRUST_TOO_LOW
       ? passed(`the node has trust level ${level}`)

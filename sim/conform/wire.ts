@@ -1,5 +1,6 @@
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
+import type { Certificate } from '../../core/schema/admission-documents.ts';
 
 export interface ReceivedMessage {
   readonly kind: number;
@@ -24,7 +25,6 @@ export interface Endpoint {
 /** An operator of the cluster under test, whose key the tester may use. */
 export interface Operator {
   readonly peer: Peer;
-  sign(hash: string): string;
   /** Sends an order to the node under test and passes the replies to `hear`. */
   order(kind: number, body: unknown, hear: (kind: number, body: unknown) => void): void;
 }
@@ -38,6 +38,10 @@ export interface Wire {
   readonly name: string;
   readonly node: Endpoint;
   readonly person: Endpoint;
+  /** The test node's certificate with an operator's signature, or null if the tester was not invited. */
+  readonly invitation: Certificate | null;
+  /** Tells the driver the address of another member. */
+  route?(peer: Peer, address: string): void;
   /** Empty if the tester has no operator keys. */
   readonly operators: readonly Operator[];
   /** A model publisher that the node under test trusts, or null if the tester has no such key. */
@@ -53,6 +57,6 @@ export interface Wire {
   makeContent(sizeBytes: number, seed: number): Ref;
   /** Creates the chunks of a model that this driver's nodes can load. Each version has different chunks. */
   makeModel(version: number, sizeBytes: number, chunkBytes: number): Ref[];
-  /** Fetches the node's Prometheus metrics. Null if the driver has none. */
+  /** Fetches the node's Prometheus metrics. Null if the driver has none, or the tester may not read them. */
   readonly metrics: (() => Promise<string>) | null;
 }

@@ -31,7 +31,7 @@ import {
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import { ELSEWHERE } from '../../sim/conform/test-session.ts';
+import { ELSEWHERE } from '../../core/membership/testers.ts';
 import type { ConformanceReport } from '../../sim/conform/report.ts';
 import type { NetworkFilter } from '../../sim/malice/malice.ts';
 

@@ -105,6 +105,22 @@ describe('R9-1: five suites run against any node, simulated', function () {
       expect(ended(report, outcome)).to.include('pull-update-roll-back');
     });
 
+  for (const template of [
+    'types: [compute], gpuMemory: 40GB, models: [lifeos/small-v1]',
+    'types: [pod-host], podStorage: 10GB, maxPod: 10MB',
+    'types: [gateway]',
+    'types: [index]',
+    'types: [bridge]',
+  ])
+    it(`R9-1: a verified node with ${template.split(',')[0]} conforms under a tariff`, async () => {
+      const text = TOWN.replace('{ all: 3 }', '{ all: 3, odd: 1 }').replace(
+        'clusters:',
+        `  odd: { trust: verified, ${template} }\neconomy: {}\nclusters:`,
+      );
+      const { report } = await testNode(undefined, text, 'france/odd-1');
+      expect(report.verdict, formatReport(report).join('\n')).to.equal('conforms');
+    });
+
   it('R9-1: a malicious role of a scenario is found out, too', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
     const { report } = await testNode(undefined, TOWN + malice);

@@ -68,20 +68,6 @@ describe('the user port of a node made by node init', function () {
     expect(nodes.map(({ name }) => name)).to.have.members(['france/gate', 'france/gpu']);
   });
 
-  it('makes `conform` explain that it cannot test the node, at this port and at the peer port', async () => {
-    for (const address of [
-      gate.url,
-      `127.0.0.1:${gate.ports.peers}`,
-      `https://127.0.0.1:${gate.ports.peers}`,
-    ]) {
-      const { code, said } = await cli('conform', address, '--key', hosts.key('tester'));
-      expect(code).to.equal(64);
-      expect(said).to.contain(`${address} uses TLS`).and.contain('under `watershed live`');
-    }
-    const { said } = await cli('conform', `127.0.0.1:${gate.ports.metrics}`, '--key', hosts.key('tester'));
-    expect(said).to.contain('cannot connect').and.not.to.contain('TLS');
-  });
-
   it('uses the certificate files that node.yaml names after SIGHUP', async () => {
     const [certificateFile, keyFile] = ['cert', 'key'].map((part) => {
       const file = join(hosts.root, `own-${part}.pem`);
