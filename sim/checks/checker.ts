@@ -1,6 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOISE_BOOT } from '../malice/malice.ts';
+import { Testers } from '../people/testers.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
@@ -115,7 +116,7 @@ export class Checker implements Watcher {
 
   onHandled(world: World, envelope: Envelope, _event: number, cause: number): void {
     // Invariants would take a forger's noise for genuine requests. They see only its effect on the receiver's state.
-    if (envelope.originBoot === NOISE_BOOT) return;
+    if (envelope.originBoot === NOISE_BOOT || isToTester(world, envelope)) return;
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);
     if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body as kinds.Refused);
@@ -123,7 +124,7 @@ export class Checker implements Watcher {
   }
 
   onSent(world: World, envelope: Envelope): void {
-    if (envelope.originBoot === NOISE_BOOT) return;
+    if (envelope.originBoot === NOISE_BOOT || isToTester(world, envelope)) return;
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onSent(world, envelope);
     this.dispatch.sent[kind](this.judges, world, envelope);
@@ -304,4 +305,9 @@ function sealedCopies({ machines, sealedContents }: World): number {
   for (const { platter } of machines)
     for (const hash of platter.contents.keys()) if (sealedContents.sealed.has(hash)) copies++;
   return copies;
+}
+
+/** `tester-isolated` checks these messages. Other invariants would take them for messages to a member. */
+function isToTester(world: World, { to }: Envelope): boolean {
+  return to >= world.machines.length && world.people(to) instanceof Testers;
 }

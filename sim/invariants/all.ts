@@ -122,6 +122,7 @@ import { LedgerReplicationCheck } from './economy/ledger/replication.ts';
 import { LedgerDocumentValidationCheck } from './economy/ledger/document-validation.ts';
 import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
 import { LedgerAntiEntropyCheck } from './economy/ledger/anti-entropy.ts';
+import { TesterIsolationCheck } from './membership/tester-isolation.ts';
 import { KeyRevocationCheck } from './requests/key-revocation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
@@ -254,6 +255,7 @@ const CLASSES = [
   PriorityAssignmentCheck,
   ProtocolUpgradeCheck,
   KeyRevocationCheck,
+  TesterIsolationCheck,
   ContentReferencesCheck,
 ] as const;
 

@@ -13,6 +13,7 @@ import type { ResolvedOrder } from '../scenario/orders/resolved-orders.ts';
 import { KeyOwners } from './key-owners.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
+import { TEST_US, testersOf } from './testers.ts';
 import { demote } from './demotion.ts';
 import { lacksDocuments, supplyDocuments } from './supplied-documents.ts';
 import { submitVouch } from './vouchers.ts';
@@ -90,6 +91,10 @@ export class Orders implements Actor {
           operators.order(machine, SET, { wanted }, null);
         return;
       }
+      case 'inviteTester':
+        for (const { index } of this.among(order.nodes, cluster)) testersOf(world).act(index);
+        if (world.nowUs < order.atUs + TEST_US) this.schedule(slot, world.nowUs + BUSY_US);
+        return;
       case 'demote':
         for (const machine of this.among(order.nodes, cluster)) demote(world, machine, order.level);
         return;

@@ -5,6 +5,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { World } from '../world/world.ts';
+import { Testers } from './testers.ts';
 import { Voters } from './voters.ts';
 
 /** A participant that schedules its own actions with `World.schedulePlan`. */
@@ -26,5 +27,6 @@ export interface Population extends Actor {
 /** Factories for additional populations. They run in order, after the nodes and built-in populations have their peer numbers. */
 export const POPULATIONS: readonly ((world: World) => Population)[] = [
   // Add one factory per line.
+  (world) => new Testers(world),
   (world) => new Voters(world),
 ];

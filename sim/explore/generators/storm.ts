@@ -54,6 +54,7 @@ import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
 import { drawMaintenance } from './membership/maintenance.ts';
+import { drawTesters } from './membership/testers.ts';
 import { drawDemotions } from './membership/demotions.ts';
 
 export type { FaultKind, MaliciousRole };
@@ -248,6 +249,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(traded.orders ?? []),
     ...absence.orders,
     ...maintenance.orders,
+    ...drawTesters(begun, swarmOf(begun), seed),
     ...drawDemotions(begun, swarmOf(begun), seed),
   ];
   const malice = withAccomplices(

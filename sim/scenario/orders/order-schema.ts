@@ -37,6 +37,9 @@ const orderFields = {
     nodes: nodesField('The target nodes.'),
     parameters: parametersSchema,
   }).optional(),
+  inviteTester: nodesField(
+    'An operator invites a conformance tester, which tries to act as a member at these nodes for 20s.',
+  ).optional(),
   demote: mapField('An operator limits the trust level of the nodes, as `watershed trust` does.', {
     nodes: nodesField('The target nodes.'),
     to: trustLevel('The highest level that they may have. `verified` lifts the limit.'),

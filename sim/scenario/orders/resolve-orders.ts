@@ -73,7 +73,7 @@ const toNodes = (
   words: readonly string[],
   place: SourcePath,
   stage: OrderContext,
-  kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'releasePods',
+  kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'releasePods',
 ): Effect[] => [{ kind, nodes: resolveNodeWords(words, place, stage) }];
 
 const onModel = (
@@ -114,6 +114,7 @@ const RESOLVE: Resolve = {
       parameters: readParameters(parameters),
     },
   ],
+  inviteTester: toNodes,
   demote: ({ nodes, to }, place, stage) => [
     { kind: 'demote', nodes: resolveNodeWords(nodes, place.at('nodes'), stage), level: trustOf(to) },
   ],

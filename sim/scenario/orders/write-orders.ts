@@ -27,8 +27,10 @@ export function writeOrder(order: ResolvedOrder, told: OrderTargets): Record<str
   return { at: writeDuration(order.atUs), [order.kind]: write(order, told) };
 }
 
-const toNodes: Write<'join' | 'leave' | 'drain' | 'supplyDocuments' | 'releasePods'> = ({ nodes }, told) =>
-  writeNodes(nodes, told);
+const toNodes: Write<'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'releasePods'> = (
+  { nodes },
+  told,
+) => writeNodes(nodes, told);
 const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, told) => ({
   nodes: writeNodes(nodes, told),
   model,
@@ -46,6 +48,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
     nodes: writeNodes(nodes, told),
     parameters: writeParameters(parameters),
   }),
+  inviteTester: toNodes,
   demote: ({ nodes, level }, told) => ({ nodes: writeNodes(nodes, told), to: TRUST_LEVELS[level - 1] }),
   peer: ({ between, exports, untilUs, maxInFlight, price }) => ({
     between: [...between],

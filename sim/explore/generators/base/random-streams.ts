@@ -36,6 +36,7 @@ export const STREAM_KEYS = {
   fullDiskOrders: 812,
   peeringChanges: 813,
   accomplices: 814,
+  testers: 841,
   demotions: 851,
   maintenance: 852,
   submittedVouches: 853,

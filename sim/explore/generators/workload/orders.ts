@@ -269,6 +269,8 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   releasePods: () => null,
   // demotions.ts generates this order.
   demote: () => null,
+  // testers.ts generates this order.
+  inviteTester: () => null,
   // maintenance.ts generates these two orders.
   drain: () => null,
   supplyDocuments: () => null,
