@@ -145,10 +145,16 @@ describe(`release ${PREVIOUS.version}`, function () {
     if (this.currentTest?.state === 'failed') pilot.printProblems();
   });
 
-  async function passVote(proposer: Release, voter: Release, shell: Shell, retries: number): Promise<void> {
+  async function passVote(
+    proposer: Release,
+    voter: Release,
+    shell: Shell,
+    retries: number,
+    nodes = ['paris', 'berlin'],
+  ): Promise<void> {
     await proposer.must(`propose Retries-${retries} --set retries=${retries} --track emergency`, shell);
     await voter.must(`vote Retries-${retries} yes`, shell);
-    for (const name of ['paris', 'berlin'])
+    for (const name of nodes)
       await eventually(`the setting at ${name}`, async () =>
         expect((await voter.must(`settings ${name}`, shell)).said).to.match(RegExp(`retries\\D+${retries}`)),
       );
@@ -293,7 +299,9 @@ describe(`release ${PREVIOUS.version}`, function () {
 
     it('publishes and pulls a model', async () => {
       await PREVIOUS.must('model publish tiny-embed --name test/embed --regions eu', shell);
-      await eventually('the pull', () => PREVIOUS.must('model pull test/embed --node berlin', shell));
+      await eventually('the pull', () =>
+        PREVIOUS.must('model pull test/embed --node europe/berlin-1', shell),
+      );
       await eventually('an answer', () =>
         PREVIOUS.must('ask Where? --model test/embed --region eu/de', shell),
       );
@@ -302,7 +310,7 @@ describe(`release ${PREVIOUS.version}`, function () {
     it('adopts a charter, and passes a vote', async () => {
       await PREVIOUS.must('charter charter.json', shell);
       await PREVIOUS.must('charter charter.json --sign', shell);
-      await passVote(PREVIOUS, PREVIOUS, shell, 4);
+      await passVote(PREVIOUS, PREVIOUS, shell, 4, ['europe/paris-1', 'europe/berlin-1']);
     });
   });
 

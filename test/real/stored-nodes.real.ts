@@ -90,7 +90,7 @@ for (const commit of COMMITS)
 
     it('keep their decisions, receipts, bill and books, whose exports verify offline', async () => {
       expect(await said('decisions')).to.contain('passed Five tries');
-      expect(await said('settings paris')).to.match(/retries\D+5/);
+      expect(await said('settings')).to.match(/retries\D+5/);
       expect(await said('receipts')).to.contain('has recorded 23 answers');
       expect(await said('ledger')).to.match(BOOKS[commit].cash);
       for (const source of ['', '--receipts receipts.json --tariff tariff.json'])
