@@ -49,6 +49,8 @@ export type AcceleratorErrorCode =
 export class AcceleratorError extends Error {
   override readonly name = 'AcceleratorError';
   readonly code: AcceleratorErrorCode;
+  /** The model that was being loaded, if any. */
+  model: string | undefined;
 
   constructor(code: AcceleratorErrorCode, message: string) {
     super(message);
@@ -182,6 +184,9 @@ export class Accelerator implements Backend {
     this.#loading.add(name);
     try {
       this.#models.set(name, (await this.#change((id) => ({ type: 'load', id, model })))!);
+    } catch (error) {
+      if (error instanceof AcceleratorError) error.model = name;
+      throw error;
     } finally {
       this.#loading.delete(name);
     }
@@ -282,7 +287,7 @@ function waitUntilReady(worker: Worker): Promise<void> {
 
 /** npm does not report an optional package that failed to install. */
 const RUNTIME_MISSING =
-  'onnxruntime-node is not installed, and compute nodes run their models with it. It is an optional package, so npm silently ' +
+  'onnxruntime-node is not installed, or has no build for this machine. Compute nodes run their models with it. It is an optional package, so npm silently ' +
   'skips it if its installation fails. Set ONNXRUNTIME_NODE_INSTALL=skip, which skips its download of CUDA libraries ' +
   'from NuGet, and run `npm install onnxruntime-node` in the folder of node_modules. ' +
   `It has builds for Linux and Windows (x64, arm64) and macOS (arm64); this machine is ${process.platform} ${process.arch}. ` +
@@ -290,7 +295,8 @@ const RUNTIME_MISSING =
 
 function isRuntimeMissing(error: unknown): boolean {
   const { code, message } = error as NodeJS.ErrnoException;
-  return code === 'ERR_MODULE_NOT_FOUND' && message.includes('onnxruntime-node');
+  // On an unsupported platform the package installs, but `require` does not find its native binding.
+  return /^(ERR_)?MODULE_NOT_FOUND$/.test(code ?? '') && /onnxruntime(-node|_binding)/.test(message);
 }
 
 function createDeathError(reason: string): AcceleratorError {

@@ -2,8 +2,17 @@
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { InferenceSession } from 'onnxruntime-node';
+import { InferenceSession, Tensor } from 'onnxruntime-node';
 import { UnsupportedModel, describeError, type Provider } from './model.ts';
+
+// onnxruntime stores fp16 tensors in a Float16Array if that exists (Node 24), but its native binding reads only
+// Uint16Array. It chooses the type once, when it creates its first tensor, so the global is hidden for that moment.
+const float16 = Object.getOwnPropertyDescriptor(globalThis, 'Float16Array');
+if (float16 !== undefined) {
+  Reflect.deleteProperty(globalThis, 'Float16Array');
+  new Tensor('float32', []).dispose();
+  Object.defineProperty(globalThis, 'Float16Array', float16);
+}
 
 export interface SessionSettings {
   readonly provider: Provider;

@@ -106,9 +106,7 @@ export function readFloats(tensor: Tensor, start = 0): Float32Array {
   const { data } = tensor;
   if (data instanceof Float32Array) return data.subarray(start);
   if (tensor.type !== 'float16') throw new Error(`the output is ${tensor.type}, not float32 or float16`);
-  // The data is a Uint16Array on Node 20, and may be a Float16Array on later versions.
-  const { buffer, byteOffset, length } = data as Uint16Array;
-  const halves = new Uint16Array(buffer, byteOffset, length).subarray(start);
+  const halves = (data as Uint16Array).subarray(start);
   const table = (halfValues ??= Float32Array.from({ length: 2 ** 16 }, (_, bits) => halfToFloat(bits)));
   const floats = new Float32Array(halves.length);
   for (let i = 0; i < floats.length; i++) floats[i] = table[halves[i]];

@@ -460,6 +460,17 @@ describe('live accelerator', () => {
       expect(await expectRefusal(attempt, 'WORKER_DIED')).to.include('absent.mjs');
     });
 
+    it('names the supported platforms if the runtime has no binding for this one', async () => {
+      const workerUrl = pathToFileURL(join(folder, 'without-binding.mjs'));
+      const runtime = JSON.stringify(import.meta.resolve('onnxruntime-node'));
+      await writeFile(
+        workerUrl,
+        `Object.defineProperty(process, 'arch', { value: 'mips' }); await import(${runtime});`,
+      );
+      const attempt = Accelerator.create({ models: [], provider: 'cpu', workerUrl });
+      expect(await expectRefusal(attempt, 'RUNTIME_MISSING')).to.contain('macOS (arm64)');
+    });
+
     it('says what to do where npm has left out the runtime, which is optional', async () => {
       const workerUrl = pathToFileURL(join(folder, 'without-runtime.mjs'));
       await writeFile(workerUrl, "import 'onnxruntime-node';\n");
