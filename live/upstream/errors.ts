@@ -25,6 +25,9 @@ const UNPARSABLE = /^Failed to parse (tools|tool call arguments|messages)|Jinja 
 /** Some servers report the operator's mistakes with status 400. */
 const MISCONFIGURED =
   /^model .{0,200}not found|^invalid model|^(invalid|incorrect) api key|^api key not valid/i;
+/** vLLM rejects valid tools with status 400 unless it was started with these options. */
+const TOOLS_DISABLED =
+  /^("auto" tool choice|tool_choice=.{0,200}) requires --(enable-auto-tool-choice|tool-call-parser)/;
 
 /** Converts an error response, or an error event in a stream. `body` is the parsed JSON, if there was any. */
 export function errorOf(status: number, body: unknown): Error {
@@ -36,6 +39,10 @@ export function errorOf(status: number, body: unknown): Error {
   const code = status === 200 && Number.isInteger(error['code']) ? (error['code'] as number) : status;
   const isClientError = (code === 400 || code === 422) && !MISCONFIGURED.test(message);
 
+  if (TOOLS_DISABLED.test(message))
+    return new UpstreamError(
+      "the upstream server has tool calls turned off; the node's operator must start it with --enable-auto-tool-choice and --tool-call-parser",
+    );
   if (code === 413 || (isClientError && CONTEXT_EXCEEDED.test(labels)) || BATCH_EXCEEDED.test(message))
     return new InvalidRequest(
       'context_length_exceeded',

@@ -323,6 +323,13 @@ describe('an upstream', () => {
     const cases: [string, Script, string][] = [
       ['a wrong key', reply(401, { error: { message: ECHO } }), 'check the API key'],
       ['an unknown model', reply(400, { error: { message: `model '${ECHO}' not found` } }), 'upstreamModel'],
+      [
+        'vLLM without tool calls',
+        reply(400, {
+          message: '"auto" tool choice requires --enable-auto-tool-choice and --tool-call-parser to be set',
+        }),
+        'tool calls turned off',
+      ],
       ['overload', reply(429, ECHO), 'retry later'],
       ['an endless error page', (response) => response.writeHead(500).write(ECHO.repeat(9_000)), 'HTTP 500'],
       [
