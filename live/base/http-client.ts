@@ -12,6 +12,7 @@ import { Readable } from 'node:stream';
 const ANY_ORIGIN = '*';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const BODILESS: readonly number[] = [204, 205, 304];
+const MAX_ERROR_PAGE_BYTES = 64 * 1024;
 const CERTIFICATE_FAULTS = /SELF_SIGNED|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER/;
 
 /** PEM certificates by origin. */
@@ -22,7 +23,18 @@ export interface ClientRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
   readonly signal?: AbortSignal;
+  /** True for a server that is not a node. Its error responses are returned unchanged. */
+  readonly isThirdParty?: boolean;
 }
+
+/** The URLs of forward proxies by protocol, and the hosts that bypass them. Each is empty if it is not set. */
+export interface Proxies {
+  readonly httpProxy: string;
+  readonly httpsProxy: string;
+  readonly noProxy: string;
+}
+
+export type Fetcher = (url: URL, init: RequestInit) => Promise<Response>;
 
 /** Starts a request. The caller writes the body and handles the events. Redirects are not followed. */
 export function openRequest(
@@ -78,13 +90,52 @@ export async function clientFetch(target: string | URL, init: ClientRequest): Pr
   const url = new URL(target);
   const ca = url.protocol === 'https:' ? (trusted.get(url.origin) ?? trusted.get(ANY_ORIGIN)) : undefined;
   try {
-    return await (ca === undefined ? fetch(url, init as RequestInit) : fetchTrusting(ca, url, init));
+    const response = await (ca === undefined
+      ? fetch(url, init as RequestInit)
+      : fetchTrusting(ca, url, init));
+    return init.isThirdParty === true ? response : await translateProxyError(response, init);
   } catch (error) {
     const { cause } = error as { cause?: NodeJS.ErrnoException };
     if (cause instanceof Error && CERTIFICATE_FAULTS.test(cause.code ?? ''))
       cause.message = `its certificate is not trusted (${cause.message}); if it is private, give its file with --ca, and check that this is the port for users`;
     throw error;
   }
+}
+
+/**
+ * Nodes send their errors as JSON, so any other error comes from a reverse proxy. A proxy's refusal is converted to a node's
+ * format. Its 5xx is thrown like a lost connection, because the node may have received the request.
+ */
+async function translateProxyError(
+  response: Response,
+  { method = 'GET', body = '' }: ClientRequest,
+): Promise<Response> {
+  const { status, headers } = response;
+  // A missing page means that the server is not a node, which callers report themselves.
+  const isOtherServer = status === 404 && method === 'GET';
+  if (status < 400 || isOtherServer || headers.get('content-type')?.includes('json') === true)
+    return response;
+  const page = await readReply(response.body, MAX_ERROR_PAGE_BYTES).then(String, () => '');
+  if (page.startsWith('{')) return new Response(page, response);
+  const answered = `a proxy or another server answered with HTTP ${status}`;
+  if (status >= 500) throw new Error(`${answered}; check that the node runs, and see the proxy's log`);
+  if (status !== 413) {
+    if (method === 'GET') throw new Error(`${answered}; check the URL and the proxy's rules`);
+    const detail = `${answered}; check the proxy's rules`;
+    return Response.json({ code: 'NO_ANSWER', definite: true, retryable: true, detail }, { status });
+  }
+  const detail = `a proxy refused the request of ${Buffer.byteLength(body)} bytes as too large (HTTP 413); its operator must raise the limit, e.g. with \`client_max_body_size 40m\` in nginx`;
+  return Response.json({ code: 'TOO_LARGE', definite: true, retryable: false, detail }, { status });
+}
+
+/** Returns a `fetch` for public servers. It uses the given proxies, which the global `fetch` cannot. */
+export async function createFetcher(proxies: Proxies): Promise<Fetcher> {
+  if (proxies.httpProxy === '' && proxies.httpsProxy === '') return fetch;
+  const undici = await import('undici');
+  // Most proxies allow tunnels only to port 443, so plain HTTP is forwarded instead.
+  const dispatcher = new undici.EnvHttpProxyAgent({ ...proxies, proxyTunnel: false });
+  return (url, init) =>
+    undici.fetch(url, { ...(init as object), dispatcher }) as unknown as Promise<Response>;
 }
 
 /** The global `fetch` cannot be given certificates to trust. */
@@ -139,7 +190,7 @@ const MIN_UPLOAD_RATE = 16;
 /** Sends a request and reads the response, which may take any time as long as data keeps arriving. Throws ExchangeError. */
 export async function exchange(
   url: string,
-  request: Omit<RequestInit, 'body' | 'signal'> & { readonly body?: string | Uint8Array },
+  request: Omit<RequestInit, 'body' | 'signal'> & Pick<ClientRequest, 'body' | 'isThirdParty'>,
   { silentMs, maxBytes = Infinity, onData }: ExchangeOptions,
 ): Promise<Answer> {
   const silence = new AbortController();

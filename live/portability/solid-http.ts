@@ -40,7 +40,7 @@ export async function solidRequest(
       headers: { ...headers, ...more.headers },
       redirect: 'manual',
     } as const;
-    return await exchange(at, request, { silentMs: SILENT_MS, maxBytes });
+    return await exchange(at, { ...request, isThirdParty: true }, { silentMs: SILENT_MS, maxBytes });
   } catch (error) {
     if (!(error instanceof ExchangeError)) throw error;
     throw new SolidError(`${at}: ${error.message}`);
