@@ -10,17 +10,20 @@ import { createHash, randomUUID, type Hash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { writeDurably } from '../base/durable-file.ts';
-import { BLOB_HASH, COMMIT, HubClient, HubFault, HubUnavailable } from './hub-client.ts';
-import type { HubFile, Listing } from './hub-client.ts';
+import { BLOB_HASH, COMMIT, HubClient, HubFault, HubUnavailable, RevisionMissing } from './hub-client.ts';
+import type { ClientOptions, HubFile, Listing } from './hub-client.ts';
 import { MODEL_CARD } from './hub-layout.ts';
 import type { HubSettings, HubSource } from './hub-settings.ts';
 import { readModelCard } from './model-card.ts';
 
-/** A download is abandoned after this many attempts in a row that brought no new bytes. */
-const MAX_ATTEMPTS = 3;
-const RETRY_MS = 250;
+export interface CacheOptions extends ClientOptions {
+  /**
+   * How a branch or tag is resolved. `cached` asks the hub only if the cache has no answer, and `newest` accepts only the
+   * hub's answer. By default the hub is asked first, and the cache is the fallback.
+   */
+  readonly resolve?: 'cached' | 'newest';
+}
 
 export class CachedRepository {
   readonly listing: Listing;
@@ -30,29 +33,39 @@ export class CachedRepository {
   private readonly client: HubClient;
   private readonly signal: AbortSignal | undefined;
 
-  /** Lists the revision's files. If the hub is unavailable, the commit that was last seen is used. */
+  /** Lists the revision's files. A commit that was listed before needs no request. */
   static async open(
     settings: HubSettings,
     source: HubSource,
-    signal?: AbortSignal,
+    options: CacheOptions,
   ): Promise<CachedRepository> {
     const { repository, revision } = source;
     const folder = join(settings.cache, `models--${repository.replace('/', '--')}`);
-    const client = new HubClient(settings, source, signal);
-    let offlineReason = 'HF_HUB_OFFLINE is set';
-    if (!settings.isOffline)
-      try {
-        return new CachedRepository(folder, client, await client.list(), null, signal);
-      } catch (error) {
-        if (!(error instanceof HubUnavailable)) throw error;
-        offlineReason = error.message;
-      }
-    const listing = readListing(folder, revision);
-    if (listing === null)
+    const { resolve, signal } = options;
+    const client = new HubClient(settings, source, options);
+    const commit = COMMIT.test(revision)
+      ? revision
+      : (readText(join(folder, 'refs', revision))?.trim() ?? '');
+    const mayUseCache = COMMIT.test(commit) && (resolve !== 'newest' || commit === revision);
+    const stored = mayUseCache ? readListing(folder, commit) : null;
+    const fallback = mayUseCache ? (stored ?? rebuildListing(folder, commit)) : null;
+    try {
+      if (settings.isOffline) throw new HubUnavailable('HF_HUB_OFFLINE is set');
+      if (stored !== null && (resolve === 'cached' || commit === revision))
+        return new CachedRepository(folder, client, stored, null, signal);
+      const listing = await (fallback === null ? client.retry(() => client.list()) : client.list());
+      return new CachedRepository(folder, client, listing, null, signal);
+    } catch (error) {
+      // As in huggingface_hub, the cache also covers refusals, such as those of a revoked token.
+      if (!(error instanceof HubFault) || (error instanceof RevisionMissing && commit !== revision))
+        throw error;
+      if (fallback !== null)
+        return new CachedRepository(folder, client, fallback, error.message.replace(/\.$/, ''), signal);
+      if (!(error instanceof HubUnavailable) || resolve === 'newest') throw error;
       throw new HubUnavailable(
-        `${offlineReason}, and ${repository} is not in the cache at ${settings.cache}`,
+        `${error.message}, and ${repository} is not in the cache at ${settings.cache}`,
       );
-    return new CachedRepository(folder, client, listing, offlineReason, signal);
+    }
   }
 
   private constructor(
@@ -83,6 +96,7 @@ export class CachedRepository {
   remember(revision: string): void {
     if (this.offlineReason !== null) return;
     const { commit } = this.listing;
+    fs.mkdirSync(this.snapshot, { recursive: true });
     writeIfChanged(join(this.folder, 'watershed', `${commit}.json`), JSON.stringify(this.listing));
     if (revision !== commit) writeIfChanged(join(this.folder, 'refs', revision), commit);
   }
@@ -141,18 +155,18 @@ export class CachedRepository {
     const partial = `${blob}.incomplete`;
     fs.mkdirSync(dirname(blob), { recursive: true });
     if ((sizeOf(partial) ?? 0) > file.size) fs.rmSync(partial, { force: true });
-    let mayRestart = true;
-    for (let failures = 0; ;) {
-      const offset = sizeOf(partial) ?? 0;
+    const progress = (): number => sizeOf(partial) ?? 0;
+    let offset = 0;
+    const attempt = (): Promise<boolean> => {
+      offset = progress();
+      return this.complete(file, partial, onBytes);
+    };
+    for (let mayRestart = true; ; mayRestart = false) {
       try {
-        if (await this.complete(file, partial, onBytes)) return;
+        if (await this.client.retry(attempt, progress)) return;
       } catch (error) {
         if (!(error instanceof HubUnavailable)) throw error;
-        failures = (sizeOf(partial) ?? 0) > offset ? 0 : failures + 1;
-        if (failures === MAX_ATTEMPTS)
-          throw new HubUnavailable(`${file.name}: ${error.message}. Run the command again to resume.`);
-        await sleep(RETRY_MS * failures);
-        continue;
+        throw new HubUnavailable(`${file.name}: ${error.message}. The next attempt resumes the download.`);
       }
       fs.rmSync(partial, { force: true });
       // The damage may be in the bytes from an earlier attempt, so start once more from the beginning.
@@ -160,7 +174,6 @@ export class CachedRepository {
         throw new HubFault(
           `${file.name} does not match the hash that the hub lists; the download was discarded`,
         );
-      mayRestart = false;
     }
   }
 
@@ -203,13 +216,19 @@ export class CachedRepository {
   }
 }
 
-/** Returns a revision's stored listing, or rebuilds it from the links of a snapshot that another library downloaded. */
-function readListing(folder: string, revision: string): Listing | null {
-  const commit = COMMIT.test(revision) ? revision : (readText(join(folder, 'refs', revision))?.trim() ?? '');
+/** Returns a commit's stored listing, or null if it is missing or damaged. */
+function readListing(folder: string, commit: string): Listing | null {
+  try {
+    return JSON.parse(fs.readFileSync(join(folder, 'watershed', `${commit}.json`), 'utf8')) as Listing;
+  } catch {
+    return null;
+  }
+}
+
+/** Lists the links of a snapshot that another library downloaded. The snapshot may lack some of the commit's files. */
+function rebuildListing(folder: string, commit: string): Listing | null {
   const snapshot = join(folder, 'snapshots', commit);
-  if (!COMMIT.test(commit) || !fs.existsSync(snapshot)) return null;
-  const stored = readText(join(folder, 'watershed', `${commit}.json`));
-  if (stored !== undefined) return JSON.parse(stored) as Listing;
+  if (!fs.existsSync(snapshot)) return null;
   const files = fs.readdirSync(snapshot, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
     const path = join(snapshot, name);
     if (!fs.lstatSync(path).isSymbolicLink()) return [];

@@ -1,4 +1,6 @@
 /** HTTP calls to the Hugging Face hub. Everything that it returns is validated before it is used as a path or a hash. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createFetcher, type Fetcher, type Proxies } from '../base/http-client.ts';
 import { findPathFault } from './file-names.ts';
 import type { HubSettings, HubSource } from './hub-settings.ts';
 import { parseCardData, type ModelCard } from './model-card.ts';
@@ -21,9 +23,26 @@ export class HubFault extends Error {
   override readonly name: string = 'HubFault';
 }
 
-/** The hub could not be reached or is overloaded. A retry may succeed, and a cached copy may be used instead. */
+/** The hub could not be reached or is overloaded. A retry may succeed. */
 export class HubUnavailable extends HubFault {
   override readonly name = 'HubUnavailable';
+  /** The delay that the hub asked for, or 0. */
+  readonly retryAfterMs: number;
+
+  constructor(message: string, retryAfterMs = 0) {
+    super(message);
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
+/** The repository exists, but the branch, tag or commit does not. */
+export class RevisionMissing extends HubFault {}
+
+export interface ClientOptions {
+  readonly signal?: AbortSignal;
+  /** Called before every request to the hub. */
+  readonly onRequest?: () => void;
+  readonly onNote?: (note: string) => void;
 }
 
 export interface HubResponse {
@@ -37,16 +56,37 @@ export const BLOB_HASH = /^([0-9a-f]{40}|[0-9a-f]{64})$/;
 const MAX_REDIRECTS = 8;
 const MAX_JSON_BYTES = 16 * 1024 * 1024;
 const MAX_LISTING_PAGES = 50;
+/** Multiples of `retryMs`. These are the delays of `http_backoff` in huggingface_hub. */
+const BACKOFF = [1, 2, 4, 8, 8];
+const MAX_RETRY_AFTER_MS = 600_000;
 
 export class HubClient {
   private readonly settings: HubSettings;
   private readonly source: HubSource;
-  private readonly signal: AbortSignal | undefined;
+  private readonly options: ClientOptions;
+  private fetcher: Promise<Fetcher> | undefined;
 
-  constructor(settings: HubSettings, source: HubSource, signal?: AbortSignal) {
+  constructor(settings: HubSettings, source: HubSource, options: ClientOptions) {
     this.settings = settings;
     this.source = source;
-    this.signal = signal;
+    this.options = options;
+  }
+
+  /** Repeats `attempt` while it throws HubUnavailable. The backoff starts again whenever `progress` has grown. */
+  async retry<T>(attempt: () => Promise<T>, progress = (): number => 0): Promise<T> {
+    const { signal, onNote } = this.options;
+    for (let failures = 0; ; failures++) {
+      const before = progress();
+      try {
+        return await attempt();
+      } catch (error) {
+        if (progress() > before) failures = 0;
+        if (!(error instanceof HubUnavailable) || failures === BACKOFF.length) throw error;
+        const delayMs = error.retryAfterMs + this.settings.retryMs * BACKOFF[failures]!;
+        onNote?.(`${error.message}; retrying in ${Math.ceil(delayMs / 1_000)} s`);
+        await sleep(delayMs, undefined, { signal });
+      }
+    }
   }
 
   /** Resolves the revision to a commit and lists that commit's files. Files with unsafe names are left out. */
@@ -114,7 +154,10 @@ export class HubClient {
   }
 
   private async send(url: URL, headers: Record<string, string>): Promise<HubResponse & { cancel(): void }> {
-    const { signal, settings } = this;
+    const { settings } = this;
+    const { signal, onRequest } = this.options;
+    onRequest?.();
+    const fetcher = await (this.fetcher ??= createFetcher(checkProxies(settings.proxies)));
     const request = new AbortController();
     const cancel = (): void => request.abort();
     /** Waits for one network step, and turns a failure or a stall into HubUnavailable. */
@@ -126,7 +169,9 @@ export class HubClient {
         return await act();
       } catch (error) {
         signal?.throwIfAborted();
-        const { message, code } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
+        let root = error as NodeJS.ErrnoException;
+        while (root.cause instanceof Error) root = root.cause;
+        const { message, code } = root;
         const reason = request.signal.aborted
           ? `no data for ${settings.timeoutMs / 1_000} s`
           : message || code;
@@ -136,7 +181,7 @@ export class HubClient {
         signal?.removeEventListener('abort', cancel);
       }
     };
-    const response = await step(() => fetch(url, { headers, redirect: 'manual', signal: request.signal }));
+    const response = await step(() => fetcher(url, { headers, redirect: 'manual', signal: request.signal }));
     async function* readBody(): AsyncGenerator<Uint8Array> {
       const reader = response.body!.getReader();
       try {
@@ -169,11 +214,11 @@ export class HubClient {
   private refusal({ status, headers }: HubResponse, url: URL, isHome: boolean): HubFault {
     const { repository, revision } = this.source;
     const code = headers.get('x-error-code');
-    if (status === 429 || status >= 500)
-      return new HubUnavailable(`${url.host} answered with HTTP ${status}`);
+    if (status === 408 || status === 429 || status >= 500)
+      return new HubUnavailable(`${url.host} answered with HTTP ${status}`, readRetryAfterMs(headers));
     if (code === 'GatedRepo') return this.gated();
     if (code === 'RevisionNotFound')
-      return new HubFault(`${repository} has no branch, tag or commit ${revision}`);
+      return new RevisionMissing(`${repository} has no branch, tag or commit ${revision}`);
     if (!isHome || code === 'EntryNotFound' || ![401, 403, 404].includes(status))
       return new HubFault(`${url.host} answered with HTTP ${status} for a file of ${repository}`);
     const name = revision === 'main' ? repository : `${repository}@${revision}`;
@@ -199,4 +244,23 @@ export class HubClient {
     const { endpoint } = this.settings;
     return new HubFault(`the answer of ${endpoint} about ${this.source.repository} is invalid: ${reason}`);
   }
+}
+
+/** Proxies are checked only before a request, so that a cached model loads without them. */
+function checkProxies(proxies: Proxies): Proxies {
+  const urls = [proxies.httpProxy, proxies.httpsProxy].filter((url) => url !== '');
+  // The message omits the URL, which may contain a password.
+  if (!urls.every((url) => /^https?:/i.test(url) && URL.canParse(url)))
+    throw new HubFault(
+      'HTTPS_PROXY, HTTP_PROXY and ALL_PROXY must name an HTTP proxy, e.g. http://proxy.example.org:3128',
+    );
+  return proxies;
+}
+
+/** Reads the hub's `RateLimit: "api";r=0;t=SECONDS`, or else `Retry-After`. */
+function readRetryAfterMs(headers: Headers): number {
+  const reset = /;\s*r=0\s*;\s*t=(\d+)/.exec(headers.get('ratelimit') ?? '')?.[1];
+  const text = reset ?? headers.get('retry-after') ?? '';
+  const delayMs = /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now();
+  return delayMs > 0 ? Math.min(delayMs, MAX_RETRY_AFTER_MS) : 0;
 }

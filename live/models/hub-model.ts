@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { MAX_VERSION_BYTES, type ModelLocation } from './archive.ts';
 import { checkFileNames, ModelFault } from './file-names.ts';
-import { CachedRepository } from './hub-cache.ts';
+import { CachedRepository, type CacheOptions } from './hub-cache.ts';
 import { HubFault, type HubFile } from './hub-client.ts';
 import { MODEL_CARD, POOLING_FILES, selectFiles } from './hub-layout.ts';
 import { isRepositoryId, parseHubSource, readHubSettings, type HubSettings } from './hub-settings.ts';
@@ -22,22 +22,26 @@ export interface DownloadPlan {
   readonly cache: string;
 }
 
-export interface HubOptions {
+/** Commits by repository. A model uses its own repository, and sometimes the pooling files of its base model. */
+export type Commits = Readonly<Record<string, string>>;
+
+export interface HubOptions extends CacheOptions {
+  /** The `commits` of an earlier download, to get the same files again. */
+  readonly commits?: Commits | undefined;
   /** Chooses among the repository's graphs, e.g. `q4` or `onnx/model_q4.onnx`. */
   readonly file?: string | undefined;
   readonly pooling?: Pooling | undefined;
   /** Defaults to the `HF_*` environment variables. */
   readonly settings?: HubSettings;
-  readonly signal?: AbortSignal;
   /** Called before any download, and again if the graph needs more files than planned. Throw to decline. */
   readonly confirm?: (plan: DownloadPlan) => Promise<void> | void;
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
-  readonly onNote?: (note: string) => void;
 }
 
 export interface HubModel extends ModelFiles {
   /** The folder in the cache to pass to `locateModel`. */
   readonly copies: string;
+  readonly commits: Commits;
 }
 
 /** The base model's pooling files are fetched without asking, so they must be small. */
@@ -52,9 +56,10 @@ export async function fetchHubModel(source: string, options: HubOptions = {}): P
 
 /** Throws a ModelFault if the repository is not usable, and a HubFault if the download fails. */
 export async function downloadHubModel(source: string, options: HubOptions = {}): Promise<HubModel> {
-  const { repository, revision } = parseHubSource(source);
-  const { settings = readHubSettings(), signal, pooling } = options;
-  const cached = await CachedRepository.open(settings, { repository, revision }, signal);
+  const { repository, revision: named } = parseHubSource(source);
+  const revision = options.commits?.[repository] ?? named;
+  const { settings = readHubSettings(), pooling } = options;
+  const cached = await CachedRepository.open(settings, { repository, revision }, options);
   const { commit, files, licence } = cached.listing;
   if (cached.offlineReason !== null) options.onNote?.(`${cached.offlineReason}; using the cached copy`);
 
@@ -83,9 +88,10 @@ export async function downloadHubModel(source: string, options: HubOptions = {})
   await download.fetch(data);
   cached.remember(revision);
 
+  const commits = { [repository]: commit };
   let model = await openLocalModel(cached.snapshot, graph);
   if (needsPooling(model) && !model.files.some(({ name }) => name === POOLING_CONFIG)) {
-    const borrowed = await fetchBasePooling(cached.listing.baseModel, settings, options);
+    const borrowed = await fetchBasePooling(cached.listing.baseModel, settings, options, commits);
     const own = model.files.filter(({ name }) => !borrowed.some((file) => file.name === name));
     model = { ...model, files: [...own, ...borrowed] };
   }
@@ -93,24 +99,34 @@ export async function downloadHubModel(source: string, options: HubOptions = {})
     ...(pooling === undefined ? model : withPooling(model, pooling)),
     ...(licence !== undefined && { licence }),
     origin: { repository, commit },
+    commits,
     copies: join(cached.folder, 'watershed'),
   };
 }
 
-/** Conversions such as Xenova/* omit the sentence-transformers files, but their model card names the repository that has them. */
+/**
+ * Conversions such as Xenova/* omit the sentence-transformers files, but their model card names the repository that has them.
+ * Adds that repository's commit to `commits`.
+ */
 async function fetchBasePooling(
   repository: string | undefined,
   settings: HubSettings,
-  { signal, onNote, pooling }: HubOptions,
+  options: HubOptions,
+  commits: Record<string, string>,
 ): Promise<PackedFile[]> {
   if (repository === undefined || !isRepositoryId(repository)) return [];
+  const { onNote, pooling } = options;
+  const revision = commits[repository] ?? options.commits?.[repository] ?? 'main';
   try {
-    const cached = await CachedRepository.open(settings, { repository, revision: 'main' }, signal);
+    const cached = await CachedRepository.open(settings, { repository, revision }, options);
+    commits[repository] = cached.listing.commit;
+    // The listing is needed offline even if it has no pooling files.
+    cached.remember(cached.listing.commit);
     const files = cached.listing.files.filter(({ name }) => POOLING_FILES.test(name));
     const isSmall = files.length <= MAX_POOLING_FILES && sumOf(files) <= MAX_POOLING_BYTES;
     if (!isSmall || !files.some(({ name }) => name === POOLING_CONFIG)) return [];
     for (const file of files) await cached.fetch(file, () => undefined);
-    cached.remember('main');
+    cached.remember(revision);
     if (pooling === undefined) onNote?.(`using the pooling configuration of its base model ${repository}`);
     return files.map(({ name, size }) => ({
       name,

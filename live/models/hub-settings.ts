@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import type { Proxies } from '../base/http-client.ts';
 import { findPathFault, ModelFault } from './file-names.ts';
 
 export interface HubSource {
@@ -19,6 +20,9 @@ export interface HubSettings {
   readonly isOffline: boolean;
   /** A request fails after this long without data. */
   readonly timeoutMs: number;
+  /** The delay before the first retry. */
+  readonly retryMs: number;
+  readonly proxies: Proxies;
 }
 
 const DEFAULT_ENDPOINT = 'https://huggingface.co';
@@ -61,12 +65,23 @@ export function readHubSettings(environment: NodeJS.ProcessEnv = process.env): H
       `${givenToken === undefined ? tokenFile : 'HF_TOKEN'} must hold only the access token, without spaces`,
     );
   const seconds = Number(read('HF_HUB_DOWNLOAD_TIMEOUT'));
+  const readEitherCase = (name: string): string | undefined => read(name.toLowerCase()) ?? read(name);
+  const readProxy = (name: string): string => {
+    const proxy = readEitherCase(name) ?? readEitherCase('ALL_PROXY') ?? '';
+    return proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`;
+  };
   return {
     endpoint: url.origin + url.pathname.replace(/\/+$/, ''),
     token,
     cache: resolve(readPath('HF_HUB_CACHE') ?? readPath('HUGGINGFACE_HUB_CACHE') ?? join(home, 'hub')),
     isOffline: /^(1|on|yes|true)$/i.test(read('HF_HUB_OFFLINE') ?? ''),
     timeoutMs: 1_000 * (seconds > 0 ? Math.min(seconds, MAX_TIMEOUT_SECONDS) : DEFAULT_TIMEOUT_SECONDS),
+    retryMs: 1_000,
+    proxies: {
+      httpProxy: readProxy('HTTP_PROXY'),
+      httpsProxy: readProxy('HTTPS_PROXY'),
+      noProxy: readEitherCase('NO_PROXY') ?? '',
+    },
   };
 }
 

@@ -40,6 +40,7 @@ describe('commands that take models', function () {
       HF_HUB_CACHE: join(folder, 'cache'),
       HF_TOKEN: 'hf_test',
       HF_HUB_OFFLINE: '0',
+      no_proxy: '*',
     };
     Object.assign(process.env, settings);
   });

@@ -7,6 +7,9 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { once } from 'node:events';
+import { createServer, get } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import {
@@ -52,7 +55,10 @@ describe('downloads from the hub', () => {
   });
 
   const optionsOf = (environment: object = {}, options: HubOptions = {}): HubOptions => ({
-    settings: readHubSettings({ HF_HOME: home, HF_ENDPOINT: `${hub.url}/`, ...environment }),
+    settings: {
+      ...readHubSettings({ HF_HOME: home, HF_ENDPOINT: `${hub.url}/`, ...environment }),
+      retryMs: 1,
+    },
     ...options,
   });
   const download = (options: HubOptions = {}, source = 'hf:acme/chat') =>
@@ -209,6 +215,87 @@ describe('downloads from the hub', () => {
     hub.seen = [];
     const model = await downloadHubModel('hf:acme/chat', optionsOf({ HF_HUB_OFFLINE: '1' }));
     expect([model.files, model.licence, hub.seen]).to.deep.equal([files, 'mit', []]);
+  });
+
+  it("use the cache after a refusal or a firewall's page, but not for a deleted branch or an update", async () => {
+    const { files } = await download();
+    for (const status of [401, 403, 404, 200]) {
+      hub.intercept = (_request, response) => Boolean(response.writeHead(status).end('<html>'));
+      expect((await download()).files, `${status}`).to.deep.equal(files);
+      expect((await failureOf(download({ resolve: 'newest' }))).name).to.equal('HubFault');
+    }
+    hub.intercept = (_request, response) =>
+      Boolean(response.writeHead(404, { 'x-error-code': 'RevisionNotFound' }).end());
+    expect(await refusalOf()).to.contain('has no branch');
+  });
+
+  for (const name of ['1_Pooling/config.json', 'config.json'])
+    it(`repeat pinned commits without a request, if the base model has only ${name}`, async () => {
+      hub.repositories.set('acme/embed', { files: EMBED, cardData: { base_model: 'acme/base' } });
+      hub.repositories.set('acme/base', { files: { [name]: POOLING } });
+      const { files, commits } = await download({}, 'hf:acme/embed');
+      hub.repositories.set('acme/base', { files: { '1_Pooling/config.json': '{}' } });
+      expect((await download({}, 'hf:acme/embed')).files).not.to.deep.equal(files);
+      hub.seen = [];
+      expect((await download({ commits }, 'hf:acme/embed')).files).to.deep.equal(files);
+      expect(hub.seen).to.deep.equal([]);
+    });
+
+  for (const part of ['/revision/', '/config.json'])
+    it(`retry ${part} five times`, async () => {
+      let statuses = [408, 429, 500, 502, 503, 504];
+      hub.intercept = ({ url }, response) =>
+        url!.includes(part) && statuses.length > 0 && Boolean(response.writeHead(statuses.shift()!).end());
+      expect(await refusalOf()).to.contain('HTTP 504');
+      statuses = [408, 429, 500, 502, 503];
+      expect((await download()).graph).to.equal('onnx/model.onnx');
+    });
+
+  it('wait as long as a rate limit asks, unless they are interrupted', async () => {
+    for (const headers of [{ ratelimit: '"api";r=0;t=200' }, { 'retry-after': '200' }]) {
+      hub.intercept = (_request, response) => Boolean(response.writeHead(429, headers).end());
+      const interrupt = new AbortController();
+      const { cause } = await failureOf(
+        download({ signal: interrupt.signal, onNote: (note) => interrupt.abort(note) }),
+      );
+      expect(cause).to.contain('HTTP 429; retrying in 201 s');
+    }
+  });
+
+  it('follow HTTP_PROXY, HTTPS_PROXY and NO_PROXY', async () => {
+    const seen: unknown[] = [];
+    const proxy = createServer(({ url }, response) => {
+      seen.push(url);
+      get(url!, (reply) => reply.pipe(response.writeHead(reply.statusCode!, reply.headers)));
+    }).on('connect', ({ url, headers }, socket) => {
+      seen.push([url, headers['proxy-authorization'], headers.authorization]);
+      socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    const using = (environment: object) =>
+      downloadHubModel('hf:acme/chat', optionsOf(environment, { resolve: 'newest' }));
+    try {
+      await using({ http_proxy: address });
+      expect(seen.splice(0)).to.have.length(hub.seen.length);
+      await using({ HTTP_PROXY: address, NO_PROXY: '127.0.0.1' });
+      expect(seen).to.deep.equal([]);
+      const { host } = new URL(hub.url);
+      const secure = {
+        HF_ENDPOINT: `https://${host}`,
+        HF_TOKEN: 'hf_a',
+        HTTPS_PROXY: `http://ann:secret@${address}`,
+      };
+      expect((await failureOf(using(secure))).message)
+        .to.match(/Proxy.*403/)
+        .and.not.contain('secret');
+      expect(seen[0]).to.deep.equal([host, `Basic ${btoa('ann:secret')}`, undefined]);
+      expect((await failureOf(using({ ALL_PROXY: `socks4://${address}` }))).message).to.contain(
+        'must name an HTTP proxy',
+      );
+    } finally {
+      proxy.close().closeAllConnections();
+    }
   });
 
   it('explain missing, gated and unsupported repositories before downloading anything', async () => {
