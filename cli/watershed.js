@@ -12,11 +12,12 @@ if (!existsSync(built)) {
     console.error(
       'watershed: this package was never built. Install it from git with --ignore-scripts=false,',
     );
-    console.error('or run `npm run build` in a checkout before `npm pack`');
+    console.error('or build its archive in a checkout: npm ci && npm run build && npm pack');
     process.exit(70);
   }
   console.error('watershed: building once …');
-  const { status } = spawnSync('npm', ['run', '-s', 'build'], { cwd: home, stdio: ['ignore', 2, 2] });
+  // On Windows npm is a script, so it needs a shell.
+  const { status } = spawnSync('npm run -s build', { shell: true, cwd: home, stdio: ['ignore', 2, 2] });
   if (status !== 0) {
     console.error('watershed: the build failed; run `npm ci` in the checkout, then `npm run build`');
     process.exit(70);

@@ -72,7 +72,7 @@ export async function eventually<T>(
 /** The kernel may offer a port again before its node has started to listen. */
 const takenPorts = new Set<number>();
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -92,6 +92,8 @@ export class Host {
   process: ChildProcess | null = null;
   /** A command that runs the node, e.g. in a network namespace. */
   launcher: string[] = [];
+  /** The path of the `watershed` command. */
+  program = CLI;
 
   get id(): string {
     return readIdentity(this.folder).id;
@@ -121,7 +123,14 @@ export class Host {
   }
 
   start(): this {
-    const [program, ...words] = [...this.launcher, process.execPath, CLI, 'node', 'start', this.folder];
+    const [program, ...words] = [
+      ...this.launcher,
+      process.execPath,
+      this.program,
+      'node',
+      'start',
+      this.folder,
+    ];
     const child = spawn(program!, words, { stdio: ['ignore', 'pipe', 'pipe'] });
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (data: Buffer) => (this.log += data.toString()));
