@@ -44,19 +44,39 @@ const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParamete
   ],
 };
 
+const REFUSAL_REASONS = [...Object.keys(DENIALS), 'region', 'rate'];
+const refusals = new WeakMap<LiveNode, Map<string, number>>();
+
+/** Returns the number of requests that the node has refused because of their API key, by reason. */
+export function keyRefusalsOf(live: LiveNode): Map<string, number> {
+  if (!refusals.has(live)) refusals.set(live, new Map(REFUSAL_REASONS.map((reason) => [reason, 0])));
+  return refusals.get(live)!;
+}
+
+function refuse(
+  live: LiveNode,
+  reason: keyof typeof DENIALS | 'region' | 'rate',
+  ...denial: ConstructorParameters<typeof Denied>
+): Denied {
+  const counts = keyRefusalsOf(live);
+  counts.set(reason, counts.get(reason)! + 1);
+  return new Denied(...denial);
+}
+
 /** Throws Denied unless the key may be used now. The reason is revealed only to a caller with the right secret. */
-export function authenticateKey({ driver }: LiveNode, text: string): ApiKey {
+export function authenticateKey(live: LiveNode, text: string): ApiKey {
   const token = readToken(text);
-  const grant = token === null ? undefined : apiKeysIn(driver.node)?.entries.get(token.id)?.grant;
+  const grant = token === null ? undefined : apiKeysIn(live.driver.node)?.entries.get(token.id)?.grant;
   if (token === null || grant === undefined || !isSecretOf(token.secret, grant.secretHash))
-    throw new Denied(...DENIALS.unknown);
-  requireActive(driver, token.id);
+    throw refuse(live, 'unknown', ...DENIALS.unknown);
+  requireActive(live, token.id);
   return { id: token.id, grant };
 }
 
-function requireActive(driver: LiveNode['driver'], id: string): void {
+function requireActive(live: LiveNode, id: string): void {
+  const { driver } = live;
   const status = keyStatusOf(driver.node, driver.readClocks(), id);
-  if (status !== 'active') throw new Denied(...DENIALS[status]);
+  if (status !== 'active') throw refuse(live, status, ...DENIALS[status]);
 }
 
 export class KeyRequests {
@@ -80,10 +100,12 @@ export class KeyRequests {
     client: Client,
   ): Promise<RequestOutcome> {
     // Check again, because the key may have been revoked between the request's headers and its body.
-    requireActive(this.live.driver, id);
+    requireActive(this.live, id);
     const forbidden = asked.regions.find((region) => !isRegionAllowed(grant.regions, region));
     if (forbidden !== undefined)
-      throw new Denied(
+      throw refuse(
+        this.live,
+        'region',
         403,
         'REGION_NOT_ALLOWED',
         `this API key is limited to ${grant.regions.join(', ')}, which excludes ${forbidden}`,
@@ -108,7 +130,14 @@ export class KeyRequests {
     while (times.length > 0 && times[0]! <= nowMs - MINUTE_MS) times.shift();
     if (times.length >= perMinute) {
       const detail = `this API key is limited to ${perMinute} requests a minute; retry later`;
-      throw new Denied(429, 'RATE_LIMIT_EXCEEDED', detail, Math.ceil(times[0]! + MINUTE_MS - nowMs));
+      throw refuse(
+        this.live,
+        'rate',
+        429,
+        'RATE_LIMIT_EXCEEDED',
+        detail,
+        Math.ceil(times[0]! + MINUTE_MS - nowMs),
+      );
     }
     times.push(nowMs);
     this.recent.delete(id);

@@ -3,6 +3,8 @@ import { certificateOf } from '../../core/membership/affiliation.ts';
 import { MEMBER_STATES } from '../../core/membership/member.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import { keyRefusalsOf } from './api-key-access.ts';
 import type { Bookkeeper, LedgerSummary } from './bookkeeper.ts';
 import type { GatewayUser } from './gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
@@ -135,12 +137,19 @@ export class Metrics {
 
   private watchVisitors(visitors: PodRequests): void {
     this.gauge('pod_requests_open', 'Open HTTP pod requests', () => visitors.openCount);
-    this.countBy('pod_requests', 'Finished HTTP pod requests', 'outcome', () => visitors.outcomes);
+    this.countBy('pod_requests', 'Finished HTTP pod requests', 'outcome', () =>
+      withAllOutcomes(visitors.outcomes),
+    );
   }
 
   private watchQuestions(user: GatewayUser): Histogram {
     this.gauge('questions_open', 'Open HTTP inference requests', () => user.openCount);
-    this.countBy('questions', 'Finished HTTP inference requests', 'outcome', () => user.outcomes);
+    this.countBy('questions', 'Finished HTTP inference requests', 'outcome', () =>
+      withAllOutcomes(user.outcomes),
+    );
+    this.countBy('key_refusals', 'Requests refused because of their API key', 'reason', () =>
+      keyRefusalsOf(this.live),
+    );
     this.countBy(
       'agent_results',
       'Agent step results: first (new), again (identical repeat), other (conflicting repeat)',
@@ -228,4 +237,9 @@ const NO_PODS: PodCounts = { held: 0, bytes: 0, short: 0, deleting: 0, missing: 
 
 function named(names: readonly string[], counts: readonly number[] | null): Map<string, number> {
   return new Map(names.map((name, i) => [name, counts?.[i] ?? 0]));
+}
+
+/** Starts every outcome at 0, because `increase` in Prometheus ignores the first sample of a new series. */
+function withAllOutcomes(counts: ReadonlyMap<string, number>): Map<string, number> {
+  return new Map([...named(ERROR_CODES, null), ...counts]);
 }

@@ -142,7 +142,7 @@ describe('questions in a name of one’s own', function () {
     openIdentity(join(folder, 'ben'));
     const line = 'ask Secret --model far --owner ~/ben --at ~';
     for (const more of [' --region eu', '']) await type(`${line}${more}`);
-    expect(await readMetric(brazil, 'questions_total')).to.deep.equal({});
+    expect(new Set(Object.values(await readMetric(brazil, 'questions_total')))).to.deep.equal(new Set([0]));
     const france = (await gateways())[0]!;
     const before = await readMetric(france, 'questions_total');
     expect(await type(`${line} --region sa`), said).to.equal(0);

@@ -55,6 +55,8 @@ describe('the deployment files', function () {
       return scraped;
     });
     run(['promtool', 'check', 'metrics'], text);
+    expect(text).to.contain('watershed_questions_total{outcome="OVERLOADED"} 0');
+    expect(text).to.contain('watershed_key_refusals_total{reason="unverified"} 0');
     const { groups } = parse(read('alerts.yaml')) as { groups: { rules: { expr: string }[] }[] };
     const expressions = groups.flatMap(({ rules }) => rules.map(({ expr }) => expr.replace(/\{.*?\}/g, '')));
     // Prometheus itself provides `up`. All other metric names, and no keywords, contain an underscore.
