@@ -9,13 +9,14 @@ import { measureEmbeddings } from './inference/embeddings.ts';
 import { measureGeneration } from './inference/generation.ts';
 import { measureProxy } from './inference/proxy.ts';
 import { measureTimings } from './inference/timings.ts';
-import { measureTls } from './inference/tls.ts';
+import { measureRequestCpu } from './inference/request-cpu.ts';
 import type { Figures } from './main.ts';
 
 const OPTIONS = {
   provider: { type: 'string', default: 'cpu' },
   threads: { type: 'string', default: '1' },
   rounds: { type: 'string', default: '5' },
+  baseline: { type: 'string' },
   only: { type: 'string' },
   'embedding-model': { type: 'string', default: 'hf:Xenova/all-MiniLM-L6-v2' },
   'language-model': { type: 'string', default: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct' },
@@ -29,11 +30,11 @@ const PARTS = {
   embeddings: measureEmbeddings,
   generation: measureGeneration,
   proxy: measureProxy,
-  tls: measureTls,
+  cpu: measureRequestCpu,
   timings: measureTimings,
 };
 
-/** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy, and TLS with plain HTTP. */
+/** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy, and with another checkout. */
 export async function measure(args: string[]): Promise<Figures> {
   const { values } = parseArgs({ args, options: OPTIONS });
   const all = Object.keys(PARTS) as (keyof typeof PARTS)[];
@@ -45,6 +46,7 @@ export async function measure(args: string[]): Promise<Figures> {
     embeddingModel: values['embedding-model'],
     languageModel: values['language-model'],
     peers: resolve(values.peers),
+    baseline: values.baseline,
     timings: {
       file: resolve(values.table),
       batches: values.batches.split(',').map((size) => wholeNumber('--batches', size, 1, 4_096)),

@@ -21,6 +21,8 @@ export interface Settings {
   readonly languageModel: string;
   /** The folder in which the programs that we compare with are installed. */
   readonly peers: string;
+  /** A built checkout of Watershed to compare with. */
+  readonly baseline?: string | undefined;
   /** The table of times to write, and the batch sizes and prompt lengths to measure for it. */
   readonly timings: {
     readonly file: string;
@@ -51,14 +53,15 @@ clusters:
 export async function withCluster<T>(
   options: Omit<FederationOptions, 'folder'>,
   use: (endpoint: Endpoint, federation: Federation, folder: string) => Promise<T>,
+  release = { loadScenarioText, startFederation },
 ): Promise<T> {
-  const scenario = loadScenarioText(
+  const scenario = release.loadScenarioText(
     SCENARIO,
     fileURLToPath(new URL('../../scenarios/bench.yaml', import.meta.url)),
   );
   const folder = mkdtempSync(join(tmpdir(), 'watershed-bench-'));
   try {
-    const federation = await startFederation(scenario, { ...options, folder });
+    const federation = await release.startFederation(scenario, { ...options, folder });
     const endpoint = new Endpoint(
       `${federation.gatewayUrls[0]}/openai/v1`,
       federation.nodes.map(({ pid }) => pid),

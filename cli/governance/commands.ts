@@ -145,7 +145,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .option('--verify <file>', 'verify an exported decision log offline')
     .option(
       '--genesis <file>',
-      "with --verify: check that the log belongs to the same cluster as this trusted file (an export, or a node's config.json)",
+      "with --verify: check that the log belongs to the same cluster as this trusted file (an export, or a node's documents.json)",
     )
     .examples('decisions', 'decisions --export decisions.json', 'decisions --verify decisions.json')
     .action(operatorAction(async () => (await import('./decisions.ts')).showDecisions));

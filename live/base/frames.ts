@@ -1,22 +1,4 @@
-/** Signed frames. Each signature covers the receiver's per-connection nonce and a sequence number, to prevent replay. */
-import { randomBytes } from 'node:crypto';
-
-const NONCE_BYTES = 32;
-
-/** A frame's position: the connection's nonce and the sequence number. */
-export interface FramePosition {
-  readonly nonce: Uint8Array;
-  readonly n: number;
-}
-
-export type FrameArguments = [
-  publicKey: string,
-  n: number,
-  bytes: Uint8Array,
-  signature: Uint8Array,
-  marks: ContentMark[],
-  run: Uint8Array,
-];
+/** Frames: an envelope and the blobs that it refers to, as the arguments of one socket.io event. */
 
 /** A blob in a frame: its bytes, a download token, or null if the receiver already has it. */
 export type FrameContent = Uint8Array | string | null;
@@ -24,7 +6,6 @@ export type FrameContent = Uint8Array | string | null;
 /** A blob's descriptor in a frame: its length in the payload, a download token, or null. */
 export type ContentMark = number | string | null;
 
-/** An outgoing message. It is signed once its sequence number is known. */
 export interface OutgoingFrame {
   readonly bytes: Uint8Array;
   readonly contents: FrameContent[];
@@ -40,7 +21,7 @@ export function joinContents(contents: readonly FrameContent[]): [marks: Content
 /** For larger frames, base64 would cost more than separate binary messages. */
 const MAX_TEXT_FRAME_BYTES = 64 * 1024;
 
-/** Returns the arguments of a frame on a TLS connection, which needs no signature. A small frame is one text message. */
+/** Returns the arguments of a frame between nodes. A small frame is one text message. */
 export function bareFrame({ bytes, contents }: OutgoingFrame): unknown[] {
   const [marks, run] = joinContents(contents);
   if (bytes.length + run.length > MAX_TEXT_FRAME_BYTES) return [bytes, marks, run];
@@ -78,39 +59,4 @@ export function splitContents(marks: unknown, run: unknown): unknown[] | null {
     (mark) => typeof mark !== 'number' || (Number.isSafeInteger(mark) && mark >= 0),
   );
   return areLengths && at === run.length ? contents : null;
-}
-
-export class FrameSender {
-  private readonly nonce: Uint8Array;
-  private n = 0;
-
-  constructor(nonce: Uint8Array) {
-    this.nonce = nonce;
-  }
-
-  nextPlace(): FramePosition {
-    return { nonce: this.nonce, n: ++this.n };
-  }
-}
-
-export class FrameReceiver {
-  readonly nonce: Uint8Array = randomBytes(NONCE_BYTES);
-  private last = 0;
-
-  placeOf(n: number): FramePosition {
-    return { nonce: this.nonce, n };
-  }
-
-  /** Returns false if a frame with this or a later sequence number was already received. */
-  admits(n: number): boolean {
-    if (n <= this.last) return false;
-    this.last = n;
-    return true;
-  }
-}
-
-/** Parses a nonce from bytes or hexadecimal digits. Returns null if it is invalid. */
-export function readNonce(sent: unknown): Uint8Array | null {
-  const bytes = typeof sent === 'string' ? Buffer.from(sent, 'hex') : sent;
-  return bytes instanceof Uint8Array && bytes.length === NONCE_BYTES ? bytes : null;
 }

@@ -12,7 +12,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rankOfId, type Ids, type Peer, type Pure } from '../../core/kernel/peers.ts';
 import { makeFolderDurably, writeOnceDurably } from './durable-file.ts';
-import type { FramePosition } from './frames.ts';
 
 const KEY_FILE = 'key.pem';
 const USER_FOLDER = 'user';
@@ -129,6 +128,12 @@ export function hashBytes(bytes: Uint8Array | string): string {
 export function signHash(identity: Identity, hash: string): string {
   const message = Buffer.concat([DOCUMENT_DOMAIN, Buffer.from(hash)]);
   return sign(null, message, identity.privateKey).toString('base64') + KEY_MARK + identity.publicKey;
+}
+
+/** The position of a signed frame: the connection's nonce and the sequence number. */
+interface FramePosition {
+  readonly nonce: Uint8Array;
+  readonly n: number;
 }
 
 /** Signs an envelope together with its position on the connection. Returns 64 bytes. */

@@ -10,7 +10,6 @@ import { fieldsOf } from '../base/json-shape.ts';
 import { memberIdIn } from '../base/relay-path.ts';
 import { authorizeAt } from '../base/signed-request.ts';
 import { urlOf } from '../net/link.ts';
-import { PlainConnection } from './plain-connection.ts';
 
 const CONNECT_MS = 5_000;
 /** The longest time for which a node holds an HTTP request open. */
@@ -35,7 +34,7 @@ export interface NodeCard {
   readonly bootNumber: number;
   /** Names of the installed models. */
   readonly models: readonly string[];
-  /** True if the node requires signed requests at this address, and offers no WebSocket there. */
+  /** True if the node requires signed requests at this address. */
   readonly isGuarded: boolean;
 }
 
@@ -45,24 +44,14 @@ export class Caller {
   readonly ids: LiveIds;
   readonly url: string;
   readonly card: NodeCard;
-  /** Null if envelopes travel in HTTP requests. */
-  private socket: PlainConnection | null = null;
   /** The queue of HTTP requests made by `say`. It rejects once any request has failed. */
   private said: Promise<unknown> = Promise.resolve();
   private readonly closed = new AbortController();
-  private readonly waiting = new Map<number, (kind: number, body: unknown) => void>();
-  private readonly timers = new Set<NodeJS.Timeout>();
-  private nextN = 1;
 
   /** Rejects if no node responds at the address. */
   static async open(address: string, identity: Identity, ids = new LiveIds([])): Promise<Caller> {
     const card = await readCard(address, identity);
-    const caller = new Caller(urlOf(address).href, card, identity, ids);
-    if (card.isGuarded) return caller;
-    caller.socket = await PlainConnection.open(caller.url, identity, ids, (bytes) => caller.receive(bytes));
-    if (caller.socket === null)
-      throw new CallFailed(`cannot connect to ${address}; check that the node is running`);
-    return caller;
+    return new Caller(urlOf(address).href, card, identity, ids);
   }
 
   private constructor(url: string, card: NodeCard, identity: Identity, ids: LiveIds) {
@@ -73,15 +62,10 @@ export class Caller {
   }
 
   /** Sends a message without waiting for a reply. If the node refuses the request, the next `ask` or `read` rejects. */
-  say(kind: number, body: unknown, contents: FrameContent[] = []): number {
-    const n = this.nextN++;
-    const frame = this.frameOf(kind, body, n, contents);
-    if (this.socket !== null) this.socket.send(frame);
-    else {
-      this.said = this.said.then(() => this.post(frame, null, ANSWER_MS));
-      this.said.catch(() => undefined);
-    }
-    return n;
+  say(kind: number, body: unknown, contents: FrameContent[] = []): void {
+    const frame = this.frameOf(kind, body, contents);
+    this.said = this.said.then(() => this.post(frame, null, ANSWER_MS));
+    this.said.catch(() => undefined);
   }
 
   /**
@@ -95,34 +79,13 @@ export class Caller {
     contents: FrameContent[] = [],
     withinMs = ANSWER_MS,
   ): Promise<T> {
+    const frame = this.frameOf(kind, body, contents);
+    const { signal } = this.closed;
     return new Promise((resolve, reject) => {
-      const n = this.nextN++;
-      const frame = this.frameOf(kind, body, n, contents);
-      const end = (settle: () => void): void => {
-        clearTimeout(timer);
-        this.timers.delete(timer!);
-        this.waiting.delete(n);
-        if (!this.closed.signal.aborted) settle();
-      };
-      const fail = (reason: string): void => end(() => reject(new CallFailed(reason)));
-      // An HTTP request has its own timeout.
-      const timer =
-        this.socket === null
-          ? undefined
-          : setTimeout(() => fail(`${this.card.name} does not answer`), withinMs);
-      if (timer !== undefined) this.timers.add(timer);
-      this.waiting.set(n, (said, answer) => {
-        if (said === wanted) return end(() => resolve(answer as T));
-        if (said !== REFUSED) return;
-        const { code, detail } = answer as Refused;
-        fail(`${ERROR_CODES[code]}: ${detail}`);
-      });
-      if (this.socket !== null) return this.socket.send(frame);
       this.said
         .then(() => this.post(frame, wanted, withinMs))
-        .then(({ reply }) => this.receive(Buffer.from(String(reply), 'base64'), n))
-        .then(() => this.waiting.has(n) && fail(`${this.card.name} sent an invalid reply`))
-        .catch((error: unknown) => fail((error as Error).message));
+        .then(({ reply }) => signal.aborted || resolve(this.bodyOf(reply, wanted) as T))
+        .catch((error: Error) => signal.aborted || reject(error));
     });
   }
 
@@ -146,15 +109,13 @@ export class Caller {
 
   /** Disconnects. Pending requests never settle. */
   close(): void {
-    for (const timer of this.timers) clearTimeout(timer);
     this.closed.abort();
-    this.socket?.close();
   }
 
-  private frameOf(kind: number, body: unknown, n: number, contents: FrameContent[]): OutgoingFrame {
+  private frameOf(kind: number, body: unknown, contents: FrameContent[]): OutgoingFrame {
     const from = this.ids.peerOf(this.identity.id);
     const place = { from, origin: from, to: this.ids.peerOf(this.card.id) };
-    const envelope = Object.assign(new Envelope(), { kind, body, n }, place);
+    const envelope = Object.assign(new Envelope(), { kind, body }, place);
     return { bytes: new Encoder(this.ids).envelope(envelope), contents };
   }
 
@@ -178,11 +139,15 @@ export class Caller {
     return answer;
   }
 
-  /** @param n the request number, if the reply arrived over HTTP */
-  private receive(bytes: Uint8Array, n?: number): void {
+  /** Throws CallFailed unless the reply has the wanted kind. */
+  private bodyOf(reply: unknown, wanted: number): unknown {
     const envelope = new Envelope();
-    if (decodeEnvelope(bytes, this.ids, envelope) !== null) return;
-    this.waiting.get(n ?? envelope.n)?.(envelope.kind, envelope.body);
+    const isValid = decodeEnvelope(Buffer.from(String(reply), 'base64'), this.ids, envelope) === null;
+    if (isValid && envelope.kind === wanted) return envelope.body;
+    if (!isValid || envelope.kind !== REFUSED)
+      throw new CallFailed(`${this.card.name} sent an invalid reply`);
+    const { code, detail } = envelope.body as Refused;
+    throw new CallFailed(`${ERROR_CODES[code]}: ${detail}`);
   }
 }
 

@@ -112,7 +112,15 @@ export async function readLedger(
       }
     }),
   );
-  const all = [first, ...answers.flat()];
+  return { ...told, ...mergeLedgers([first, ...answers.flat()], ids), silent };
+}
+
+/** Merges what one or more gateways tell an operator. */
+export function mergeLedgers(
+  all: readonly Record<string, unknown>[],
+  ids: LiveIds,
+): BillingInfo & Pick<LedgerReport, 'documents' | 'bills'> & { readonly records: Records } {
+  const money = readBillingInfo(all[0], ids, 'answer');
   // An entry that was just made may have reached only one gateway.
   const documents = all
     .flatMap((answer) => [answer['documents'], answer['reversed']].flatMap((list) => list ?? []))
@@ -121,7 +129,7 @@ export async function readLedger(
   const records = { ...collectRecords(ids, byName.values()), tariffs: money.tariffs };
   // Each gateway dates the current month's bills at the time of its response, so use the latest time.
   const wallUs = Math.max(...all.map((answer) => Math.floor(Number(answer['wallMs'])) * 1_000));
-  return { ...told, wallUs, records, documents: byName, bills: mergeBills(all), silent };
+  return { ...money, wallUs, records, documents: byName, bills: mergeBills(all) };
 }
 
 export function readLedgerDocument(json: unknown, ids: Ids, place: string): LedgerDocument {

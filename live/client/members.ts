@@ -6,7 +6,7 @@ export interface Member {
   readonly id: string;
   readonly name: string;
   readonly types: readonly string[];
-  /** The URL at which this client reaches the member. With TLS, it leads through the gateway. */
+  /** The URL at which this client reaches the member. It leads through the gateway, except under `watershed live`. */
   readonly url: string;
   readonly isAlive: boolean;
 }

@@ -29,7 +29,7 @@ const JOIN_RETRY_MS = 5_000;
 
 const replicas = new WeakMap<LiveNode, BoardReplica>();
 
-/** Returns null for a node that was not made by `cluster found` or `node join`. */
+/** Returns null for a node whose folder has no board. */
 export function clusterOf(live: LiveNode): BoardReplica | null {
   return replicas.get(live) ?? null;
 }
@@ -184,6 +184,7 @@ export class BoardReplica {
     const certificate = certificateOf(node) === null ? null : supplied.certificate;
     this.console.ask(DOCUMENTS, { ...supplied, certificate }, () => true);
     for (const [peer, name] of displayNamesOf(board)) live.names.set(live.ids.idOf(peer), name);
+    for (const { id, name } of live.config.launch?.roster ?? []) live.names.set(id, name);
     // Write last, so that a node with a full disk still applies its renewed documents.
     if (board.revision !== this.storedRevision) this.store();
     if (certificate !== null && this.isMember) this.storeDocuments(supplied);
@@ -204,7 +205,12 @@ export class BoardReplica {
     const { manifest, address, models, installedModels } = live.driver.node.given;
     const held = board.cards.get(manifest.id);
     const terms: CardTerms = {
-      ...{ genesis: board.genesis, node: manifest.id, name: live.config.name, roles: manifest.types },
+      ...{
+        genesis: board.genesis,
+        node: manifest.id,
+        name: live.config.name.replace(`${manifest.cluster}/`, ''),
+        roles: manifest.types,
+      },
       ...{ region: manifest.region, address, hasLeft, issuedWallUs: held?.issuedWallUs ?? 0 },
       models: models.filter(({ name }) => installedModels.includes(name)),
     };

@@ -76,7 +76,7 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
   checkMember(replica);
   const founding = readDocuments(live.folder, ids)!;
   const documents = documentsToJson(
-    { ...founding, certificate: null, attestations: [], seeds: [], record: null, peerings: [] },
+    { ...founding, certificate: null, attestations: [], vouches: [], seeds: [], record: null, peerings: [] },
     ids,
   );
   if (fieldsOf(body['card'], 'card')['node'] !== id)

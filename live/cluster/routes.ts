@@ -21,8 +21,6 @@ const readSmall = jsonReader('32kb');
 
 /** The route policy decides who reaches each route. The last three are open to any node key, and check it themselves. */
 export function routeCluster(app: Express, live: LiveNode): void {
-  // Without TLS the listener is anonymous, and the node has no board.
-  if (live.config.tls !== true) return;
   const handle =
     (operation: Operation, isForNodes = false): RequestHandler =>
     async (request, response) => {
@@ -51,7 +49,7 @@ export function routeCluster(app: Express, live: LiveNode): void {
 export function replicaOf(live: LiveNode): BoardReplica {
   const replica = clusterOf(live);
   if (replica === null)
-    throw new ClusterError('this command is for nodes of a cluster made by `watershed cluster found`');
+    throw new ClusterError('this node has no board, because cluster.json is missing from its folder');
   if (!replica.isRunning) throw new ClusterError('the node is starting; retry in a few seconds');
   return replica;
 }

@@ -8,13 +8,11 @@ import { idOfConsole, openUser, type Identity, type LiveIds } from '../base/iden
 import type { ModelFile } from '../devices/accelerator.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { JOURNAL_LIMITS } from '../devices/journal-ring.ts';
-import { writeNodeConfig, type LiveConfig } from '../node/config.ts';
+import { writeNodeConfig, type Launch, type LiveConfig } from '../node/config.ts';
 import type { Documents } from './documents.ts';
 import { formatEndpoint, PUBLISHED, REMOTE, type Endpoint } from './settings-schema.ts';
 import type { NodeSettings } from './settings.ts';
-
-/** A claimed trust level only caps the attested level, so every node claims the highest. */
-const CLAIMED_TRUST = 4;
+import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 
 export interface NodeParts {
   readonly folder: string;
@@ -26,7 +24,10 @@ export interface NodeParts {
   readonly models: readonly ModelFile[];
 }
 
-export function liveConfigOf({ folder, identity, settings, documents, ids, models }: NodeParts): LiveConfig {
+export function liveConfigOf(
+  { folder, identity, settings, documents, ids, models }: NodeParts,
+  launch?: Launch,
+): LiveConfig {
   const { name, roles, compute, upstreams, users } = settings;
   const { cluster } = documents.genesis;
   const keys: [Identity, string][] = [[identity, name]];
@@ -51,12 +52,11 @@ export function liveConfigOf({ folder, identity, settings, documents, ids, model
     modelDiskBytes: compute?.disk ?? 50e9,
     slots: compute?.slots ?? 1,
     queueLimit: compute?.queue ?? 0,
+    obeysOperators: launch !== undefined,
   };
-  return {
-    format: 1,
+  const config: LiveConfig = {
     name,
     ...(listenerOf(settings) ?? { host: '127.0.0.1', port: 0 }),
-    tls: true,
     ...(users !== undefined && { users }),
     provider: compute?.provider ?? 'cpu',
     cpuThreads: compute?.threads ?? 1,
@@ -65,6 +65,17 @@ export function liveConfigOf({ folder, identity, settings, documents, ids, model
     roster: keys.map(([{ id, publicKey }, label]) => ({ id, name: label, cluster, publicKey })),
     node: writeNodeConfig(node, ids),
     journals: { ...JOURNAL_LIMITS, bytes: settings.journals },
+  };
+  if (launch === undefined) return config;
+  const port = Number(new URL(launch.userUrls[identity.id]!).port);
+  return {
+    ...config,
+    launch,
+    name: launch.roster.find(({ id }) => id === identity.id)!.name,
+    roster: launch.roster,
+    // An anonymous port is on loopback, whatever node.yaml says.
+    users: { host: '127.0.0.1', port, hostnames: [], plainHttp: true },
+    journals: { bytes: settings.journals, parts: launch.journalParts },
   };
 }
 
@@ -89,9 +100,11 @@ function manifestOf(settings: NodeSettings, cluster: string, id: Peer): Manifest
         ? null
         : {
             gpuMemoryBytes: compute.memory,
-            supportedModels: [...supported, ...upstreams.map(({ model }) => model)].sort(),
+            supportedModels: [
+              ...new Set([...supported, ...compute.supports, ...upstreams.map(({ model }) => model)]),
+            ].sort(),
           },
-    claimedTrust: CLAIMED_TRUST,
+    claimedTrust: TRUST_LEVELS.indexOf(settings.maxTrust),
     unknown: [],
   };
 }

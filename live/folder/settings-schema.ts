@@ -22,6 +22,7 @@ import { usersSchema } from '../node/users-config.ts';
 export const PEER_PORT = 7400;
 export const USERS_PORT = 7443;
 export const METRICS_PORT = 7490;
+export const MIN_POD_STORAGE = 1_000;
 
 /** The sources of a model other than a path or `hf:`. */
 export const BUILT_IN = 'built-in';
@@ -92,6 +93,12 @@ export const settingsSchema = mapField('a node', {
   name: wordField('its name', NODE_NAME, 'a name of at most 63 lower-case letters, digits and hyphens'),
   roles: listField('its roles', choiceField('a role', NODE_TYPES), 1, 'a list such as [gateway, index]'),
   region: regionPath('where the machine is'),
+  maxTrust: choiceField('the highest trust level that it accepts', [
+    'experimental',
+    'peer',
+    'community',
+    'verified',
+  ]).default('verified'),
   /** Null for a node that only makes outbound connections. */
   address,
   listen: parsedField(
@@ -99,7 +106,7 @@ export const settingsSchema = mapField('a node', {
     (text) => parseEndpoint(text, PEER_PORT) ?? undefined,
   ).optional(),
   podStorage: mapField('space for pods', {
-    size: sizeField('the total', 1_000, undefined, 'at least 1kB'),
+    size: sizeField('the total', MIN_POD_STORAGE, undefined, 'at least 1kB'),
     maxPod: sizeField(
       'the largest pod',
       1,
@@ -112,9 +119,15 @@ export const settingsSchema = mapField('a node', {
     memory: sizeField('memory for models', 1, undefined, 'more than 0B'),
     provider: choiceField('the device', ['cpu', 'webgpu', 'cuda']).default('cpu'),
     threads: countField('CPU threads per model', 1, 1_024).default(1),
-    slots: countField('concurrent jobs', 1, 1_024).default(1),
+    slots: countField('concurrent jobs', 1, 4_096).default(1),
     queue: countField('waiting jobs', 0, 100_000).default(16),
     disk: sizeField('space for published models').default(50e9),
+    supports: listField(
+      'further models that it could run',
+      wordField('a model', MODEL, 'a model name in lower case, e.g. acme/chat-v1'),
+      0,
+      'a list of model names',
+    ).default([]),
   }).optional(),
   models: z
     .record(z.string().regex(MODEL).max(128), model, {

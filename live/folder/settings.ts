@@ -13,6 +13,8 @@ import { readUpstreams, UpstreamConfigError, type UpstreamConfig } from '../upst
 import { PUBLISHED, REMOTE, settingsSchema } from './settings-schema.ts';
 
 export const SETTINGS_FILE = 'node.yaml';
+/** The settings and documents of a node of `watershed live`, in releases up to 0.2.0. */
+export const OLD_CONFIG_FILE = 'config.json';
 
 type Written = z.output<typeof settingsSchema>;
 
@@ -118,11 +120,16 @@ function checkModels(
   problems: FileProblems,
 ): void {
   const entries = Object.entries(models);
-  if (entries.length + upstreams.length > MAX_MODELS)
+  const names = [
+    ...Object.keys(models),
+    ...upstreams.map(({ model }) => model),
+    ...(compute?.supports ?? []),
+  ];
+  if (new Set(names).size > MAX_MODELS)
     problems.addOfKey(
       root.at('models'),
       'there are too many models',
-      `at most ${MAX_MODELS}, with the upstreams`,
+      `at most ${MAX_MODELS}, with the upstreams and compute.supports`,
     );
   for (const [name, { source }] of entries) {
     const place = root.at('models', name);

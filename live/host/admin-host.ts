@@ -10,10 +10,8 @@ export interface AdminHost {
   readonly log: Logger;
   /** Null while the node has no signed documents. */
   readonly runtime: NodeRuntime | null;
-  /** Reads node.yaml and documents.json again, and boots the core anew in the same process. */
-  reopen(): Promise<void>;
   /** Returns the keys of node.yaml whose changes are not in effect. */
-  findStaleSettings?(): string[];
+  findStaleSettings(): string[];
 }
 
 /** Returns the running node. Throws AdminError if the node has no cluster yet. */

@@ -1,4 +1,5 @@
-/** The `watershed node start` process. It serves the admin socket, and boots the node once it has signed documents. */
+/** Runs the node in a folder, for `node start` and `live`. It serves the admin socket, and boots the node once it has signed documents. */
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -11,14 +12,22 @@ import { checkStoredFormat } from '../devices/stored-format.ts';
 import { MetricsListener } from './metrics-listener.ts';
 import type { AdminHost } from './admin-host.ts';
 import { createAdminApp } from './admin-routes.ts';
-import { AdminError, listenAdmin } from '../folder/admin-socket.ts';
+import { listenAdmin } from '../folder/admin-socket.ts';
 import { DOCUMENTS_FILE, readDocuments } from '../folder/documents.ts';
 import { locatePinnedModels } from './local-models.ts';
 import { liveConfigOf } from '../folder/node-config.ts';
-import { NodeRuntime } from './runtime.ts';
+import { NodeRuntime, type RuntimeEvents } from './runtime.ts';
 import { readSettings, SETTINGS_FILE, type NodeSettings } from '../folder/settings.ts';
+import type { Launch } from '../node/config.ts';
 
 const POLL_MS = 250;
+
+/** Connects a node to the `watershed live` process that started it. */
+export interface Launcher extends Omit<RuntimeEvents, 'onFailed'> {
+  readonly launch: Launch;
+  /** Called once the ports are open. The node boots when the result resolves. */
+  onListening(runtime: NodeRuntime): Promise<unknown>;
+}
 
 export class NodeHost implements AdminHost {
   readonly folder: string;
@@ -28,20 +37,22 @@ export class NodeHost implements AdminHost {
   /** The settings in effect. */
   settings: NodeSettings;
   private readonly onFailed: (error: Error) => void;
+  private readonly launcher: Launcher | undefined;
   private readonly stopping = new AbortController();
   private readonly release: () => void;
   private closeAdmin = (): void => undefined;
   private metrics: MetricsListener | null = null;
   private poll: NodeJS.Timeout | undefined;
-  /** The latest attempt to open the runtime. Attempts run one after another. */
+  /** Settles when the attempt to open the runtime has ended. */
   private opening: Promise<unknown> = Promise.resolve();
 
   /** Locks the folder. `onFailed` is called if the node stops on an error after `start`. */
-  constructor(folder: string, log: Logger, onFailed: (error: Error) => void) {
+  constructor(folder: string, log: Logger, onFailed: (error: Error) => void, launcher?: Launcher) {
     this.folder = folder;
+    this.launcher = launcher;
     this.settings = readSettings(folder);
     this.identity = readIdentity(folder);
-    this.log = log.child({ node: this.settings.name }, { level: this.settings.logLevel });
+    this.log = log.child(launcher ? {} : { node: this.settings.name }, { level: this.settings.logLevel });
     this.onFailed = onFailed;
     checkStoredFormat(folder);
     this.release = withReserve(folder, () => lockFolder(folder));
@@ -50,7 +61,13 @@ export class NodeHost implements AdminHost {
   async start(): Promise<void> {
     const { folder, log } = this;
     log.info({ release: VERSION, id: this.identity.id, pid: process.pid }, 'starting');
-    this.closeAdmin = await listenAdmin(folder, createAdminApp(this));
+    try {
+      this.closeAdmin = await listenAdmin(folder, createAdminApp(this));
+    } catch (error) {
+      // A trial must also start on a file system without sockets.
+      if (this.launcher === undefined) throw error;
+      log.warn({ reason: (error as Error).message }, 'the node runs without an admin socket');
+    }
     if (this.settings.metrics !== undefined) {
       this.metrics = await MetricsListener.open(
         this.settings.metrics,
@@ -59,23 +76,13 @@ export class NodeHost implements AdminHost {
       );
       log.info({ port: this.metrics.port }, 'listening for metrics and health checks');
     }
-    if (existsSync(join(folder, DOCUMENTS_FILE))) return this.enqueue();
+    if (existsSync(join(folder, DOCUMENTS_FILE))) return this.boot();
     log.warn(
       `this node belongs to no cluster yet; run \`watershed cluster found ${folder}\` or \`watershed node join ${folder} INVITATION\``,
     );
     this.poll = setInterval(() => {
-      if (existsSync(join(folder, DOCUMENTS_FILE))) this.enqueue().catch(this.onFailed);
+      if (existsSync(join(folder, DOCUMENTS_FILE))) this.boot().catch(this.onFailed);
     }, POLL_MS);
-  }
-
-  async reopen(): Promise<void> {
-    try {
-      await this.enqueue();
-    } catch (error) {
-      // If the previous runtime is still there, the new configuration was rejected before anything stopped.
-      if (this.runtime === null) setImmediate(() => this.onFailed(error as Error));
-      throw new AdminError((error as Error).message);
-    }
   }
 
   /** Applies what can change without a restart, and logs what cannot. An invalid file changes nothing. */
@@ -127,36 +134,32 @@ export class NodeHost implements AdminHost {
     this.log.info('stopped');
   }
 
-  private enqueue(): Promise<void> {
+  private boot(): Promise<void> {
     clearInterval(this.poll);
-    const opened = this.opening.then(() => this.open());
+    const opened = this.open();
     this.opening = opened.catch(() => undefined);
     return opened;
   }
 
   private async open(): Promise<void> {
-    const { folder, identity, log } = this;
+    const { folder, identity, log, launcher, onFailed } = this;
     const { signal } = this.stopping;
     const ids = new LiveIds([]);
     const settings = readSettings(folder);
     const documents = readDocuments(folder, ids);
     if (documents === null) throw new Error(`${join(folder, DOCUMENTS_FILE)} is missing`);
     const models = await locatePinnedModels(folder, settings, log, signal);
-    const config = liveConfigOf({ folder, identity, settings, documents, ids, models });
+    const config = liveConfigOf({ folder, identity, settings, documents, ids, models }, launcher?.launch);
     signal.throwIfAborted();
-    const previous = this.runtime;
-    this.runtime = null;
-    await previous?.stop();
-    const runtime = await NodeRuntime.open(folder, config, log, { onFailed: this.onFailed });
+    const runtime = await NodeRuntime.open(folder, config, log, { ...launcher, onFailed });
     this.settings = settings;
     this.runtime = runtime;
-    runtime.start();
+    const stopped = signal.aborted ? null : once(signal, 'abort');
+    await Promise.race([launcher?.onListening(runtime), stopped]);
+    if (signal.aborted) return;
+    runtime.live.start();
     // A node with a full disk may never finish booting, and must still stop.
-    await new Promise<void>((resolve) => {
-      void runtime.booted.then(resolve);
-      if (signal.aborted) resolve();
-      signal.addEventListener('abort', () => resolve(), { once: true });
-    });
+    await Promise.race([runtime.booted, stopped]);
   }
 }
 

@@ -57,7 +57,7 @@ const NO_CLUSTER: NodeReport = {
 
 export function reportRunning(host: AdminHost): NodeReport {
   const { runtime, folder, identity } = host;
-  const own = { pid: process.pid, staleSettings: host.findStaleSettings?.() ?? [] };
+  const own = { pid: process.pid, staleSettings: host.findStaleSettings() };
   if (runtime === null) return { ...reportStored(folder, identity), ...own };
   const { live } = runtime;
   const { node } = live.driver;

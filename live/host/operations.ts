@@ -12,7 +12,6 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { isOperatorInOffice } from '../../core/trust/authority.ts';
 import type { Authenticator } from '../http/authenticator.ts';
 import type { RequestOutcome } from '../http/gateway-user.ts';
-import { isGuarded } from '../http/guard.ts';
 import { sendError } from '../http/http-replies.ts';
 import { jsonReader } from '../http/json-body.ts';
 import type { Metrics } from '../http/metrics.ts';
@@ -35,7 +34,7 @@ export interface OperationsHost {
 export class Operations {
   readonly live: LiveNode;
   private readonly host: OperationsHost;
-  private readonly feed: ActivityFeed;
+  readonly feed: ActivityFeed;
   private readonly traffic = new TrafficLog();
   private readonly dashboard: DashboardRoutes;
   private metrics: Metrics | null = null;
@@ -78,6 +77,9 @@ export class Operations {
       if (this.admitHolder(request, response))
         response.json(feed.read(typeof after === 'string' ? after : ''));
     });
+    app.get('/v1/reports/money', async (request, response) => {
+      if (this.admitHolder(request, response)) response.json(await feed.readMoney());
+    });
     app.get('/v1/reports/measurements', async (request, response) => {
       if (this.admitHolder(request, response)) response.json(await measure(live, traffic));
     });
@@ -101,7 +103,7 @@ export class Operations {
     this.feed.close();
   }
 
-  /** Returns the id of the operator who signed the request, or null after sending an error. `watershed live` has no route policy. */
+  /** Returns the id of the operator who signed the request, or null after sending an error. An anonymous port has no route policy. */
   private admitOperator(authenticator: Authenticator, request: Request, response: Response): string | null {
     const call = authenticator.admitPerson(request, response);
     if (call === null) return null;
@@ -126,9 +128,7 @@ export class Operations {
 
   private admitHolder(request: Request, response: Response): boolean {
     const grant = readGrant(this.live, request.get(GRANT_HEADER));
-    // The plain listener of `watershed live` cannot tell who is calling, so it accepts a grant for any node.
-    if (grant !== null && (!isGuarded(this.live, request) || grant.holder === peerIdOf(request.socket)))
-      return true;
+    if (grant !== null && grant.holder === peerIdOf(request.socket)) return true;
     sendError(response, 403, 'NOT_ADMITTED', 'reports need a grant from an operator in office');
     return false;
   }

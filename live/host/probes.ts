@@ -4,7 +4,6 @@ import { createServer } from 'node:net';
 import type { Identity } from '../base/identity.ts';
 import { peerRequest, WrongPeer } from '../net/peer-tls.ts';
 import type { Endpoint } from '../folder/settings-schema.ts';
-import { sendRequest } from '../base/http-client.ts';
 
 const PROBE_MS = 4_000;
 
@@ -16,7 +15,7 @@ export type Probe =
     }
   | { readonly failure: 'refused' | 'timeout' | 'dns' | 'wrong-key' | 'other'; readonly detail: string };
 
-/** Requests a node's health page. Over TLS, the node must prove that it has the id. Never rejects. */
+/** Requests a node's health page. The node must prove that it has the id. Never rejects. */
 export async function probeNode(identity: Identity, id: string, address: string): Promise<Probe> {
   const signal = AbortSignal.timeout(PROBE_MS);
   const sentMs = Date.now();
@@ -24,9 +23,7 @@ export async function probeNode(identity: Identity, id: string, address: string)
     const url = new URL('/v1/health', address);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       signal.addEventListener('abort', () => reject(new Error('timed out')));
-      // Only the nodes of `watershed live` use plain HTTP.
-      if (url.protocol === 'http:') sendRequest(url, { signal, agent: false }).then(resolve, reject);
-      else peerRequest(identity, id, url, { signal }).then(resolve, reject);
+      peerRequest(identity, id, url, { signal }).then(resolve, reject);
     });
     response.destroy();
     // The date is rounded down to a second, and was taken at some time during the request.

@@ -137,11 +137,6 @@ export class NodeRuntime {
     this.listeners.push(listener);
   }
 
-  /** Boots the node. `addresses` gives URLs by node id, in addition to those of the configured seeds. */
-  start(addresses: Readonly<Record<string, string>> = {}): void {
-    this.live.start(addresses);
-  }
-
   /** Returns false if a listener could not apply the change. */
   async reload(config: Pick<LiveConfig, 'users'>): Promise<boolean> {
     let isApplied = true;

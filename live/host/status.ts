@@ -4,14 +4,19 @@ import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'nod
 import { join, resolve } from 'node:path';
 import { readIdentity, type Identity } from '../base/identity.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
-import { CONFIG_FILE } from '../node/config.ts';
 import { AdminError, callAdmin, NodeNotRunning } from '../folder/admin-socket.ts';
 import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
 import { reportStored, type NodeReport } from './node-report.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
-import { readSettings, SETTINGS_FILE, SettingsError, type NodeSettings } from '../folder/settings.ts';
+import {
+  OLD_CONFIG_FILE,
+  readSettings,
+  SETTINGS_FILE,
+  SettingsError,
+  type NodeSettings,
+} from '../folder/settings.ts';
 
 const REPLY_MS = 10_000;
 /** In a larger cluster, only this many members are contacted, unhealthy ones first. */
@@ -39,8 +44,8 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     void problems.push({ severity: 'error', area, message, remedy });
   let settings: NodeSettings | null = null;
   try {
-    // A node of `watershed live` has no node.yaml.
-    if (!existsSync(join(folder, CONFIG_FILE))) settings = readSettings(folder);
+    // A folder of an earlier `watershed live` has no node.yaml until its next start.
+    if (!existsSync(join(folder, OLD_CONFIG_FILE))) settings = readSettings(folder);
   } catch (error) {
     if (!(error instanceof SettingsError) || !existsSync(join(folder, SETTINGS_FILE))) throw error;
     fail('settings', error.message, 'Correct the file. The node cannot start with it.');

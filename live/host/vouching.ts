@@ -34,8 +34,6 @@ interface Voucher {
 
 /** `POST /v1/vouches`. The route policy admits only the node's admins. */
 export function routeVouches(app: Express, voucher: Voucher, authenticator: Authenticator): void {
-  // Without TLS the listener is anonymous, and the route policy does not apply.
-  if (voucher.live.config.tls !== true) return;
   app.post('/v1/vouches', async (request, response) => {
     const call = authenticator.admitPerson(request, response);
     if (call === null) return;

@@ -33,30 +33,46 @@ export function routeAccounts(
   authenticator: Authenticator,
   bookkeeper: Bookkeeper,
 ): void {
-  const answers = new AccountAnswers(live, authenticator);
+  const answers = new AccountAnswers(live);
   app.get('/v1/ledger', async (request, response) => {
     const visit = isSigned(request.get('Authorization'))
       ? authenticator.admitPerson(request, response)
       : undefined;
     if (visit === null) return;
-    const { bills, books, accounts, kept } = await bookkeeper.read();
     const mayReadAll = visit !== undefined && isOperator(live.driver.node, visit.person);
-    response.json({
-      ...answers.describe(),
-      ...{ accounts, kept, gateways: answers.gateways() },
-      balances: books === null ? null : Object.fromEntries(sumUpSubscribers(books.balances)),
-      ...(mayReadAll ? { ...answers.documents(), bills } : {}),
-    });
+    response.json(await describeLedger(live, bookkeeper, mayReadAll));
   });
   app.get('/v1/account', (request, response) =>
-    answers.serve(request, response, (subscriber, wallUs) => answers.account(subscriber, wallUs)),
+    answers.serve(authenticator, request, response, (subscriber, wallUs) =>
+      answers.account(subscriber, wallUs),
+    ),
   );
   app.get('/v1/bill', (request, response) =>
-    answers.serve(request, response, (subscriber, wallUs, month) => answers.bill(subscriber, wallUs, month)),
+    answers.serve(authenticator, request, response, (subscriber, wallUs, month) =>
+      answers.bill(subscriber, wallUs, month),
+    ),
   );
   app.get('/v1/receipts', (request, response) =>
-    answers.serve(request, response, (subscriber, wallUs) => answers.receipts(subscriber, wallUs)),
+    answers.serve(authenticator, request, response, (subscriber, wallUs) =>
+      answers.receipts(subscriber, wallUs),
+    ),
   );
+}
+
+/** @param mayReadAll adds the ledger's documents and the bills, which are only for operators */
+export async function describeLedger(
+  live: LiveNode,
+  bookkeeper: Bookkeeper,
+  mayReadAll: boolean,
+): Promise<Record<string, unknown>> {
+  const answers = new AccountAnswers(live);
+  const { bills, books, accounts, kept } = await bookkeeper.read();
+  return {
+    ...answers.describe(),
+    ...{ accounts, kept, gateways: answers.gateways() },
+    balances: books === null ? null : Object.fromEntries(sumUpSubscribers(books.balances)),
+    ...(mayReadAll ? { ...answers.documents(), bills } : {}),
+  };
 }
 
 /** Sums all subscriber balances into one, so that the public cannot see individual accounts. */
@@ -71,11 +87,9 @@ function sumUpSubscribers(balances: ReadonlyMap<string, number>): Map<string, nu
 
 class AccountAnswers {
   private readonly live: LiveNode;
-  private readonly authenticator: Authenticator;
 
-  constructor(live: LiveNode, authenticator: Authenticator) {
+  constructor(live: LiveNode) {
     this.live = live;
-    this.authenticator = authenticator;
   }
 
   describe(): object {
@@ -119,11 +133,12 @@ class AccountAnswers {
 
   /** Serves an account request if the caller is authorised and this gateway stores the account. */
   serve(
+    authenticator: Authenticator,
     request: Request,
     response: Response,
     tell: (subscriber: Peer, wallUs: number, month: number) => object,
   ): void {
-    const visit = this.authenticator.admitPerson(request, response);
+    const visit = authenticator.admitPerson(request, response);
     if (visit === null) return;
     const { node } = this.live.driver;
     const { person } = visit;

@@ -70,7 +70,7 @@ export function routeAsk(
     const question = readQuestion(body, {
       regions: grant?.regions ?? [live.driver.node.config.manifest.region],
       // A prompt is personal unless its sender says otherwise. Only `watershed live` treats it as a test request.
-      minTrust: grant?.minTrust ?? (isGuarded(live, response.req) ? COMMUNITY : EXPERIMENTAL),
+      minTrust: grant?.minTrust ?? (isGuarded(response.req) ? COMMUNITY : EXPERIMENTAL),
     });
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
     try {

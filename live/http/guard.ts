@@ -1,4 +1,4 @@
-/** Checks Origin and Host on every request. On the user and peer ports, it also applies the route policy. */
+/** Checks Origin and Host on every request. It also applies the route policy, except on an anonymous user port. */
 import { Router, type Request, type RequestHandler, type Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { tokenIn } from '../base/api-token.ts';
@@ -12,6 +12,7 @@ import { Denied, sendDenied } from './denied.ts';
 import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
 import { userPortOf } from './user-listener.ts';
+import { PEER_SITE } from '../net/transport.ts';
 
 export interface Principal {
   readonly peer: Peer;
@@ -27,9 +28,12 @@ export function callerOf(request: Request): Principal | undefined {
   return callers.get(request);
 }
 
-/** Returns true if the request arrived on a listener that applies the route policy. */
-export function isGuarded(live: LiveNode, request: Request): boolean {
-  return live.config.tls === true || userPortOf(request) !== undefined;
+/** The handlers of these routes leave authorisation to the route policy, so it applies on every port. */
+const ALWAYS_GUARDED = /^\/v1\/(cluster|vouches)/i;
+
+/** Returns true if the route policy applies to the request. */
+export function isGuarded(request: Request): boolean {
+  return userPortOf(request)?.isAnonymous !== true || ALWAYS_GUARDED.test(request.path);
 }
 
 export function createGuard(live: LiveNode, authenticator: Authenticator): RequestHandler {
@@ -44,10 +48,10 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
 
   return (request, response, next) => {
     const userPort = userPortOf(request);
-    const fault = findSiteFault(request, userPort?.site ?? live.site);
+    const fault = findSiteFault(request, userPort?.site ?? PEER_SITE);
     if (fault !== null) return sendDenied(request, response, new Denied(403, 'OTHER_SITE', fault));
     // An API key has the same limits on the anonymous listener.
-    if (!isGuarded(live, request) && tokenIn(request.get('Authorization')) === null) return next();
+    if (!isGuarded(request) && tokenIn(request.get('Authorization')) === null) return next();
     const rules: RouteRule[] = [];
     matches.set(request, rules);
     const decide = (): void => {

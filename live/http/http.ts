@@ -81,12 +81,12 @@ export function createHttp(
     open.guard((response) => sendRefused(live, response, OVERLOADED, BUSY, {})),
   );
   app.get('/v1/health', (request, response) =>
-    sendHealth(live, response, !isGuarded(live, request) || callerOf(request) !== undefined),
+    sendHealth(live, response, !isGuarded(request) || callerOf(request) !== undefined),
   );
   app.get('/v1/node', (request, response) => {
-    const isStranger = isGuarded(live, request) && callerOf(request) === undefined;
+    const isStranger = isGuarded(request) && callerOf(request) === undefined;
     const description = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
-    response.json(isGuarded(live, request) ? { ...description, isGuarded: true } : description);
+    response.json(isGuarded(request) ? { ...description, isGuarded: true } : description);
   });
   app.get('/metrics', async (_request, response) => {
     response.type(metrics.contentType).send(await metrics.read());
@@ -154,6 +154,7 @@ function describeNode(live: LiveNode): unknown {
   return {
     name: live.config.name,
     phase: phaseOf(node),
+    address: node.config.address,
     bootCount: live.bootCount,
     bootNumber: live.bootNumber,
     provider: live.config.models.length === 0 ? null : live.config.provider,

@@ -21,8 +21,8 @@ const RELAYED_HEADER = /^(authorization|idempotency-key|content-(type|length)|re
 
 /** Returns the URL at which a client reaches a member. A URL that is empty or starts with `/` is relative to this node's. */
 export function memberUrlOf({ config, driver: { node }, ids }: LiveNode, peer: Peer): string {
-  if (config.tls !== true) return peer === node.self ? node.config.address : addressOf(node, peer);
-  return peer === node.self ? '' : relayPathOf(ids.idOf(peer));
+  const id = ids.idOf(peer);
+  return config.launch?.userUrls[id] ?? (peer === node.self ? '' : relayPathOf(id));
 }
 
 export function routeMembers(app: Express, live: LiveNode): void {

@@ -58,16 +58,17 @@ export function routeSettlements(app: Express, live: LiveNode, authenticator: Au
       const detail = 'only operators of the cluster may read its settlements';
       return sendError(response, 403, 'NOT_ADMITTED', detail);
     }
-    const settlement = node.features['settlement'] as Settlement | null;
-    const settlements = (settlement === null ? [] : accountsOf(settlement)).map((held) => {
-      return describe(
-        held,
-        node.bridge!.agreements.own === held.account.left,
-        nameOfOther(node, held.account),
-      );
-    });
+    const settlements = describeSettlements(live);
     response.json({ format: 1, node: live.config.name, wallMs: Date.now(), settlements });
   });
+}
+
+/** The node must be a bridge. */
+export function describeSettlements({ driver: { node } }: LiveNode): SettlementReport[] {
+  const settlement = node.features['settlement'] as Settlement | null;
+  return (settlement === null ? [] : accountsOf(settlement)).map((held) =>
+    describe(held, node.bridge!.agreements.own === held.account.left, nameOfOther(node, held.account)),
+  );
 }
 
 function describe(held: AccountState, isLeft: boolean, cluster: string): SettlementReport {

@@ -1,4 +1,7 @@
-/** The user port: the listener for people and operators. It serves the node's routes behind the guard, and no WebSocket. */
+/**
+ * The user port: the listener for people and operators. It serves the node's routes behind the guard. Under
+ * `watershed live` it is anonymous, and also accepts the WebSockets of earlier clients.
+ */
 import {
   createServer as createHttpServer,
   type IncomingMessage,
@@ -7,12 +10,14 @@ import {
 } from 'node:http';
 import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
 import { BlockList, isIPv6, type AddressInfo, type Socket } from 'node:net';
+import { hostname } from 'node:os';
 import type { Logger } from 'pino';
 import { isLoopback, type Site } from '../../formats/host-check.ts';
 import type { LiveConfig } from '../node/config.ts';
-import type { LiveNode } from '../node/live-node.ts';
+import { closeIfIdle, type LiveNode } from '../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../node/users-config.ts';
 import { loadCertificate, type UserCertificate } from './user-certificate.ts';
+import { ClientSockets } from '../net/client-sockets.ts';
 
 /** How often the certificate files are read again, so that a renewal needs no signal. */
 const RELOAD_MS = 60_000;
@@ -50,7 +55,8 @@ export class UserListener {
         const where = `${config.host}:${config.port}`;
         if (listener.server.listening) return log.error({ reason: message }, 'the user port failed');
         listener.close();
-        reject(new Error(`cannot listen for users on ${where} (${code}); change users.host or users.port`));
+        const remedy = listener.isAnonymous ? 'free that port' : 'change users.host or users.port';
+        reject(new Error(`cannot listen for users on ${where} (${code}); ${remedy}`));
       });
       listener.server.listen(config.port, config.host, resolve);
     });
@@ -74,6 +80,8 @@ export class UserListener {
       certificate === null
         ? createHttpServer(serve)
         : createHttpsServer({ ...certificate.pem, handshakeTimeout: HANDSHAKE_MS }, serve);
+    if (this.isAnonymous) live.sockets = new ClientSockets(this.server, this.site, live.transport, live.ids);
+    this.server.on('timeout', closeIfIdle);
     this.server.maxConnections = MAX_CONNECTIONS;
     this.server.on('connection', (socket: Socket) => {
       if (!this.accepts(socket.remoteAddress ?? '')) return void socket.destroy();
@@ -88,7 +96,13 @@ export class UserListener {
     }, RELOAD_MS).unref();
   }
 
+  /** True if requests need no key. This is a property of the port, and never depends on the caller's address. */
+  get isAnonymous(): boolean {
+    return this.live.config.launch !== undefined;
+  }
+
   get site(): Site {
+    if (this.isAnonymous) return { names: [hostname()] };
     return {
       names: this.config.hostnames,
       isProxied: this.config.proxy !== undefined,

@@ -4,7 +4,6 @@ import { peerRequest } from './peer-tls.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { isContentOf } from '../devices/contents.ts';
 import { urlOf } from './link.ts';
-import { sendRequest } from '../base/http-client.ts';
 
 /** Idle timeout for one attempt. */
 const SILENT_MS = 5_000;
@@ -21,11 +20,11 @@ export interface Fetched {
   readonly cameBytes: number;
 }
 
-/** The node to download from. `tlsIdentity` is this node's own key, or null for plain HTTP. */
+/** The node to download from. `identity` is this node's own key. */
 export interface ContentSource {
   readonly id: string;
   readonly address: string;
-  readonly tlsIdentity: Identity | null;
+  readonly identity: Identity;
 }
 
 export function pathOf({ hash }: Pick<Ref, 'hash'>): string {
@@ -78,7 +77,7 @@ class PartialDownload {
 
 /** Requests the remaining bytes. Returns false if a retry cannot help. */
 async function resume(
-  { id, tlsIdentity }: ContentSource,
+  { id, identity }: ContentSource,
   url: URL,
   part: PartialDownload,
   token: string,
@@ -89,9 +88,7 @@ async function resume(
   const headers = { authorization: `Bearer ${token}`, range: `bytes=${part.have}-` };
   try {
     const signal = AbortSignal.any([silence.signal, ended]);
-    const response = await (tlsIdentity === null
-      ? sendRequest(url, { headers, signal })
-      : peerRequest(tlsIdentity, id, url, { headers, signal }));
+    const response = await peerRequest(identity, id, url, { headers, signal });
     if (response.statusCode !== 206) {
       response.destroy();
       return response.statusCode! >= 500;

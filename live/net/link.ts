@@ -5,20 +5,11 @@ import type { Duplex } from 'node:stream';
 import { io, type Socket } from 'socket.io-client';
 import { MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import {
-  bareFrame,
-  FrameReceiver,
-  readNonce,
-  FrameSender,
-  type FrameArguments,
-  type FramePosition,
-  type OutgoingFrame,
-} from '../base/frames.ts';
+import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { PeerAgent, secured } from './peer-tls.ts';
-import type { Session, SessionOpening } from './session.ts';
 import { Tunnel } from './tunnel.ts';
 
 export const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
@@ -33,6 +24,8 @@ const PAUSE_MS = 100;
 const MAX_PAUSE_MS = 2_000;
 const DIAL_TIMEOUT_MS = 3_000;
 const CHALLENGE_BYTES = 32;
+/** Release 0.2.0 expects a nonce from both ends of a link. TLS prevents replay, so its value is never used. */
+export const LINK_NONCE = Buffer.alloc(32);
 /** Maximum number of DNS records to try for one name. */
 const MAX_RECORDS = 8;
 
@@ -42,26 +35,18 @@ interface QueuedParcel {
 }
 
 export interface LinkEvents {
-  /** This node's key if the link uses TLS, and otherwise null. */
-  readonly tlsIdentity: Identity | null;
   /** Called with the peer's release and wire versions, whether or not they are compatible. */
   onGreeted(greeting: PeerGreeting): void;
-  /** Called for a frame from the peer on a TLS connection. */
-  onBareFrame(frame: unknown[]): void;
-  /** Called when the peer opens a stream in a TLS connection. Returns false to refuse it. */
+  /** Called for a frame from the peer, which uses this connection if it has no address for us. */
+  onFrame(frame: unknown[]): void;
+  /** Called when the peer opens a stream in the connection. Returns false to refuse it. */
   onStream(stream: Duplex): boolean;
-  /** Signs a frame for sending. */
-  seal(parcel: OutgoingFrame, place: FramePosition): FrameArguments;
-  /** Opens a session with the key that the peer offered. Returns null if it offered none. */
-  openSession(nonce: Uint8Array, offered: unknown): { session: Session; opening: SessionOpening } | null;
   /** Called when the peer has authenticated at this address. */
   onMet(address: string): void;
   /** Called when a queued message is dropped. */
   onLost(reason: string): void;
   /** Called when all the peer's addresses refuse connections, if a message was sent since the last call. */
   onUnreached(): void;
-  /** Called for a frame from the peer, which uses this connection if it has no address for us. */
-  onFrame(frame: unknown[], hearer: FrameReceiver): void;
 }
 
 /** A lazy, reconnecting connection to one peer. It tries each known address, and sends only after authentication. */
@@ -70,15 +55,13 @@ export class Link {
   address = '';
   /** The time of the last `send`. */
   usedMs = performance.now();
+  /** True once the peer has proved its key and sent a compatible greeting. */
+  isSpeaking = false;
   private readonly peer: string;
-  private readonly ids: LiveIds;
+  private readonly identity: Identity;
   private readonly addresses: () => readonly string[];
   private readonly events: LinkEvents;
   private socket: Socket | null = null;
-  private hearer = new FrameReceiver();
-  /** Null until the peer has sent its nonce and authenticated. */
-  private speaker: FrameSender | null = null;
-  private session: Session | null = null;
   private tunnel: Tunnel | null = null;
   private queue: QueuedParcel[] = [];
   private timer: NodeJS.Timeout | undefined;
@@ -93,23 +76,19 @@ export class Link {
   private isAwaited = false;
 
   /** @param addresses returns the peer's currently known addresses, at least one */
-  constructor(peer: string, ids: LiveIds, addresses: () => readonly string[], events: LinkEvents) {
+  constructor(peer: string, identity: Identity, addresses: () => readonly string[], events: LinkEvents) {
     this.peer = peer;
-    this.ids = ids;
+    this.identity = identity;
     this.addresses = addresses;
     this.events = events;
     this.open(addresses()[0]!);
-  }
-
-  get isSpeaking(): boolean {
-    return this.speaker !== null;
   }
 
   /** Returns null if the message was sent or queued, or else the reason. */
   send(parcel: OutgoingFrame): string | null {
     this.isAwaited = true;
     this.usedMs = performance.now();
-    if (this.speaker !== null) return this.emit(parcel, this.speaker) ? null : 'peer too slow';
+    if (this.isSpeaking) return this.emit(parcel) ? null : 'peer too slow';
     this.queue.push({ parcel, sinceMs: performance.now() });
     if (this.queue.length > MAX_QUEUED) {
       this.queue.shift();
@@ -124,8 +103,7 @@ export class Link {
   close(): void {
     clearTimeout(this.timer);
     const { socket } = this;
-    this.speaker = null;
-    this.session = null;
+    this.isSpeaking = false;
     this.socket = null;
     this.tunnel?.close();
     socket?.removeAllListeners();
@@ -135,10 +113,7 @@ export class Link {
   private open(address: string): void {
     this.address = address;
     this.attemptedMs = performance.now();
-    this.hearer = new FrameReceiver();
-    const { tlsIdentity } = this.events;
-    const agent = tlsIdentity === null ? null : new PeerAgent(tlsIdentity, this.peer);
-    const socket = connect(address, agent, Buffer.from(this.hearer.nonce).toString('hex'));
+    const socket = connect(address, new PeerAgent(this.identity, this.peer), LINK_NONCE.toString('hex'));
     this.socket = socket;
     socket.once('connect_error', (error) => {
       const greeting = greetingIn(error);
@@ -146,13 +121,11 @@ export class Link {
       this.openNext(isRefusal(error));
     });
     socket.once('disconnect', () => this.openNext());
-    socket.once('nonce', (sent: unknown, offered: unknown, greeting: unknown) =>
-      this.authenticate(socket, sent, offered, readGreeting(greeting)),
+    socket.once('nonce', (_nonce: unknown, _key: unknown, greeting: unknown) =>
+      this.greet(readGreeting(greeting)),
     );
-    if (agent === null)
-      socket.on('envelope', (...frame: unknown[]) => this.events.onFrame(frame, this.hearer));
-    else socket.on('bare', (...frame: unknown[]) => this.events.onBareFrame(frame));
-    this.tunnel = agent && new Tunnel(socket, (stream) => this.events.onStream(stream));
+    socket.on('bare', (...frame: unknown[]) => this.events.onFrame(frame));
+    this.tunnel = new Tunnel(socket, (stream) => this.events.onStream(stream));
     this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
   }
 
@@ -178,49 +151,30 @@ export class Link {
     this.timer = setTimeout(() => this.open(this.next), Math.max(0, delayMs));
   }
 
-  private authenticate(socket: Socket, sent: unknown, offered: unknown, greeting: PeerGreeting): void {
-    const nonce = readNonce(sent);
-    if (nonce === null) return this.openNext();
-    const onProven = (id: string | null): void => {
-      if (socket !== this.socket) return;
-      if (id !== this.peer) return this.openNext();
-      this.events.onGreeted(greeting);
-      if (greeting.fault !== null) return this.openNext();
-      clearTimeout(this.timer);
-      this.failures = 0;
-      this.speaker = new FrameSender(nonce);
-      const opened = this.events.openSession(nonce, offered);
-      if (opened !== null) socket.emit('session', ...opened.opening);
-      this.session = opened?.session ?? null;
-      this.events.onMet(this.address);
-      this.flushQueue(this.speaker);
-    };
-    // Over TLS, the agent has already compared the peer's key.
-    if (this.events.tlsIdentity === null) challengePeer(socket, this.ids, onProven);
-    else onProven(this.peer);
+  /** The agent has already compared the peer's key. */
+  private greet(greeting: PeerGreeting): void {
+    this.events.onGreeted(greeting);
+    if (greeting.fault !== null) return this.openNext();
+    clearTimeout(this.timer);
+    this.failures = 0;
+    this.isSpeaking = true;
+    this.events.onMet(this.address);
+    this.flushQueue();
   }
 
-  private flushQueue(speaker: FrameSender): void {
+  private flushQueue(): void {
     const waiting = this.queue;
     this.queue = [];
     for (const { parcel, sinceMs } of waiting) {
       const isOld = performance.now() - sinceMs > MAX_QUEUED_MS;
-      if (isOld || !this.emit(parcel, speaker))
-        this.events.onLost(isOld ? 'peer out of reach' : 'peer too slow');
+      if (isOld || !this.emit(parcel)) this.events.onLost(isOld ? 'peer out of reach' : 'peer too slow');
     }
   }
 
-  private emit(parcel: OutgoingFrame, speaker: FrameSender): boolean {
+  private emit(parcel: OutgoingFrame): boolean {
     const socket = this.socket!;
     if (isStalled(socket.io.engine)) return false;
-    if (this.events.tlsIdentity !== null) {
-      socket.emit('bare', ...bareFrame(parcel));
-      return true;
-    }
-    const place = speaker.nextPlace();
-    const frame = this.session?.seal(parcel, place.n) ?? null;
-    if (frame === null) socket.emit('envelope', ...this.events.seal(parcel, place));
-    else socket.emit('frame', ...frame);
+    socket.emit('bare', ...bareFrame(parcel));
     return true;
   }
 }
@@ -248,13 +202,12 @@ export type DialResult =
 /**
  * Challenges the node at an address to prove its identity. If `id` is given, the node must have that id and claim the
  * address as its own, which exposes a relay. A host name's addresses are tried in turn.
- * @param tlsIdentity this node's key, to connect with mutual TLS
  */
 export async function dial(
   address: string,
   id: string | null,
   ids: LiveIds,
-  tlsIdentity: Identity | null = null,
+  identity: Identity,
 ): Promise<DialResult> {
   let urls: string[];
   try {
@@ -264,13 +217,7 @@ export async function dial(
   }
   let failed: DialResult = { id: null, url: null, detail: `no response from ${address}` };
   for (const url of urls) {
-    const found = await dialUrl(
-      url,
-      address,
-      id,
-      ids,
-      tlsIdentity === null ? null : new PeerAgent(tlsIdentity, id),
-    );
+    const found = await dialUrl(url, address, id, ids, new PeerAgent(identity, id));
     if (found.url !== null) return found;
     failed = found;
   }
@@ -313,7 +260,7 @@ function dialUrl(
   address: string,
   wanted: string | null,
   ids: LiveIds,
-  agent: PeerAgent | null,
+  agent: PeerAgent,
 ): Promise<DialResult> {
   const socket = connect(url, agent);
   const fail = (detail: string, id: string | null = null): DialResult => ({ id, url: null, detail });
@@ -321,14 +268,14 @@ function dialUrl(
   return new Promise<DialResult>((resolve) => {
     timer = setTimeout(() => resolve(fail(`no response from ${address}`)), DIAL_TIMEOUT_MS);
     socket.once('connect_error', (error) => {
-      const found = agent?.foundId ?? null;
+      const found = agent.foundId;
       if (found !== null && found !== (wanted ?? found))
         resolve(fail(`another node answers at ${address}`, found));
       else resolve(fail(greetingIn(error)?.fault ?? `cannot connect to ${address}`));
     });
     socket.once('connect', () => {
       challengePeer(socket, ids, (id, own) => {
-        if (id === null || id !== (agent?.foundId ?? id))
+        if (id === null || id !== agent.foundId)
           resolve(fail(`the server at ${address} did not prove its identity`));
         else if (wanted !== null && id !== wanted) resolve(fail(`another node answers at ${address}`, id));
         else if (wanted !== null && own !== address) resolve(fail(`${address} is not its address`, id));
@@ -373,11 +320,11 @@ function greetingIn(error: Error): PeerGreeting | null {
 }
 
 /** Connects once. The caller handles reconnection. */
-function connect(address: string, agent: PeerAgent | null, nonce = ''): Socket {
-  return io((agent === null ? urlOf(address) : secured(urlOf(address))).href, {
+function connect(address: string, agent: PeerAgent, nonce = ''): Socket {
+  return io(secured(urlOf(address)).href, {
     auth: { nonce, greeting: OWN_GREETING },
     // socket.io's types describe browsers, which have no agents.
-    agent: (agent ?? false) as never,
+    agent: agent as never,
     transports: ['websocket'],
     reconnection: false,
     forceNew: true,

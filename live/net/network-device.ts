@@ -31,7 +31,7 @@ export class NetworkDevice implements Device {
     }
     this.dials++;
     const wanted = peer === null ? null : this.ids.idOf(peer);
-    const { id, url, detail } = await dial(address, wanted, this.ids, this.transport.tlsIdentity);
+    const { id, url, detail } = await dial(address, wanted, this.ids, this.transport.identity);
     this.dials--;
     if (id !== null && url !== null) this.transport.route(id, url, true);
     respond(DIALLED, {

@@ -1,8 +1,7 @@
 /**
  * Sends envelopes between live nodes over socket.io. link.ts manages outgoing connections, and content-transfer.ts
- * moves contents. With mutual TLS (peer-tls.ts), the connection proves the sender, and a frame holds only the envelope
- * and its contents. Without TLS, each frame carries a signature or an HMAC (plain-frames.ts). Invalid frames are
- * rejected and counted by reason, and never throw.
+ * moves contents. Mutual TLS (peer-tls.ts) proves the sender, so a frame holds only the envelope and its contents.
+ * Invalid frames are rejected and counted by reason, and never throw.
  */
 import type { IncomingMessage, Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
@@ -15,26 +14,14 @@ import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { STORE, typeOfKind } from '../../core/schema/kinds.ts';
 import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
 import type { Contents } from '../devices/contents.ts';
-import {
-  bareFrame,
-  FrameReceiver,
-  joinContents,
-  readNonce,
-  FrameSender,
-  readBareFrame,
-  type FrameArguments,
-  type FramePosition,
-  type OutgoingFrame,
-} from '../base/frames.ts';
+import { bareFrame, readBareFrame } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
-import { PeerTableFull, signFrame, signHello, type Identity, type LiveIds } from '../base/identity.ts';
-import { hrefOf, isStalled, Link, MAX_FRAME_BYTES, urlOf } from './link.ts';
+import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
+import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, urlOf } from './link.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
-import { readSessionFrame, readSignedFrame, type AuthenticFrame } from './plain-frames.ts';
 import { isWelcome, maySend, type KnownPeers, type Standing } from './standing.ts';
-import { createExchange, Session } from './session.ts';
 import { Tunnel } from './tunnel.ts';
 
 /** Number of inbound connections remembered for replying to peers without an address. The oldest are evicted. */
@@ -49,6 +36,8 @@ const LINK_MS = 250;
 /** How long a newly admitted or peered node may read the decision log while it still counts as a stranger. */
 const WELCOME_MS = 60_000;
 const NOWHERE: readonly string[] = [];
+/** The peer port accepts any Host header, because its callers pin the node's key. */
+export const PEER_SITE: Site = { names: null };
 
 /** Envelopes sent to one node, and how many of them were dropped. */
 export interface SentCount {
@@ -57,16 +46,15 @@ export interface SentCount {
 }
 
 export interface TransportOptions {
-  readonly http: HttpServer;
-  /** The names that a WebSocket request may use. By default only addresses and `localhost`. */
-  readonly site?: Site;
+  /** A server made by `createPeerServer`. */
+  readonly http: HttpsServer;
   readonly identity: Identity;
   readonly ids: LiveIds;
   readonly contents: Contents;
   /** This node's advertised address. */
   readonly address: string;
-  /** Set if `http` was made by `createPeerServer`, to use mutual TLS. */
-  readonly tls?: KnownPeers | undefined;
+  /** Classifies the keys that connections prove. */
+  readonly tls: KnownPeers;
   /** Returns a cluster member's address from the membership table, or ''. */
   readonly addressOf: (id: string) => string;
   /** Delivers a verified envelope whose blobs are stored. Returns null, or the reason for rejecting it. */
@@ -77,10 +65,17 @@ export interface TransportOptions {
   readonly onUnreached?: (id: string) => void;
 }
 
-/** An inbound connection. `speaker` is null if the peer does not accept replies on it. */
+/** A frame whose sender has been verified. */
+export interface AuthenticFrame {
+  readonly from: string;
+  readonly bytes: Uint8Array;
+  readonly contents: readonly unknown[];
+}
+
 interface InboundConnection {
   readonly socket: Socket;
-  readonly speaker: FrameSender | null;
+  /** False for a one-off dial. */
+  readonly acceptsReplies: boolean;
   tunnel?: Tunnel;
 }
 
@@ -94,15 +89,13 @@ export class Transport {
   readonly carrier: ContentTransfer;
   /** The latest greeting of each peer, by id. */
   readonly greetings = new Map<string, PeerGreeting>();
-  /** This node's key if it uses mutual TLS, and otherwise null. */
-  readonly tlsIdentity: Identity | null;
-  readonly guard: PeerGuard | null;
-  private readonly linkTimer: NodeJS.Timeout | undefined;
+  readonly identity: Identity;
+  readonly guard: PeerGuard;
+  private readonly linkTimer: NodeJS.Timeout;
   /** The time of the last welcome (see standing.ts), by node id. */
   private readonly welcomedMs = new Map<string, number>();
   private readonly options: TransportOptions;
   private readonly server: Server;
-  private readonly exchange = createExchange();
   private readonly links = new Map<string, Link>();
   /** Candidate URLs by node id. The first is the last one verified, or else the first one learned. */
   private readonly routes = new Map<string, readonly string[]>();
@@ -112,36 +105,41 @@ export class Transport {
   constructor(options: TransportOptions) {
     this.options = options;
     this.carrier = new ContentTransfer(options.contents);
-    this.server = new Server(options.http, {
+    const { tls, http, address } = options;
+    this.server = this.serveSockets(http, PEER_SITE);
+    this.identity = options.identity;
+    this.guard = new PeerGuard(http, tls.standingOf, (reason) => this.count(reason));
+    this.server.engine.on('connection', ({ request }: { request: IncomingMessage }) =>
+      this.guard.limitBytes(request.socket as TLSSocket),
+    );
+    this.server.use((socket, next) => next(this.checkGreeting(socket)));
+    this.server.on('connection', (socket) => this.accept(socket));
+    this.linkTimer = setInterval(
+      () => this.tendLinks(),
+      address === NO_ADDRESS ? LINK_MS : WELCOME_MS,
+    ).unref();
+  }
+
+  /** Accepts WebSockets for frames on a server, unless they come from another site. */
+  serveSockets(http: HttpServer, site: Site): Server {
+    const server = new Server(http, {
       serveClient: false,
       allowRequest: (request, decide) => {
-        const fault = findSiteFault(request, options.site ?? { names: [] });
+        const fault = findSiteFault(request, site);
         decide(fault, fault === null);
       },
       transports: ['websocket'],
       maxHttpBufferSize: MAX_FRAME_BYTES,
       perMessageDeflate: false,
     });
-    const { tls, http, address } = options;
-    this.tlsIdentity = tls === undefined ? null : options.identity;
-    this.guard = tls
-      ? new PeerGuard(http as HttpsServer, tls.standingOf, (reason) => this.count(reason))
-      : null;
-    this.server.engine.on('connection', ({ request }: { request: IncomingMessage }) =>
-      this.guard?.limitBytes(request.socket as TLSSocket),
+    server.on('connection', ({ conn }) =>
+      conn.on('close', (_reason, cause) => isOversize(cause) && this.count('frame too large')),
     );
-    this.server.use((socket, next) => next(this.checkGreeting(socket)));
-    this.server.on('connection', (socket) => this.accept(socket));
-    if (tls !== undefined)
-      this.linkTimer = setInterval(
-        () => this.tendLinks(),
-        address === NO_ADDRESS ? LINK_MS : WELCOME_MS,
-      ).unref();
+    return server;
   }
 
-  /** Without TLS, no connection proves a key, so every id is a stranger's. */
   standingOf(id: string): Standing {
-    return this.options.tls?.standingOf(id) ?? 'stranger';
+    return this.options.tls.standingOf(id);
   }
 
   /** Opens a stream to an outbound-only member. Returns null if the member is not connected. */
@@ -175,10 +173,15 @@ export class Transport {
     increment(this.unsent, reason);
   }
 
+  /** Delivers a client's frame, or counts the reason why it was refused. The core decides what a client may ask. */
+  receiveFromClient(frame: AuthenticFrame | string): void {
+    this.receive(frame, null, true);
+  }
+
   async close(): Promise<void> {
     clearInterval(this.linkTimer);
     this.carrier.close();
-    this.guard?.close();
+    this.guard.close();
     for (const link of this.links.values()) link.close();
     await this.server.close();
   }
@@ -186,9 +189,9 @@ export class Transport {
   /** Returns the error with which an inbound connection is refused, if any. */
   private checkGreeting({ handshake, request }: Socket): Error | undefined {
     const id = peerIdOf(request.socket);
-    if (this.guard !== null && id === null) return new Error('this port accepts only nodes');
+    if (id === null) return new Error('this port accepts only nodes');
     const greeting = readGreeting(handshake.auth['greeting']);
-    if (id !== null && this.standingOf(id) !== 'stranger') this.greetings.set(id, greeting);
+    if (this.standingOf(id) !== 'stranger') this.greetings.set(id, greeting);
     if (greeting.fault === null) return undefined;
     this.count('incompatible wire version');
     return Object.assign(new Error(greeting.fault), { data: OWN_GREETING });
@@ -196,36 +199,16 @@ export class Transport {
 
   private accept(socket: Socket): void {
     let hellos = 0;
-    const hearer = new FrameReceiver();
-    const nonce = readNonce(socket.handshake.auth['nonce']);
-    const back = { socket, speaker: nonce === null ? null : new FrameSender(nonce) };
-    const from = peerIdOf(socket.request.socket);
-    if (from === null) this.acceptPlain(back, hearer);
-    else {
-      socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
-      // Remember the connection now, because an outbound-only member must be reachable even if it sends nothing.
-      if (nonce !== null && this.announcedBy(from) === null) this.rememberInbound(from, back);
-      socket.once('disconnect', () => this.returns.get(from) === back && this.returns.delete(from));
-    }
-    socket.emit('nonce', hearer.nonce, from === null ? this.exchange.getPublicKey() : null, OWN_GREETING);
-    socket.conn.on('close', (_reason, cause) => {
-      if (isOversize(cause)) increment(this.refused, 'frame too large');
-    });
+    const back = { socket, acceptsReplies: Boolean(socket.handshake.auth['nonce']) };
+    const from = peerIdOf(socket.request.socket)!;
+    socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
+    // Remember the connection now, because an outbound-only member must be reachable even if it sends nothing.
+    if (back.acceptsReplies && this.announcedBy(from) === null) this.rememberInbound(from, back);
+    socket.once('disconnect', () => this.returns.get(from) === back && this.returns.delete(from));
+    socket.emit('nonce', LINK_NONCE, null, OWN_GREETING);
     socket.on('hello', (challenge: unknown, respond: unknown) => {
       if (hellos++ < MAX_HELLOS) this.proveSelf(challenge, respond);
     });
-  }
-
-  /** Without TLS, every frame proves its sender. */
-  private acceptPlain(back: InboundConnection, hearer: FrameReceiver): void {
-    const { socket } = back;
-    const { ids } = this.options;
-    let session: Session | null = null;
-    socket.once('session', (...opening: unknown[]) => {
-      session = Session.accept(ids, this.exchange, hearer.nonce, opening);
-    });
-    socket.on('frame', (...frame: unknown[]) => this.receive(readSessionFrame(frame, session, hearer), back));
-    socket.on('envelope', (...frame: unknown[]) => this.receive(readSignedFrame(frame, ids, hearer), back));
   }
 
   /** Closes unused links to non-members. An outbound-only node also keeps a link to every member with an address. */
@@ -236,7 +219,7 @@ export class Transport {
       this.links.delete(id);
     }
     if (this.options.address !== NO_ADDRESS) return;
-    for (const id of this.options.tls?.members() ?? []) {
+    for (const id of this.options.tls.members()) {
       const address = this.announcedBy(id);
       if (address !== null) this.linkTo(id, [address]);
     }
@@ -251,17 +234,9 @@ export class Transport {
     if (typeof contents === 'string') return contents;
     const parcel = { bytes, contents };
     if (back === null) return this.linkTo(to, addresses).send(parcel);
-    const { socket, speaker } = back;
-    if (isStalled(socket.conn)) return 'peer too slow';
-    if (this.tlsIdentity !== null) socket.emit('bare', ...bareFrame(parcel));
-    else socket.emit('envelope', ...this.seal(parcel, speaker!.nextPlace()));
+    if (isStalled(back.socket.conn)) return 'peer too slow';
+    back.socket.emit('bare', ...bareFrame(parcel));
     return null;
-  }
-
-  private seal({ bytes, contents }: OutgoingFrame, place: FramePosition): FrameArguments {
-    const { identity } = this.options;
-    const signature = signFrame(identity, place, bytes);
-    return [identity.publicKey, place.n, bytes, signature, ...joinContents(contents)];
   }
 
   /** Returns the peer's inbound connection, unless the peer has an advertised address or a working outbound link. */
@@ -290,20 +265,16 @@ export class Transport {
       link = undefined;
     }
     if (link === undefined) {
-      link = new Link(id, this.options.ids, () => this.addressesOf(id), {
-        tlsIdentity: this.tlsIdentity,
+      link = new Link(id, this.identity, () => this.addressesOf(id), {
         onGreeted: (greeting) => this.greetings.set(id, greeting),
         onStream: (stream) =>
           this.options.address === NO_ADDRESS &&
           this.standingOf(id) === 'member' &&
           this.options.http.emit('connection', stream),
-        onBareFrame: (frame) => this.receiveBare(id, frame, null),
-        seal: (parcel, place) => this.seal(parcel, place),
-        openSession: (nonce, offered) => Session.open(this.options.identity, nonce, offered),
+        onFrame: (frame) => this.receiveBare(id, frame, null),
         onMet: (address) => this.route(id, address, true),
         onLost: (reason) => this.countLost(id, reason),
         onUnreached: () => this.options.onUnreached?.(id),
-        onFrame: (frame, hearer) => this.receive(readSignedFrame(frame, this.options.ids, hearer), null),
       });
       this.links.set(id, link);
     }
@@ -333,18 +304,18 @@ export class Transport {
   private receiveBare(from: string, frame: unknown[], back: InboundConnection | null): void {
     if (
       this.standingOf(from) === 'stranger' &&
-      !this.guard!.admitsMessage(back?.socket.request.socket ?? null)
+      !this.guard.admitsMessage(back?.socket.request.socket ?? null)
     )
       return this.count('stranger too fast');
     const read = readBareFrame(frame);
     this.receive(read === null ? 'malformed frame' : { from, ...read }, back);
   }
 
-  private receive(frame: AuthenticFrame | string, back: InboundConnection | null): void {
+  private receive(frame: AuthenticFrame | string, back: InboundConnection | null, isClient = false): void {
     if (typeof frame === 'string') return this.count(frame);
     let reason: string | null | undefined;
     try {
-      reason = this.tryReceive(frame, back);
+      reason = this.tryReceive(frame, back, isClient);
     } catch (error) {
       if (!(error instanceof PeerTableFull)) throw error;
       reason = 'too many peers';
@@ -358,24 +329,25 @@ export class Transport {
   }
 
   /** Returns null if the envelope was delivered, the reason if it was rejected, or undefined while blobs download. */
-  private tryReceive(frame: AuthenticFrame, back: InboundConnection | null): string | null | undefined {
+  private tryReceive(
+    frame: AuthenticFrame,
+    back: InboundConnection | null,
+    isClient: boolean,
+  ): string | null | undefined {
     const { from, bytes, contents } = frame;
     const { ids, identity } = this.options;
     const [address] = this.addressesOf(from);
-    const { tlsIdentity } = this;
-    const standing = tlsIdentity === null ? null : this.standingOf(from);
-    const isKnown = standing === null ? ids.knows(from) || address !== undefined : standing !== 'stranger';
+    const standing = this.standingOf(from);
     const envelope = new Envelope();
-    const refusal = decodeEnvelope(bytes, isKnown ? ids : ids.forStrangers, envelope);
+    const refusal = decodeEnvelope(bytes, standing === 'stranger' ? ids.forStrangers : ids, envelope);
     if (refusal !== null) return refusal;
     if (envelope.from < 0 || ids.idOf(envelope.from) !== from) return 'wrong sender';
     if (envelope.to < 0 || ids.idOf(envelope.to) !== identity.id) return 'wrong receiver';
     if (envelope.origin < 0) return 'wrong origin';
     if (typeOfKind(envelope.kind) === typeOfKind(STORE)) return 'device envelope';
-    if (standing !== null && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
-    if (back !== null && back.speaker !== null && this.announcedBy(from) === null)
-      this.rememberInbound(from, back);
-    const source = address === undefined ? undefined : { id: from, address, tlsIdentity };
+    if (!isClient && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
+    if (back?.acceptsReplies === true && this.announcedBy(from) === null) this.rememberInbound(from, back);
+    const source = address === undefined ? undefined : { id: from, address, identity };
     const fault = this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, source);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
     // The envelope is counted when the download ends.

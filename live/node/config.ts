@@ -1,4 +1,4 @@
-/** A live node's configuration, as stored in its folder and in its journal headers. */
+/** A live node's configuration, which is derived from its folder and copied into its journal headers. */
 import { clusterRecordShape, peeringShape, revocationShape } from '../../core/schema/border-documents.ts';
 import { DETECTORS, type NodeConfig } from '../../core/schema/config.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
@@ -20,17 +20,23 @@ import type { JournalLimits } from '../devices/journal-ring.ts';
 import { fieldsOf, fromJson, JsonError, toJson } from '../base/json-shape.ts';
 import type { UsersConfig } from './users-config.ts';
 
-export const CONFIG_FILE = 'config.json';
+/** What `watershed live` tells the process of a node that it starts. No file in the node's folder can set this. */
+export interface Launch {
+  /** The names of the federation's nodes and other keys. They take precedence over the names on the board. */
+  readonly roster: readonly RosterEntry[];
+  /** The anonymous user port of each node, by id. */
+  readonly userUrls: Readonly<Record<string, string>>;
+  /** The number of segments of a journal. */
+  readonly journalParts: number;
+}
 
-/** config.json of a node's folder. */
 export interface LiveConfig {
-  readonly format: 1;
   readonly name: string;
+  /** The peer port. */
   readonly host: string;
-  /** 0 selects any free port. */
   readonly port: number;
-  /** Makes `host` and `port` a listener for other nodes only, with mutual TLS. */
-  readonly tls?: true;
+  /** Present under `watershed live`, whose user ports are anonymous. */
+  readonly launch?: Launch;
   readonly provider: Provider;
   /** The files of the models that this node runs. */
   readonly models: readonly ModelFile[];
@@ -38,7 +44,7 @@ export interface LiveConfig {
   readonly cpuThreads?: number;
   /** The OpenAI-compatible servers that compute some of this node's models. */
   readonly upstreams?: readonly UpstreamConfig[];
-  /** All nodes and attestors of the federation. Each id is checked against its key. */
+  /** The keys whose names are known at boot. Each id is checked against its key. */
   readonly roster: readonly RosterEntry[];
   /** NodeConfig with ids in place of peers. */
   readonly node: unknown;

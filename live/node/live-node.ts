@@ -1,13 +1,8 @@
 /** One live node: it connects the core to its driver (driver.ts), its devices (../devices) and the transport (../net). */
 import { randomBytes } from 'node:crypto';
-import {
-  createServer,
-  type RequestListener,
-  type Server as HttpServer,
-  type ServerResponse,
-} from 'node:http';
+import type { RequestListener, ServerResponse } from 'node:http';
+import type { Server as HttpsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addressOf } from '../../core/membership/members.ts';
@@ -25,7 +20,6 @@ import type { Device } from '../devices/device.ts';
 import { Disk, recordBoot } from '../devices/disk.ts';
 import { Driver } from './driver.ts';
 import { LiveIds, namesOf, openIdentity, signHash, type Identity } from '../base/identity.ts';
-import type { Site } from '../../formats/host-check.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 import { JOURNAL_FORMAT } from '../devices/journal.ts';
 import { JOURNAL_LIMITS, JournalRing } from '../devices/journal-ring.ts';
@@ -41,6 +35,7 @@ import { Transport } from '../net/transport.ts';
 import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
 import { Upstream } from '../upstream/upstream.ts';
 import { VERSION } from '../../core/node/version.ts';
+import type { ClientSockets } from '../net/client-sockets.ts';
 
 export interface LiveNodeEvents {
   onNoted(envelope: Envelope, wallUs: number): void;
@@ -78,7 +73,7 @@ export class LiveNode {
   readonly contents = new Contents();
   /** Handles the HTTP requests that socket.io does not take. */
   handler: RequestListener = (_request, response) => response.writeHead(404).end();
-  readonly http: HttpServer;
+  readonly http: HttpsServer;
   readonly driver: Driver;
   readonly transport: Transport;
   /** The number of boots with this disk, which is used in journal file names. */
@@ -87,8 +82,6 @@ export class LiveNode {
   readonly bootNumber: number;
   readonly journal: JournalRing;
   readonly room: DiskSpace;
-  /** The names under which `http` is reached. */
-  readonly site: Site;
   /** Counts of invalid model data received, by sender name. */
   readonly lies = new Map<string, number>();
   /** The gateway's default user. Set it before `start`. */
@@ -98,6 +91,8 @@ export class LiveNode {
   visitors: SignedClients | null = null;
   /** Operators and publishers that send envelopes over HTTP. */
   callers: SignedClients | null = null;
+  /** Clients of earlier releases on an anonymous user port. */
+  sockets: ClientSockets | null = null;
   /** True once the node refuses new work because it is about to stop. */
   isDraining = false;
   /** True while the other members keep refusing this node's key, as they do after its removal. */
@@ -120,10 +115,9 @@ export class LiveNode {
     // Load the models before counting the boot, because a node cannot start without its accelerator.
     const isUsed = models.length > 0 || runsPublishedModels(config);
     const accelerator = isUsed ? await Accelerator.create({ provider, models, cpuThreads }) : null;
-    const http: HttpServer = config.tls === true ? createPeerServer(openIdentity(folder)) : createServer();
+    const http = createPeerServer(openIdentity(folder));
     http.on('timeout', closeIfIdle);
     try {
-      // Listen first, because the node's configuration needs its address.
       if (fieldsOf(config.node, 'node')['address'] !== NO_ADDRESS) await listen(http, config);
       return new LiveNode(folder, config, accelerator, http, events);
     } catch (error) {
@@ -137,12 +131,12 @@ export class LiveNode {
     folder: string,
     config: LiveConfig,
     accelerator: Accelerator | null,
-    http: HttpServer,
+    http: HttpsServer,
     events: LiveNodeEvents,
   ) {
     this.folder = folder;
     this.http = http.on('request', (request, response) => {
-      if (this.transport.guard?.admitsRequest(request.socket) ?? true) this.handler(request, response);
+      if (this.transport.guard.admitsRequest(request.socket)) this.handler(request, response);
       else sendTooMany(response);
     });
     this.config = config;
@@ -154,10 +148,8 @@ export class LiveNode {
     if (!this.ids.knows(this.identity.id)) throw new Error(`${config.name}: its key is not on the roster`);
     const upstreams = readUpstreams(config.upstreams, regionOf(config));
     this.upstreams = new Map(upstreams.map((upstream) => [upstream.model, new Upstream(upstream)]));
-    const nodeJson = withUpstreams(withAddress(config, this.port), upstreams);
+    const nodeJson = withUpstreams(fieldsOf(config.node, 'node'), upstreams);
     const nodeConfig = readNodeConfig(nodeJson, this.ids);
-    const ownName = URL.canParse(nodeConfig.address) ? [new URL(nodeConfig.address).hostname] : [];
-    this.site = { names: config.tls === true ? null : [hostname(), ...ownName] };
     const self = this.ids.peerOf(this.identity.id);
     if (nodeConfig.manifest.id !== self)
       throw new Error(`${config.name}: its manifest belongs to another node`);
@@ -226,12 +218,11 @@ export class LiveNode {
     this.podContexts = new PodContexts(this.driver.node, this.contents);
     this.transport = new Transport({
       http: this.http,
-      site: this.site,
       identity: this.identity,
       ids: this.ids,
       contents: this.contents,
       address: nodeConfig.address,
-      tls: config.tls && knownPeersOf(this.driver.node, this.ids),
+      tls: knownPeersOf(this.driver.node, this.ids),
       addressOf: (id) => addressOf(this.driver.node, this.ids.peerOf(id)),
       deliver: (envelope, bytes) => {
         this.podContexts.hear(envelope);
@@ -248,9 +239,8 @@ export class LiveNode {
     return (this.http.address() as AddressInfo | null)?.port ?? 0;
   }
 
-  /** Boots the node. `addresses` gives the initially known URLs by node id. */
-  start(addresses: Readonly<Record<string, string>>): void {
-    for (const [id, url] of Object.entries(addresses)) this.transport.route(id, url);
+  /** Boots the node. */
+  start(): void {
     this.driver.start(this.boot);
   }
 
@@ -262,6 +252,7 @@ export class LiveNode {
     this.console?.close();
     this.visitors?.close();
     this.callers?.close();
+    this.sockets?.close();
     this.podContexts.close();
     for (const upstream of this.upstreams.values()) upstream.close();
     // Let the final responses be sent before closing their connections.
@@ -273,7 +264,11 @@ export class LiveNode {
   private send(envelope: Envelope, bytes: Uint8Array): void {
     if (envelope.to === this.user?.peer) this.user.receive(envelope);
     else if (envelope.to === this.console?.peer) this.console.receive(envelope);
-    else if (this.callers?.receive(envelope) !== true && this.visitors?.receive(envelope) !== true)
+    else if (
+      this.callers?.receive(envelope) !== true &&
+      this.visitors?.receive(envelope) !== true &&
+      this.sockets?.send(envelope, bytes) !== true
+    )
       this.transport.send(envelope, bytes);
   }
 
@@ -335,14 +330,14 @@ function runsPublishedModels({ node }: LiveConfig): boolean {
 }
 
 /** Closes a timed-out socket unless it has an unread request, which is possible because timers run before reads. */
-function closeIfIdle(socket: Socket): void {
+export function closeIfIdle(socket: Socket): void {
   const { bytesRead } = socket;
   setImmediate(() => {
     if (socket.bytesRead === bytesRead) socket.destroy();
   });
 }
 
-function listen(http: HttpServer, { host, port }: LiveConfig): Promise<void> {
+function listen(http: HttpsServer, { host, port }: LiveConfig): Promise<void> {
   return new Promise((resolve, reject) => {
     http.once('error', reject);
     http.listen(port, host, () => {
@@ -350,14 +345,6 @@ function listen(http: HttpServer, { host, port }: LiveConfig): Promise<void> {
       resolve();
     });
   });
-}
-
-/** Returns the NodeConfig JSON, with an empty address replaced by the listening address. */
-function withAddress({ host, node, tls }: LiveConfig, port: number): object {
-  const fields = fieldsOf(node, 'node');
-  return fields['address'] === ''
-    ? { ...fields, address: `${tls ? 'https' : 'http'}://${host}:${port}` }
-    : fields;
 }
 
 /** Adds each upstream's region to the core's configuration, from the same entries that the node connects with. */

@@ -1,5 +1,4 @@
-/** HTTP requests to other nodes, for monitoring. Under TLS they are pinned to the other node's key. */
-import { Agent } from 'node:http';
+/** HTTP requests to other nodes, for monitoring. They are pinned to the other node's key. */
 import type { ZodType } from 'zod';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { hrefOf } from '../net/link.ts';
@@ -20,22 +19,19 @@ export interface PeerReply {
 
 /** One kept-alive connection to a node. */
 export class PeerCalls {
-  private readonly agent: Agent;
-  private readonly isSecure: boolean;
+  private readonly agent: PeerAgent;
   private readonly address: string;
 
   constructor(live: LiveNode, { id, address }: Contact) {
-    this.isSecure = live.config.tls === true;
     this.address = address;
-    const agent = this.isSecure ? new PeerAgent(live.identity, id) : new Agent();
-    this.agent = Object.assign(agent, { keepAlive: true });
+    this.agent = Object.assign(new PeerAgent(live.identity, id), { keepAlive: true });
   }
 
   /** Resolves to null if the node has no address, does not respond in time, or sends too much. */
   async get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<PeerReply | null> {
     const base = this.address === NO_ADDRESS ? null : hrefOf(this.address);
     if (base === null) return null;
-    const url = new URL(path, this.isSecure ? secured(new URL(base)) : base);
+    const url = new URL(path, secured(new URL(base)));
     const options = { agent: this.agent, headers, signal: AbortSignal.timeout(TIMEOUT_MS) };
     try {
       const response = await sendRequest(url, options);

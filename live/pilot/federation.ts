@@ -1,6 +1,6 @@
 /**
- * The launcher: runs a scenario on one machine, with one process, folder, key and port per node. layout.ts prepares the
- * folders, node-child.ts supervises each node-process.ts, and ../ops/live-recorder.ts feeds the dashboard.
+ * The launcher: runs a scenario on one machine, with one process and one ordinary node folder per node. layout.ts prepares the
+ * folders, node-child.ts supervises each node-process.ts, and ../recording/live-recorder.ts feeds the dashboard.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -13,20 +13,19 @@ import type { FrameSource } from '../../viz/data/frame-source.ts';
 import { isFull } from '../base/durable-file.ts';
 import { removeFederationFile, writeFederationFile } from './federation-file.ts';
 import { lockFolder } from '../base/folder-lock.ts';
-import { LiveMoney } from './live-money.ts';
+import { LiveMoney } from '../recording/live-money.ts';
 import { FRAME_PERIOD_MS, LiveRecorder } from '../recording/live-recorder.ts';
 import { SessionWriter } from '../recording/session-writer.ts';
 import { openLog } from '../base/log.ts';
 import { NodeChild } from './node-child.ts';
 import type { NodeView } from '../node/node-view.ts';
-import { foldersOf, layOut, writeConfig, type PreparedNode, type LayoutOptions } from './layout.ts';
-import { locateModels } from './model-locations.ts';
-import { findPorts, HOST } from './ports.ts';
+import { layOut, type PreparedNode, type LayoutOptions } from './layout.ts';
 import { keepReserve, withReserve } from '../devices/reserve.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat } from '../devices/stored-format.ts';
 import type { NodeReport } from '../recording/report-messages.ts';
-import { Renewals, type Renewable } from './renewals.ts';
+import { renewAdmissions } from './local-operators.ts';
+import { callAdmin } from '../folder/admin-socket.ts';
 
 export interface FederationOptions extends LayoutOptions {
   /** Delay before a crashed node is restarted. By default it is not restarted. */
@@ -72,6 +71,8 @@ export interface Federation {
 
 /** Each node is a process. Use the simulator for larger federations. */
 const MAX_NODES = 64;
+const RENEWAL_CHECK_MS = 24 * 3_600_000;
+const MONEY_MS = 5_000;
 const PID_FILE = 'pid';
 const MAX_RESTART_MS = 60_000;
 
@@ -120,7 +121,6 @@ async function startIn(scenario: ResolvedScenario, options: FederationOptions): 
 
 interface Member extends PreparedNode {
   child: NodeChild | null;
-  url: string;
   isKilled: boolean;
   damagedLogs: readonly string[];
   /** The latest report, or null if the node is not running or has not reported yet. */
@@ -137,7 +137,7 @@ class LiveFederation implements Federation {
   private readonly log: Logger;
   private readonly folder: string;
   private readonly restartAfterMs: number | null;
-  private readonly renewals: Renewals;
+  private readonly renewals = setInterval(() => void this.renew(), RENEWAL_CHECK_MS).unref();
   private readonly money: LiveMoney;
   private readonly writer: SessionWriter;
 
@@ -146,13 +146,9 @@ class LiveFederation implements Federation {
     options: FederationOptions,
     release: () => void,
   ): Promise<LiveFederation> {
-    const folder = resolve(options.folder);
-    const models = await locateModels(scenario, folder, options);
-    const ports = await findPorts(foldersOf(scenario, folder), options.basePort);
-    const members = layOut(scenario, folder, options, models, ports).map((one): Member => ({
+    const members = (await layOut(scenario, options)).map((one): Member => ({
       ...one,
       child: null,
-      url: '',
       isKilled: false,
       damagedLogs: [],
       report: null,
@@ -187,8 +183,12 @@ class LiveFederation implements Federation {
     this.onBack = onBack ?? (() => undefined);
     this.release = release;
     this.log = openLog(join(folder, 'federation.log'));
-    this.renewals = new Renewals(resolve(folder), this.log, () => this.renewable);
-    this.money = new LiveMoney(resolve(folder), billing, recorder.startedWallUs, () => this.nodes);
+    this.money = new LiveMoney(billing, recorder.startedWallUs, () =>
+      this.nodes.map((node) => ({
+        ...node,
+        read: () => callAdmin(node.folder, 'GET', '/money', undefined, MONEY_MS),
+      })),
+    );
     recorder.source.readMoney = () => this.money.read();
     this.writer = new SessionWriter(recorder.source, resolve(folder), (error) =>
       this.log.warn({ reason: String(error) }, 'the dashboard could not be recorded'),
@@ -214,12 +214,6 @@ class LiveFederation implements Federation {
     }));
   }
 
-  private get renewable(): Renewable[] {
-    return this.members.map(({ spec: { name }, folder, report }) => {
-      return { name, folder, isMember: (report?.view.members ?? null) !== null };
-    });
-  }
-
   get gatewayUrls(): string[] {
     return this.members.filter(({ spec }) => spec.types.includes('gateway')).map(({ url }) => url);
   }
@@ -227,9 +221,6 @@ class LiveFederation implements Federation {
   async start(): Promise<void> {
     await Promise.all(this.members.map((member) => this.open(member)));
     if (this.isStopping) throw new Error('the start was aborted');
-    // Save each port, so that a restarted node keeps the address that the others know.
-    for (const { folder, config, url } of this.members)
-      writeConfig(folder, { ...config, port: Number(new URL(url).port) });
     await Promise.all(this.members.map((member) => this.boot(member)));
     withReserve(this.folder, () => writeFederationFile(this.folder, this.nodes));
     keepReserve(this.folder);
@@ -238,7 +229,7 @@ class LiveFederation implements Federation {
 
   async stop(): Promise<void> {
     this.isStopping = true;
-    this.renewals.close();
+    clearInterval(this.renewals);
     await this.writer.readLastMoney();
     await Promise.all(this.members.map(({ child }) => child?.stop()));
     removeFederationFile(this.folder);
@@ -264,16 +255,25 @@ class LiveFederation implements Federation {
   }
 
   async renew(withinMs?: number): Promise<void> {
-    await this.renewals.renew(this.renewable, withinMs);
+    const running = this.nodes.filter(({ isRunning }) => isRunning);
+    for (const cluster of new Set(running.map((node) => node.cluster))) {
+      const folders = running.filter((node) => node.cluster === cluster).map(({ folder }) => folder);
+      try {
+        const count = await renewAdmissions(this.folder, folders, withinMs && withinMs * 1_000);
+        if (count > 0) this.log.info({ cluster, count }, 'admissions renewed');
+      } catch (error) {
+        this.log.error({ cluster, reason: (error as Error).message }, 'cannot renew the admissions');
+      }
+    }
   }
 
   /** Starts a node's process and waits until it listens. */
   private async open(member: Member): Promise<void> {
     const place = this.members.indexOf(member);
     this.recorder.onState(place, 'starting');
-    const child = new NodeChild(member.spec.name, member.folder, (message) => {
+    const child = new NodeChild(member, (message) => {
       if (message.type === 'report') member.report = message;
-      if (message.type === 'ended') this.money.lifelines.take(member.spec.cluster, message);
+      if (message.type === 'ended') this.money.lifelines.take(member.spec.cluster, message, message.priority);
       if (message.type !== 'listening' && message.type !== 'ready' && message.type !== 'failed')
         this.recorder.onMessage(place, message);
     });
@@ -290,8 +290,7 @@ class LiveFederation implements Federation {
       this.onLost(member.spec.name, reason);
       if (this.restartAfterMs !== null) this.restartLater(member, this.restartAfterMs);
     });
-    const { port } = await child.waitFor('listening');
-    member.url = `http://${HOST}:${port}`;
+    await child.waitFor('listening');
   }
 
   /** Restarts with exponential backoff, because a full disk or an occupied port may be temporary. */
@@ -312,8 +311,7 @@ class LiveFederation implements Federation {
   private async boot(member: Member): Promise<void> {
     if (this.isStopping || member.child === null) return;
     const isReady = member.child.waitFor('ready');
-    const addresses = Object.fromEntries(this.members.map(({ id, url }) => [id, url]));
-    member.child.send({ type: 'start', addresses, startedWallUs: this.recorder.startedWallUs });
+    member.child.send({ type: 'start', startedWallUs: this.recorder.startedWallUs });
     await isReady;
     member.damagedLogs = listDamagedLogs(member.folder);
   }

@@ -1,41 +1,42 @@
-/** Prepares the folders, keys, documents and configurations of a scenario's nodes. */
-import { join } from 'node:path';
-import type { NodeConfig } from '../../core/schema/config.ts';
-import { configureNodes, operatorNames } from '../../sim/base/configure.ts';
+/** Prepares an ordinary node folder for each node of a scenario: its key, node.yaml, documents and board. */
+import { rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { suppliedDocumentsOf } from '../../core/board/supply.ts';
+import { MAX_SEEDS } from '../../core/schema/admission-documents.ts';
 import { plainConfig } from '../../core/schema/config.ts';
+import { configureNodes, operatorNames, type PeerAssignment } from '../../sim/base/configure.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import type { ModelFile, Provider } from '../devices/accelerator.ts';
-import { CONFIG_FILE, writeNodeConfig, type LiveConfig } from '../node/config.ts';
-import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import {
   hasIdentity,
-  idOfConsole,
   LiveIds,
   openIdentity,
   openUser,
   type Identity,
   type RosterEntry,
 } from '../base/identity.ts';
-import { JOURNAL_LIMITS, type JournalLimits } from '../devices/journal-ring.ts';
-import type { ModelLocation } from '../models/archive.ts';
-import type { UpstreamEntry } from '../upstream/config.ts';
-import { attestorFolder, keepDocuments, readFounders } from './kept-documents.ts';
-import { localModelsOf, upstreamsOf } from './model-locations.ts';
-import { HOST } from './ports.ts';
+import { wallUs, type LiveBoard } from '../cluster/live-board.ts';
+import { writeState } from '../cluster/state-file.ts';
+import { JOURNAL_LIMITS } from '../devices/journal-ring.ts';
 import { withReserve } from '../devices/reserve.ts';
+import { writeDocuments, type Documents } from '../folder/documents.ts';
+import { OLD_CONFIG_FILE, SETTINGS_FILE } from '../folder/settings.ts';
+import type { ModelLocation } from '../models/archive.ts';
+import type { Launch } from '../node/config.ts';
+import type { UpstreamEntry } from '../upstream/config.ts';
+import { MissingOperators } from './local-operators.ts';
+import { locateModels, upstreamsOf } from './model-locations.ts';
+import { settingsTextOf, type MachineOptions } from './node-settings.ts';
+import { findPorts, HOST } from './ports.ts';
+import { attestorFolder, signBoards, type PlannedNode } from './scenario-boards.ts';
+import { keepVouch } from './scheduled-documents.ts';
+import { readStoredNode } from './stored-node.ts';
 
-export interface LayoutOptions {
+export interface LayoutOptions extends MachineOptions {
   /** The folder for the nodes' keys, state, journals and logs. It is created if needed. */
   readonly folder: string;
-  /** The first node's port, with the others following. By default each node reuses its last port, or takes a free one. */
+  /** The first node's user port, with the others following. By default each node reuses its last port, or takes a free one. */
   readonly basePort?: number;
-  /** Default `cpu`. */
-  readonly provider?: Provider;
-  /** Journal size limit per node. Default 64 MB. */
-  readonly journals?: JournalLimits;
-  /** Threads that each compute node gives to a model on the CPU. Default 1. */
-  readonly cpuThreads?: number;
   /**
    * Maps each model name to an ONNX file, a folder in the hub's layout, or the result of `fetchHubModel`. A model with
    * a `source` needs an entry here or an upstream. Any other model defaults to the built-in n-gram embedding.
@@ -43,8 +44,6 @@ export interface LayoutOptions {
   readonly modelFiles?: Readonly<Record<string, string | ModelLocation>>;
   /** OpenAI-compatible servers that compute some models, as `readUpstreamsFile` returns them. */
   readonly upstreams?: readonly UpstreamEntry[];
-  /** Changes a node's configuration before it is written. The TLS benchmark uses it to switch TLS on. */
-  readonly adjust?: (config: LiveConfig, spec: ResolvedNode) => LiveConfig;
   /** Called with each problem that does not prevent the start. */
   readonly onWarning?: (problem: string) => void;
 }
@@ -52,8 +51,10 @@ export interface LayoutOptions {
 export interface PreparedNode {
   readonly spec: ResolvedNode;
   readonly folder: string;
-  readonly config: LiveConfig;
   readonly id: string;
+  /** The URL of the user port. */
+  readonly url: string;
+  readonly launch: Launch;
 }
 
 /** The model publisher's key folder, relative to the federation's folder. */
@@ -63,124 +64,136 @@ export function foldersOf({ nodes }: ResolvedScenario, folder: string): string[]
   return nodes.map(({ name }) => join(folder, 'nodes', name.replaceAll('/', '.')));
 }
 
-export function layOut(
-  scenario: ResolvedScenario,
-  folder: string,
-  options: LayoutOptions,
-  models: ReadonlyMap<string, ModelLocation>,
-  ports: readonly number[] = scenario.nodes.map(() => 0),
-): PreparedNode[] {
-  const folders = foldersOf(scenario, folder);
-  const keys = folders.map(openIdentity);
-  const attestors = new Map(
-    scenario.clusters.map(({ name }) => [name, openIdentity(attestorFolder(folder, name))]),
-  );
-  const founders = readFounders(folders);
-  const operators = scenario.clusters.flatMap((cluster) =>
-    operatorNames(cluster).map((name, i): RosterEntry => {
-      const own = join(folder, 'operators', cluster.name, `${i + 1}`);
-      // A founder's key may have been moved elsewhere. A new key in its place would found a different cluster.
-      const absent = hasIdentity(own) ? undefined : founders.find((one) => one.name === name);
-      return absent ?? entryOf(openIdentity(own), name, cluster.name);
-    }),
-  );
-  const publisher = openIdentity(join(folder, PUBLISHER_FOLDER));
-  const roster = [
-    ...scenario.nodes.map(({ name, cluster }, i) => entryOf(keys[i]!, name, cluster)),
-    ...scenario.nodes.flatMap(({ name, cluster, types }, i) =>
-      types.includes('gateway') ? [entryOf(openUser(folders[i]!), `user of ${name}`, cluster)] : [],
-    ),
-    entryOf(publisher, 'publisher of models', ''),
-    ...[...attestors].map(([cluster, key]) => entryOf(key, `attestor of ${cluster}`, cluster)),
-    ...operators,
-  ];
-  const ids = new LiveIds(roster);
+export async function layOut(scenario: ResolvedScenario, options: LayoutOptions): Promise<PreparedNode[]> {
+  const federation = resolve(options.folder);
+  const { onWarning: warn = () => undefined, journals = JOURNAL_LIMITS } = options;
   if ((scenario.audits ?? []).length > 0)
-    options.onWarning?.("the scenario's audits are ignored; they apply only in simulations");
-  const configs = keepDocuments(
-    scenario,
-    configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort),
-    { federation: folder, nodes: folders },
-    ids,
-    (problem) => options.onWarning?.(problem),
-  );
-  const assigned = upstreamsOf(scenario, options.upstreams);
-  return scenario.nodes.map((spec, i): PreparedNode => {
-    const upstreams = assigned.get(spec.name) ?? [];
-    const routed = upstreams.map(({ model, region, mayReceivePods }) => ({ model, region, mayReceivePods }));
-    const config: LiveConfig = {
-      format: 1,
-      name: spec.name,
-      host: HOST,
-      port: ports[i]!,
-      provider: options.provider ?? 'cpu',
-      ...(options.cpuThreads !== undefined && { cpuThreads: options.cpuThreads }),
-      models: localModelsOf(spec, upstreams).map((name): ModelFile => ({ name, ...models.get(name)! })),
-      ...(upstreams.length > 0 && { upstreams }),
-      roster,
-      node: writeNodeConfig({ ...configs[i]!, ...(routed.length > 0 && { upstreams: routed }) }, ids),
-      journals: options.journals ?? JOURNAL_LIMITS,
+    warn("the scenario's audits are ignored; they apply only in simulations");
+  if (scenario.clusters.some(({ detector }) => detector === 'heartbeat'))
+    warn('`detector: heartbeat` applies only in simulations; live nodes use swim');
+  const files = await locateModels(scenario, federation, options);
+  const upstreams = upstreamsOf(scenario, options.upstreams);
+  const ids = new LiveIds([]);
+  const found = foldersOf(scenario, federation).map((folder, i) => {
+    return {
+      spec: scenario.nodes[i]!,
+      folder,
+      key: openIdentity(folder),
+      stored: readStoredNode(folder, ids),
     };
-    const adjusted = options.adjust?.(config, spec) ?? config;
-    writeConfig(folders[i]!, adjusted);
-    return { spec, folder: folders[i]!, config: adjusted, id: keys[i]!.id };
+  });
+  const ports = await findPorts(
+    found.map(({ stored }) => stored),
+    options.basePort,
+  );
+  const { roster, cast } = openKeys(scenario, found, federation, ids);
+  const addressOf = (spec: ResolvedNode): string =>
+    `https://${HOST}:${ports[scenario.nodes.indexOf(spec)]!.peerPort}`;
+  const drafts = configureNodes(
+    { ...scenario, vouches: [], audits: [] },
+    cast,
+    ids,
+    () => '',
+    wallUs(),
+    addressOf,
+  );
+  const nodes = found.map((one, i) => ({
+    ...one,
+    address: addressOf(one.spec),
+    draft: plainConfig(drafts[i]!),
+  }));
+  let boards = new Map<string, LiveBoard>();
+  try {
+    boards = signBoards(scenario, nodes, federation, ids, warn);
+  } catch (error) {
+    const isOfEarlierRelease = nodes.every(
+      ({ stored }) => stored.state === null && stored.documents !== null,
+    );
+    if (!isOfEarlierRelease || !(error instanceof MissingOperators)) throw error;
+    warn(
+      `the nodes keep their earlier admissions, trust levels and peerings, and get no board yet: ${error.message}`,
+    );
+  }
+  const userUrls = Object.fromEntries(
+    nodes.map(({ key }, i) => [key.id, `http://${HOST}:${ports[i]!.userPort}`]),
+  );
+  const launch = { roster, userUrls, journalParts: journals.parts };
+  return nodes.map((node, i): PreparedNode => {
+    const { spec, folder, key, stored, draft } = node;
+    const text = settingsTextOf(spec, ports[i]!, files, upstreams.get(spec.name)!, options);
+    withReserve(folder, () => writeDurably(join(folder, SETTINGS_FILE), text));
+    const board = boards.get(spec.cluster);
+    if (board !== undefined) {
+      const { hasLeft } = board.cards.get(draft.manifest.id)!;
+      writeState(folder, { invitations: [], ...stored.state, board: board.contents, hasLeft }, ids);
+    }
+    const vouches = (scenario.vouches ?? []).flatMap((wanted) => {
+      if (wanted.by !== spec.name) return [];
+      const subject = nodes.find((one) => one.spec.name === wanted.subject)!.draft.manifest.id;
+      return keepVouch(wanted, stored.documents?.vouches ?? [], key, subject, ids, warn);
+    });
+    writeDocuments(folder, { ...documentsOf(node, nodes, board), vouches }, ids);
+    rmSync(join(folder, OLD_CONFIG_FILE), { force: true });
+    return { spec, folder, id: key.id, url: userUrls[key.id]!, launch };
   });
 }
 
-/** Builds the configurations, with unsigned drafts of the documents that `keepDocuments` replaces. */
-function configureLive(
-  scenario: ResolvedScenario,
+/** Opens or creates the keys of the federation's attestors, operators and publisher, and names every key. */
+function openKeys(
+  { clusters }: ResolvedScenario,
+  nodes: readonly Omit<PlannedNode, 'address' | 'draft'>[],
+  federation: string,
   ids: LiveIds,
-  keys: readonly Identity[],
-  attestors: ReadonlyMap<string, Identity>,
-  operators: readonly RosterEntry[],
-  publisher: Identity,
-  basePort?: number,
-): NodeConfig[] {
-  const cast = {
-    nodes: keys.map(({ id }) => ids.peerOf(id)),
-    attestors: new Map([...attestors].map(([cluster, { id }]) => [cluster, ids.peerOf(id)])),
-    operators: new Map(
-      scenario.clusters.map(({ name }) => [
-        name,
-        operators.filter(({ cluster }) => cluster === name).map(({ id }) => ids.peerOf(id)),
-      ]),
-    ),
-    publishers: [ids.peerOf(publisher.id)],
+): { roster: RosterEntry[]; cast: PeerAssignment } {
+  const roster: RosterEntry[] = [];
+  const add = ({ id, publicKey }: Identity, name: string, cluster: string): number => {
+    roster.push({ id, name, cluster, publicKey });
+    return ids.peerOf(id);
   };
-  // Unknown ports cannot be signed. The transport receives those addresses once all nodes listen.
-  const addressOf = (node: ResolvedNode): string =>
-    basePort === undefined ? '' : `http://${HOST}:${basePort + scenario.nodes.indexOf(node)}`;
-  // `keepDocuments` makes the vouches itself, and a live federation has no auditors.
-  const drafted = { ...scenario, vouches: [], audits: [] };
-  const configs = configureNodes(drafted, cast, ids, () => '', Date.now() * 1_000, addressOf);
-  return configs.map((config) => ({
-    ...plainConfig(config),
-    manifest: liveManifest(config.manifest),
-    // The node fills in its address once it has a port.
-    address: '',
-    // The launcher supplies the seeds' addresses.
-    seeds: config.seeds.map(({ peer }) => ({ peer, address: '' })),
-    orderedBy: [ids.peerOf(idOfConsole(ids.idOf(config.manifest.id)))],
-    obeysOperators: true,
-  }));
+  const peers = nodes.map(({ spec, key }) => add(key, spec.name, spec.cluster));
+  for (const { spec, folder } of nodes)
+    if (spec.types.includes('gateway')) add(openUser(folder), `user of ${spec.name}`, spec.cluster);
+  const publishers = [add(openIdentity(join(federation, PUBLISHER_FOLDER)), 'publisher of models', '')];
+  const geneses = nodes.flatMap(({ stored }) => stored.documents?.genesis ?? []);
+  const [attestors, operators] = [new Map<string, number>(), new Map<string, number[]>()];
+  for (const cluster of clusters) {
+    const { name } = cluster;
+    attestors.set(name, add(openIdentity(attestorFolder(federation, name)), `attestor of ${name}`, name));
+    const founders = operatorNames(cluster).map((operator, i) => {
+      const own = join(federation, 'operators', name, `${i + 1}`);
+      // A founder's key may have been moved elsewhere. A new key in its place would found a different cluster.
+      const absent = hasIdentity(own) ? undefined : geneses.find((one) => one.cluster === name)?.operators[i];
+      return absent ?? add(openIdentity(own), operator, name);
+    });
+    operators.set(name, founders);
+  }
+  return { roster, cast: { nodes: peers, attestors, operators, publishers } };
 }
 
-/** Caps the declared pod size limit, because a pod must fit in one frame. */
-function liveManifest(manifest: NodeConfig['manifest']): NodeConfig['manifest'] {
-  const { podStorage } = manifest;
-  if (podStorage === null) return manifest;
-  return {
-    ...manifest,
-    podStorage: { ...podStorage, maxPodBytes: Math.min(podStorage.maxPodBytes, MAX_POD_BYTES) },
-  };
-}
-
-function entryOf({ id, publicKey }: Identity, name: string, cluster: string): RosterEntry {
-  return { id, name, cluster, publicKey };
-}
-
-export function writeConfig(folder: string, config: LiveConfig): void {
-  const text = `${JSON.stringify(config, null, 1)}\n`;
-  withReserve(folder, () => writeDurably(join(folder, CONFIG_FILE), text));
+/** Returns the documents that a node would take from its board, so that all nodes are members as soon as they boot. */
+function documentsOf(
+  { spec, draft, stored }: PlannedNode,
+  nodes: readonly PlannedNode[],
+  board: LiveBoard | undefined,
+): Documents {
+  const contactsOf = (isWanted: (other: ResolvedNode) => boolean): Documents['seedBridges'] =>
+    nodes
+      .filter((one) => one.spec !== spec && isWanted(one.spec))
+      .map((one) => ({ peer: one.draft.manifest.id, address: one.address }));
+  const seeds = contactsOf(({ cluster }) => cluster === spec.cluster).slice(0, MAX_SEEDS);
+  if (board === undefined) {
+    // The cluster records of earlier releases name no peer ports.
+    const seedBridges = contactsOf(
+      ({ cluster, types }) => cluster !== spec.cluster && types.includes('bridge'),
+    );
+    return {
+      ...stored.documents!,
+      seeds,
+      seedBridges,
+      models: [...draft.models],
+      parameters: draft.parameters,
+    };
+  }
+  const { overrides, certificate } = suppliedDocumentsOf(board, { ...draft, seeds });
+  return { ...draft, ...overrides, certificate, models: draft.models } as unknown as Documents;
 }

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ResolvedModel, ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { hashFnv1a32, writeEmbeddingModel } from '../devices/embedding-model.ts';
+import { hashFnv1a32 } from '../devices/embedding-model.ts';
 import type { ModelLocation } from '../models/archive.ts';
 import { ModelFault } from '../models/file-names.ts';
 import { openLocalModel } from '../models/local-model.ts';
@@ -47,7 +47,7 @@ export function modelsNeedingFiles(
   return scenario.models.filter(({ name }) => names.has(name));
 }
 
-/** Validates the given model files, and writes the built-in embedding for models without files. Downloads nothing. */
+/** Validates the given model files, and copies them once for all nodes if necessary. Downloads nothing. */
 export async function locateModels(
   scenario: ResolvedScenario,
   folder: string,
@@ -70,10 +70,6 @@ export async function locateModels(
       }
     } else if (source !== undefined)
       throw new Error(`model ${name}: download ${source} with fetchHubModel, and pass it in modelFiles`);
-    else {
-      await writeEmbeddingModel(`${own}.onnx`, hashFnv1a32(name));
-      found.set(name, { path: `${own}.onnx` });
-    }
   }
   return found;
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findProgram } from '../base/fresh-build.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
+import type { PreparedNode } from './layout.ts';
 
 /** Startup timeout. It is generous because many nodes may start at once on a small machine. */
 const START_MS = 90_000;
@@ -23,12 +24,12 @@ export class NodeChild {
   private hasListened = false;
   private hasBeenReady = false;
 
-  constructor(name: string, folder: string, onMessage: (message: FromNode) => void) {
+  constructor({ spec: { name }, folder, launch }: PreparedNode, onMessage: (message: FromNode) => void) {
     this.name = name;
     this.folder = folder;
     const errors = openSync(join(folder, 'stderr.log'), 'w');
     const program = findProgram('pilot/node-process');
-    this.child = fork(fileURLToPath(program), [folder], {
+    this.child = fork(fileURLToPath(program), [folder, name], {
       execArgv: program.pathname.endsWith('.ts') ? ['--import', import.meta.resolve('tsx/esm')] : [],
       stdio: ['ignore', errors, errors, 'ipc'],
     });
@@ -49,6 +50,7 @@ export class NodeChild {
         resolve(code === 0);
       });
     });
+    this.send({ type: 'open', launch });
   }
 
   get isRunning(): boolean {

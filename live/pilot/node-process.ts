@@ -1,16 +1,13 @@
 /**
- * Entry point of a node's process. The launcher passes the node's folder as the argument. The node stops cleanly on
- * SIGTERM, on request, or when the launcher exits.
+ * Entry point of a node's process, whose arguments are the node's folder and name. It runs the folder as `node start`
+ * does, and reports to the launcher. The node stops cleanly on SIGTERM, on request, or when the launcher exits.
  */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTE_READY, type Noted } from '../../core/schema/kinds.ts';
-import { CONFIG_FILE, type LiveConfig } from '../node/config.ts';
-import { createAdminApp } from '../host/admin-routes.ts';
-import { AdminError, listenAdmin } from '../folder/admin-socket.ts';
-import { NodeRuntime } from '../host/runtime.ts';
+import type { Launch } from '../node/config.ts';
+import { NodeHost } from '../host/node-host.ts';
+import type { NodeRuntime } from '../host/runtime.ts';
 import type { RequestOutcome } from '../http/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { openLog } from '../base/log.ts';
@@ -28,14 +25,12 @@ const JOIN_MS = 3_000;
 const EXIT_FAILED = 70;
 const EXIT_NOT_STARTED = 78;
 
-const folder = process.argv[2];
+const [folder, name] = process.argv.slice(2);
 if (folder === undefined || process.send === undefined)
   throw new Error('this program must be started by `watershed live`, with a node folder as its argument');
-const config = JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')) as LiveConfig;
-const log = openLog(join(folder, 'node.log'), { pid: process.pid, node: config.name });
-let live: LiveNode | null = null;
-let runtime: NodeRuntime | null = null;
-let closeAdmin = (): void => undefined;
+const log = openLog(join(folder, 'node.log'), { pid: process.pid, node: name });
+let host: NodeHost | null = null;
+let onStart = (_startedWallUs: number): void => undefined;
 let reports: NodeReports | null = null;
 let decided: DecisionReports | null = null;
 let isStopping = false;
@@ -51,37 +46,29 @@ process.on('SIGHUP', () => undefined);
 process.on('SIGXFSZ' as NodeJS.Signals, () => undefined);
 process.on('message', (message: ToNode) => {
   if (message.type === 'stop') void stop('stop requested', 0);
-  else if (live !== null) {
-    decided = new DecisionReports(live, message.startedWallUs);
-    runtime?.start(message.addresses);
-  }
+  else if (message.type === 'open') void open(message.launch);
+  else onStart(message.startedWallUs);
 });
 process.on('uncaughtException', (error) => fail(error));
 
-try {
-  await open(folder);
-} catch (error) {
-  log.fatal({ reason: (error as Error).message }, 'the node failed to start');
-  send({ type: 'failed', message: (error as Error).message });
-  await stop('startup failed', EXIT_NOT_STARTED);
+async function open(launch: Launch): Promise<void> {
+  try {
+    host = new NodeHost(folder!, log, fail, { launch, onListening, onNoted, onEnded });
+    await host.start();
+    if (!isStopping) await reportReady(host.runtime!.live);
+  } catch (error) {
+    log.fatal({ reason: (error as Error).message }, 'the node failed to start');
+    send({ type: 'failed', message: (error as Error).message });
+    await stop('startup failed', EXIT_NOT_STARTED);
+  }
 }
 
-async function open(path: string): Promise<void> {
-  runtime = await NodeRuntime.open(path, config, log, { onNoted, onEnded, onFailed: fail });
-  ({ live } = runtime);
+/** Waits until all nodes listen, so that none of them misses its seeds. */
+async function onListening({ live }: NodeRuntime): Promise<void> {
   reports = new NodeReports(live);
-  const reopen = (): Promise<void> =>
-    Promise.reject(new AdminError('`watershed live` manages this node; change its scenario instead'));
-  try {
-    closeAdmin = await listenAdmin(
-      path,
-      createAdminApp({ folder: path, identity: live.identity, log, runtime, reopen }),
-    );
-  } catch (error) {
-    log.warn({ reason: (error as Error).message }, 'the node runs without an admin socket');
-  }
-  send({ type: 'listening', port: live.port });
+  send({ type: 'listening' });
   setInterval(report, REPORT_MS).unref();
+  decided = new DecisionReports(live, await new Promise((resolve) => (onStart = resolve)));
 }
 
 async function reportReady(node: LiveNode): Promise<void> {
@@ -92,7 +79,6 @@ async function reportReady(node: LiveNode): Promise<void> {
 }
 
 function onNoted(envelope: Envelope, wallUs: number): void {
-  if (live !== null && (envelope.body as Noted).note === NOTE_READY) void reportReady(live);
   const message = reports?.noted(envelope, wallUs) ?? null;
   if (message !== null) sendLater(message);
 }
@@ -103,7 +89,7 @@ function onEnded(ending: RequestOutcome): void {
 
 function report(): void {
   if (reports === null || isStopping) return;
-  send(reports.status(runtime?.user?.openCount ?? 0, decided?.height ?? null));
+  send(reports.status(host?.runtime?.user?.openCount ?? 0, decided?.height ?? null));
   const standing = reports.takeStanding();
   if (standing !== null) send({ type: 'standing', standing });
   const decisions = decided?.takeNews() ?? null;
@@ -134,11 +120,9 @@ async function stop(reason: string, exitCode: number): Promise<void> {
   isStopping = true;
   // Exit even if the shutdown hangs.
   setTimeout(() => process.exit(exitCode), 3_000).unref();
-  log.info({ reason, steps: live?.driver.steps ?? 0 }, 'stopping');
+  log.info({ reason, steps: host?.runtime?.live.driver.steps ?? 0 }, 'stopping');
   try {
-    closeAdmin();
-    await runtime?.stop();
-    log.info('stopped');
+    await host?.stop();
   } finally {
     sendBatch();
     process.exit(exitCode);

@@ -1,20 +1,10 @@
 /** Warns when an edited scenario would orphan data that an earlier run left in the federation's folder. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { CONFIG_FILE } from '../node/config.ts';
 import { foldersOf } from './layout.ts';
-
-/** The relevant parts of a node's previous configuration. */
-interface PreviousConfig {
-  readonly manifest: { readonly types: readonly string[]; readonly region: string };
-  readonly genesis: {
-    readonly cluster: string;
-    readonly region: string;
-    readonly operators: readonly string[];
-    readonly threshold: number;
-  };
-}
+import { LiveIds } from '../base/identity.ts';
+import { readStoredNode } from './stored-node.ts';
 
 /** Returns one warning per line. Call it before `layOut` overwrites the configurations. */
 export function findOrphanedData(scenario: ResolvedScenario, folder: string): string[] {
@@ -23,7 +13,9 @@ export function findOrphanedData(scenario: ResolvedScenario, folder: string): st
 
 /** Finds clusters whose genesis record changed, which invalidates everything that their operators signed. */
 function findRefounded(scenario: ResolvedScenario, folder: string): string[] {
-  const before = foldersOf(scenario, folder).flatMap((own) => readPreviousConfig(own)?.genesis ?? []);
+  const before = foldersOf(scenario, folder).flatMap(
+    (own) => readStoredNode(own, new LiveIds([])).documents?.genesis ?? [],
+  );
   return scenario.clusters.flatMap(({ name, region, operators: { count = 1, threshold = 1 } = {} }) => {
     const was = before.find(({ cluster }) => cluster === name);
     if (
@@ -40,8 +32,8 @@ function findStrandedPods(scenario: ResolvedScenario, folder: string): string[] 
   const folders = foldersOf(scenario, folder);
   return listOf(join(folder, 'nodes')).flatMap((name) => {
     const own = join(folder, 'nodes', name);
-    const { types, region } = readPreviousConfig(own)?.manifest ?? {};
-    if (!types?.includes('pod-host') || listOf(join(own, 'contents')).length === 0) return [];
+    const { roles, region } = readStoredNode(own, new LiveIds([]));
+    if (!roles.includes('pod-host') || listOf(join(own, 'contents')).length === 0) return [];
     const node = scenario.nodes[folders.indexOf(own)];
     if (node === undefined || !node.types.includes('pod-host'))
       return [
@@ -57,13 +49,4 @@ function findStrandedPods(scenario: ResolvedScenario, folder: string): string[] 
 
 function listOf(folder: string): string[] {
   return existsSync(folder) ? readdirSync(folder).sort() : [];
-}
-
-/** Returns null if the node has never run or its configuration is unreadable. */
-function readPreviousConfig(folder: string): PreviousConfig | null {
-  try {
-    return JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')).node ?? null;
-  } catch {
-    return null;
-  }
 }

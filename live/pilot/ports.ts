@@ -1,34 +1,35 @@
-/** Port assignment. Ports stay the same across restarts, because clients and firewalls depend on them. */
-import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import { join } from 'node:path';
-import { CONFIG_FILE, type LiveConfig } from '../node/config.ts';
+/** Port assignment. Ports stay the same across restarts, because clients and signed cluster records name them. */
+import { randomInt } from 'node:crypto';
+import { probePort } from '../host/probes.ts';
+import type { StoredNode } from './stored-node.ts';
 
 export const HOST = '127.0.0.1';
+/** A new port is unused until its node starts, so it lies below the ports that systems give to other sockets. */
+const [FIRST_PORT, PORT_COUNT] = [11_000, 21_000];
 
-/** Returns each node's port. 0 selects any free port. */
-export async function findPorts(folders: readonly string[], basePort?: number): Promise<number[]> {
-  if (basePort !== undefined) return folders.map((_, i) => basePort + i);
-  const known = folders.map(readPort);
-  return Promise.all(
-    known.map(async (port, i) => (known.indexOf(port) === i && (await isFree(port)) ? port : 0)),
-  );
-}
+export type Ports = Pick<StoredNode, 'userPort' | 'peerPort'>;
 
-/** Returns the port that a node last used, or 0 if its configuration is missing or invalid. */
-function readPort(folder: string): number {
-  try {
-    const { port } = JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')) as LiveConfig;
-    return Number.isInteger(port) && port > 0 && port < 65_536 ? port : 0;
-  } catch {
-    return 0;
-  }
-}
-
-function isFree(port: number): Promise<boolean> {
-  if (port === 0) return Promise.resolve(false);
-  return new Promise((resolve) => {
-    const server = createServer().once('error', () => resolve(false));
-    server.listen(port, HOST, () => server.close(() => resolve(true)));
-  });
+/** Returns each node's previous ports if they are free, and otherwise new ones. `basePort` fixes the user ports. */
+export async function findPorts(previous: readonly Ports[], basePort?: number): Promise<Ports[]> {
+  const fixed = basePort === undefined ? [] : previous.map((_, i) => basePort + i);
+  const given = new Set(fixed);
+  const reserved = new Set(previous.flatMap(({ userPort, peerPort }) => [userPort, peerPort]));
+  const claim = async (port: number): Promise<boolean> => {
+    if (!Number.isInteger(port) || port < 1 || port > 65_535 || given.has(port)) return false;
+    given.add(port);
+    return (await probePort({ host: HOST, port })) === null;
+  };
+  const offset = randomInt(PORT_COUNT);
+  const find = async (wanted: number): Promise<number> => {
+    if (await claim(wanted)) return wanted;
+    for (let i = 0; i < PORT_COUNT; i++) {
+      const port = FIRST_PORT + ((offset + i) % PORT_COUNT);
+      if (!reserved.has(port) && (await claim(port))) return port;
+    }
+    throw new Error(`no port on ${HOST} can be opened; check that this process may listen there`);
+  };
+  const ports: Ports[] = [];
+  for (const [i, { userPort, peerPort }] of previous.entries())
+    ports.push({ userPort: fixed[i] ?? (await find(userPort)), peerPort: await find(peerPort) });
+  return ports;
 }

@@ -1,8 +1,9 @@
 import type { ReportMessage } from '../recording/report-messages.ts';
+import type { Launch } from '../node/config.ts';
 
 /** Messages from a node's process to the launcher. */
 export type FromNode =
-  | { readonly type: 'listening'; readonly port: number }
+  | { readonly type: 'listening' }
   | { readonly type: 'ready' }
   /** The node failed to start, or stopped on an error. */
   | { readonly type: 'failed'; readonly message: string }
@@ -10,10 +11,8 @@ export type FromNode =
 
 /** Messages from the launcher to a node. The node also stops when the launcher disconnects. */
 export type ToNode =
-  | {
-      readonly type: 'start';
-      readonly addresses: Readonly<Record<string, string>>;
-      /** The federation's start time. */
-      readonly startedWallUs: number;
-    }
+  /** The first message. The node opens its ports. */
+  | { readonly type: 'open'; readonly launch: Launch }
+  /** The node boots. `startedWallUs` is the federation's start time. */
+  | { readonly type: 'start'; readonly startedWallUs: number }
   | { readonly type: 'stop' };

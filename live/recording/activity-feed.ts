@@ -17,6 +17,8 @@ import {
 } from '../ops/neighbours.ts';
 import { NodeReports } from './node-reports.ts';
 import { standingOf, standingSchema } from './standing-report.ts';
+import { Bookkeeper } from '../http/bookkeeper.ts';
+import { reportMoney, type MoneyReport } from './money-report.ts';
 
 const STATUS_MS = 1_000;
 /** Recording stops this long after the last poll. */
@@ -81,7 +83,9 @@ const messageSchema = z.discriminatedUnion('type', [
       server: text.nullable(),
       detail: text,
     }),
+    /** Release 0.2.0 accepts only null here, so the priority is in `billedAs`. */
     priority: z.null(),
+    billedAs: z.int().nullable().exactOptional(),
     computedUs: amount.nullable(),
   }),
 ]);
@@ -102,6 +106,7 @@ export class ActivityFeed {
   private readonly live: LiveNode;
   private readonly countOpen: () => number;
   private readonly reports: NodeReports;
+  private readonly bookkeeper: Bookkeeper;
   private messages: FeedMessage[] = [];
   /** The number of messages that have been evicted from the buffer. */
   private dropped = 0;
@@ -113,6 +118,11 @@ export class ActivityFeed {
     this.live = live;
     this.countOpen = countOpen;
     this.reports = new NodeReports(live);
+    this.bookkeeper = new Bookkeeper(live);
+  }
+
+  readMoney(): Promise<MoneyReport> {
+    return reportMoney(this.live, this.bookkeeper);
   }
 
   /** Returns the messages after a cursor, or no messages if the cursor is not from this boot. */
@@ -147,11 +157,11 @@ export class ActivityFeed {
 
   onEnded(ending: RequestOutcome): void {
     if (this.timer === null) return;
-    const { story, computedUs } = this.reports.ended(ending);
+    const { story, computedUs, priority } = this.reports.ended(ending);
     // A model's error message about an invalid request can quote the prompt.
     const detail = ending.code === INVALID_REQUEST ? '' : story.detail.slice(0, 512);
     const shown = { ...story, request: hideUser(story.request), detail };
-    this.add({ type: 'ended', story: shown, priority: null, computedUs });
+    this.add({ type: 'ended', story: shown, priority: null, billedAs: priority, computedUs });
     this.hiddenIds.set(requestIdOf(this.live, ending), shown.request.slice(shown.request.indexOf('/') + 1));
     if (this.hiddenIds.size > MAX_MESSAGES) this.hiddenIds.delete(this.hiddenIds.keys().next().value!);
   }
@@ -172,8 +182,7 @@ export class ActivityFeed {
     if (performance.now() - this.polledMs > IDLE_MS) return this.close();
     const status = this.reports.status(this.countOpen(), decisionHeightOf(this.live));
     const traffic = status.traffic.filter(([id]) => this.live.transport.standingOf(id) !== 'stranger');
-    // The Money view needs an operator's key, which a node does not have.
-    this.add({ ...status, traffic, isPriced: false });
+    this.add({ ...status, traffic });
   }
 
   private add(message: FeedMessage): void {

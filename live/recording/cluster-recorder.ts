@@ -11,6 +11,8 @@ import { membersOf, type Description, type Neighbour } from '../ops/neighbours.t
 import { parseReply, PeerCalls } from '../ops/peer-calls.ts';
 import type { StandingReport } from './standing-report.ts';
 import { topologyOf, type Topology } from '../ops/topology.ts';
+import { LiveMoney, type MoneySource } from './live-money.ts';
+import { moneyReportSchema } from './money-report.ts';
 
 /** The notes about a request can come one poll later than its outcome. */
 const STORY_DELAY_MS = 1.5 * FRAME_PERIOD_MS;
@@ -28,6 +30,7 @@ interface Poller {
 interface Recording {
   readonly recorder: LiveRecorder;
   readonly decisions: DecisionReports;
+  readonly money: LiveMoney;
   /** Node ids, in the order of the header. */
   readonly ids: readonly string[];
   /** The parts of the header whose change starts a new recording. */
@@ -45,6 +48,8 @@ export class ClusterRecorder {
   private readonly standings = new Map<string, StandingReport>();
   private recording: Recording | null = null;
   private cursor = '';
+  /** The text of the latest grant. */
+  private grant = '';
   private isClosed = false;
 
   /** `onSource` is called for the first recording, and for a new one whenever the nodes or the peerings change. */
@@ -63,6 +68,7 @@ export class ClusterRecorder {
 
   /** Call this once a second. */
   tick(grant: Grant): void {
+    this.grant = grant.text;
     const topology = topologyOf(this.live, this.descriptions);
     const { recorder, decisions, ids } = this.recordingOf(topology);
     // A member without an address cannot be polled, so ask the failure detector whether it is alive.
@@ -102,13 +108,33 @@ export class ClusterRecorder {
     recording?.recorder.close();
     const recorder = new LiveRecorder(header, ids, STORY_DELAY_MS);
     const decisions = new DecisionReports(this.live, recorder.startedWallUs);
-    this.recording = { recorder, decisions, ids, outline: outlines.join('\n') };
+    const { parameters } = this.live.driver.node.config;
+    const money = new LiveMoney(parameters, recorder.startedWallUs, () => this.listMoneySources());
+    recorder.source.readMoney = () => money.read();
+    this.recording = { recorder, decisions, money, ids, outline: outlines.join('\n') };
     ids.forEach((id, place) => {
       const standing = this.standings.get(id);
       if (standing !== undefined) recorder.onMessage(place, { type: 'standing', standing });
     });
     this.onSource(recorder.source);
     return this.recording;
+  }
+
+  private listMoneySources(): MoneySource[] {
+    const { cluster, types } = this.live.driver.node.config.manifest;
+    const others = membersOf(this.live).map((member): MoneySource => ({
+      cluster,
+      types: member.types,
+      read: async () => {
+        const poller = this.pollers.get(member.id);
+        if (poller?.isAnswering !== true) return null;
+        return parseReply(
+          await poller.calls.get('/v1/reports/money', { [GRANT_HEADER]: this.grant }),
+          moneyReportSchema,
+        );
+      },
+    }));
+    return [{ cluster, types, read: () => this.feed.readMoney() }, ...others];
   }
 
   private async pollAll(grant: Grant): Promise<void> {
@@ -149,10 +175,13 @@ export class ClusterRecorder {
     if (standing !== undefined) this.standings.set(id, standing);
     const place = this.recording?.ids.indexOf(id) ?? -1;
     if (place < 0) return;
-    const { recorder } = this.recording!;
-    const { name } = recorder.source.header.nodes[place]!;
+    const { recorder, money } = this.recording!;
+    const { name, cluster } = recorder.source.header.nodes[place]!;
     if (standing !== undefined) recorder.onMessage(place, { type: 'standing', standing });
-    for (const message of messages) recorder.onMessage(place, this.localize(message, name, shiftUs));
+    for (const message of messages.map((one) => this.localize(one, name, shiftUs))) {
+      recorder.onMessage(place, message);
+      if (message.type === 'ended') money.lifelines.take(cluster, message, message.billedAs ?? null);
+    }
   }
 
   /** Converts a message's times to this node's clock, and its node names to those in the header. */

@@ -15,7 +15,7 @@ import { MAX_MODELS, MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 const MODEL_TYPES = ['chat', 'completion', 'embedding'] as const;
 const SERVERS = ['generic', 'llama.cpp', 'vllm'] as const;
 
-/** An item of `upstreams` in a node's config.json. */
+/** An item of `upstreams` in a node's node.yaml. */
 export interface UpstreamConfig {
   /** The model's name in the federation. */
   readonly model: string;
@@ -68,7 +68,7 @@ const STORED_KEYS = [
 ];
 const MAX_FILE_BYTES = 1 << 20;
 
-/** Validates `upstreams` of a node's config.json and applies the defaults. Throws UpstreamConfigError. */
+/** Validates `upstreams` of a node's node.yaml and applies the defaults. Throws UpstreamConfigError. */
 export function readUpstreams(json: unknown, nodeRegion: string): UpstreamConfig[] {
   if (json === undefined) return [];
   if (!Array.isArray(json) || json.length > MAX_MODELS)

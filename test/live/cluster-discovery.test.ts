@@ -1,21 +1,15 @@
 import { expect } from 'chai';
 import { join } from 'node:path';
-import { io, type Socket } from 'socket.io-client';
-import type { Approve, Pending } from '../../core/membership/affiliation-bodies.ts';
-import { Encoder } from '../../core/node/codec.ts';
-import { Envelope } from '../../core/kernel/envelope.ts';
-import { APPROVE } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { LiveConsole } from '../../live/node/console.ts';
 import { discoveryOf } from '../../live/pilot/cluster-discovery.ts';
-import type { LiveConfig } from '../../live/node/config.ts';
 import { layOut } from '../../live/pilot/layout.ts';
-import { joinContents, readNonce, FrameSender } from '../../live/base/frames.ts';
-import { LiveIds, openIdentity, signFrame, signHash } from '../../live/base/identity.ts';
+import { openIdentity } from '../../live/base/identity.ts';
 import { LiveNode } from '../../live/node/live-node.ts';
 import { manifestFor } from '../../live/node/cluster-discovery.ts';
 import { testClusterDiscovery, type DiscoveryStage } from '../conformance/cluster-discovery.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
+import { approveTicket, configIn } from './local-nodes.ts';
 
 const NAMES = ['front', 'newcomer'] as const;
 
@@ -23,7 +17,6 @@ interface Town {
   readonly folder: string;
   readonly nodes: readonly LiveNode[];
   readonly consoles: readonly LiveConsole[];
-  readonly urls: readonly string[];
   close(): Promise<void>;
 }
 
@@ -34,25 +27,22 @@ async function openTown(): Promise<Town> {
     pilotNode('france/front', 'eu/fr', ['gateway', 'index', 'bridge']),
     { ...pilotNode('france/newcomer', 'eu/fr', ['gateway']), isAdmitted: false },
   ]);
-  const members = layOut(scenario, folder, { folder }, new Map());
+  const members = await layOut(scenario, { folder });
   const failed: Error[] = [];
   const events = { onNoted: () => undefined, onFailed: (error: Error) => void failed.push(error) };
   const nodes: LiveNode[] = [];
-  for (const { folder: own, config, id } of members) {
-    const roster = config.roster.filter(({ id: one, name }) => one === id || !name.includes('/'));
+  for (const { folder: own } of members) {
     const port = nodes[0]?.port;
     const seeds = port === undefined ? [] : [{ peer: null, address: `localhost:${port}` }];
-    const node = { ...(config.node as object), seeds };
-    nodes.push(await LiveNode.open(own, { ...config, roster, node } satisfies LiveConfig, events));
+    nodes.push(await LiveNode.open(own, configIn(own, { seeds }), events));
   }
   const consoles = nodes.map((node) => new LiveConsole(node));
-  for (const node of nodes) node.start({});
+  for (const node of nodes) node.start();
   expect(await until(() => nodes.every(({ driver }) => driver.node.phase === READY), 5_000)).to.equal(true);
   return {
     folder,
     nodes,
     consoles,
-    urls: nodes.map(({ port }) => `http://127.0.0.1:${port}`),
     close: async () => {
       await Promise.all(nodes.map((node) => node.stop()));
       removeFolder(folder);
@@ -61,38 +51,9 @@ async function openTown(): Promise<Town> {
   };
 }
 
-/** An operator's console: a program that listens nowhere, and speaks the protocol with a key of its own. */
-function approveFrom(
-  socket: Socket,
-  speaker: FrameSender,
-  { folder, nodes }: Town,
-  { ticket }: Pending,
-): void {
-  const operator = openIdentity(join(folder, 'operators', 'france', '1'));
-  const ids = new LiveIds([]);
-  const envelope = new Envelope();
-  const body: Approve = { ticket, signature: signHash(operator, ticket) };
-  const from = ids.peerOf(operator.id);
-  const to = ids.peerOf(nodes[0]!.identity.id);
-  Object.assign(envelope, { kind: APPROVE, from, to, origin: from, n: 1, body });
-  const bytes = new Encoder(ids).envelope(envelope);
-  const place = speaker.nextPlace();
-  socket.emit(
-    'envelope',
-    operator.publicKey,
-    place.n,
-    bytes,
-    signFrame(operator, place, bytes),
-    ...joinContents([]),
-  );
-}
-
 async function setUp(): Promise<DiscoveryStage> {
   const town = await openTown();
-  const { nodes, consoles, urls } = town;
-  const socket = io(urls[0]!, { transports: ['websocket'], forceNew: true });
-  const nonce = await new Promise<unknown>((resolve) => socket.once('nonce', resolve));
-  const speaker = new FrameSender(readNonce(nonce)!);
+  const { nodes, consoles, folder } = town;
   const placeOf = (name: (typeof NAMES)[number]): number => NAMES.indexOf(name);
   return {
     discoveryOf: (name, options) => discoveryOf(consoles[placeOf(name)]!, options),
@@ -100,7 +61,8 @@ async function setUp(): Promise<DiscoveryStage> {
       const { driver, identity } = nodes[placeOf(name)]!;
       return manifestFor(driver.node.config.manifest, identity.id);
     },
-    approve: (pending) => approveFrom(socket, speaker, town, pending),
+    approve: ({ ticket }) =>
+      approveTicket(nodes[0]!, openIdentity(join(folder, 'operators', 'france', '1')), ticket),
     members: () => {
       const { driver, ids } = nodes[0]!;
       const { table } = driver.node.membership!;
@@ -112,7 +74,6 @@ async function setUp(): Promise<DiscoveryStage> {
     settle: (promise) => promise,
     until: (isSo) => until(isSo, 10_000),
     close: async () => {
-      socket.disconnect();
       await town.close();
     },
   };

@@ -20,6 +20,7 @@ import type { NetworkFilter } from '../../sim/malice/malice.ts';
 import { ended, ADVERSARIES, type Lair } from '../conformance/adversaries.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import { freePort } from '../free-port.ts';
+import { configIn } from './local-nodes.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const TYPES = ['gateway', 'index', 'bridge', 'compute', 'pod-host'];
@@ -42,21 +43,21 @@ async function openTown(names: readonly string[], create: Disguise | null): Prom
   const scenario = { ...pilot, parameters: { ...pilot.parameters, trialUs: TRIAL_US } };
   const path = join(folder, 'model.onnx');
   await writeEmbeddingModel(path, 1);
-  const models = new Map([[MODEL, { path }]]);
   const nodes: LiveNode[] = [];
-  for (const { folder: own, config } of layOut(scenario, folder, { folder }, models)) {
+  for (const { folder: own } of await layOut(scenario, { folder })) {
     const failed = (error: unknown): never => {
       throw error;
     };
-    const node = await LiveNode.open(own, config, { onNoted: () => undefined, onFailed: failed });
+    const node = await LiveNode.open(
+      own,
+      { ...configIn(own), models: [{ name: MODEL, path }] },
+      { onNoted: () => undefined, onFailed: failed },
+    );
     node.handler = createHttp(node, null, null, failed);
     nodes.push(node);
   }
   if (create !== null) disguise(nodes[0]!, create);
-  const addresses = Object.fromEntries(
-    nodes.map(({ identity, port }) => [identity.id, `http://127.0.0.1:${port}`]),
-  );
-  for (const node of nodes) node.start(addresses);
+  for (const node of nodes) node.start();
   const knowEachOther = (): boolean =>
     nodes.every(
       ({ driver: { node } }) => node.phase === READY && node.membership?.table.liveCount === names.length,

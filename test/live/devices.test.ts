@@ -11,7 +11,6 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -54,6 +53,7 @@ import { Keys } from '../../live/devices/keys.ts';
 import { RecordLog } from '../../live/devices/record-log.ts';
 import { Transport } from '../../live/net/transport.ts';
 import { makeFolder, removeFolder, sleep, until } from './pilot.ts';
+import { createPeerServer } from '../../live/net/peer-tls.ts';
 
 /** Asks a device and resolves to what it answers. */
 function askDevice(device: Device, kind: number, body: unknown): Promise<{ kind: number; body: unknown }> {
@@ -403,8 +403,10 @@ describe('the transport when a peer is out of reach', function () {
       received.push(n);
       return null;
     };
+    const tls = { standingOf: () => 'member' as const, members: () => [] };
     const sender = new Transport({
-      http: createServer(),
+      http: createPeerServer(here!),
+      tls,
       identity: here!,
       ids,
       contents,
@@ -413,9 +415,10 @@ describe('the transport when a peer is out of reach', function () {
       onFalse: () => undefined,
       deliver,
     });
-    const http = createServer();
+    const http = createPeerServer(there!);
     const receiver = new Transport({
       http,
+      tls,
       identity: there!,
       ids,
       contents,
@@ -428,7 +431,7 @@ describe('the transport when a peer is out of reach', function () {
     await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));
     const { port } = http.address() as AddressInfo;
     await new Promise((resolve) => http.close(resolve));
-    sender.route(there!.id, `http://127.0.0.1:${port}`);
+    sender.route(there!.id, `https://127.0.0.1:${port}`);
     const encoder = new Encoder(ids);
     const beat = (n: number): void => {
       const envelope = new Envelope();

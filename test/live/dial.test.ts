@@ -12,10 +12,13 @@ import { LiveIds, openIdentity, signHello, type Identity } from '../../live/base
 import { dial } from '../../live/net/link.ts';
 import { Transport } from '../../live/net/transport.ts';
 import { makeFolder, removeFolder, until } from './pilot.ts';
+import { createPeerServer, PeerAgent } from '../../live/net/peer-tls.ts';
+
+const tls = { standingOf: () => 'member' as const, members: () => [] };
 
 async function listen(http: Server): Promise<string> {
   await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));
-  return `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
+  return `https://127.0.0.1:${(http.address() as AddressInfo).port}`;
 }
 
 describe('dialling', function () {
@@ -29,11 +32,12 @@ describe('dialling', function () {
 
   /** A transport that listens and calls `address` its own; '' stands for where it really listens. */
   async function station(identity: Identity, address = ''): Promise<string> {
-    const http = createServer();
+    const http = createPeerServer(identity);
     const url = await listen(http);
     const contents = new Contents();
     const options = {
       http,
+      tls,
       identity,
       ids,
       contents,
@@ -49,7 +53,7 @@ describe('dialling', function () {
 
   /** A program that speaks the protocol and answers a challenge as it likes. */
   async function impostor(answer: (challenge: Uint8Array) => Promise<unknown[]>): Promise<string> {
-    const http = createServer();
+    const http = createPeerServer(there);
     const url = await listen(http);
     const server = new SocketServer(http, { transports: ['websocket'] });
     server.on('connection', (socket) => {
@@ -68,26 +72,30 @@ describe('dialling', function () {
 
   it('R5.1-2: finds whoever holds the key of an id at its address, and tells who is where', async () => {
     const url = await station(there);
-    expect(await dial(url, there.id, ids)).to.deep.include({ id: there.id, detail: '' });
-    const { id, url: found } = await dial(url.replace('http://127.0.0.1', 'localhost'), null, ids);
-    expect([id, found], 'a name is resolved').to.deep.equal([there.id, `${url}/`]);
+    expect(await dial(url, there.id, ids, here)).to.deep.include({ id: there.id, detail: '' });
+    const { id, url: found } = await dial(url.replace('https://127.0.0.1', 'localhost'), null, ids, here);
+    expect([id, found], 'a name is resolved').to.deep.equal([there.id, `${url.replace('https', 'http')}/`]);
   });
 
   it('R5.1-2: is not taken in by another node, by one that passes the question on, or by a bad proof', async () => {
     const url = await station(there);
-    const other = await dial(url, here.id, ids);
+    const other = await dial(url, here.id, ids, here);
     expect(other).to.deep.include({ id: there.id, url: null });
     expect(other.detail).to.match(/another node/);
 
     const relay = await impostor(async (challenge) => {
-      const socket = io(url, { transports: ['websocket'], forceNew: true });
+      const socket = io(url, {
+        transports: ['websocket'],
+        forceNew: true,
+        agent: new PeerAgent(here, null) as never,
+      });
       const words = await new Promise<unknown[]>((resolve) =>
         socket.emit('hello', challenge, (...proof: unknown[]) => resolve(proof)),
       );
       socket.disconnect();
       return words;
     });
-    expect((await dial(relay, there.id, ids)).detail).to.match(/is not its address/);
+    expect((await dial(relay, there.id, ids, here)).detail).to.match(/is not its address/);
 
     const liars: [string, (challenge: Uint8Array, own: string) => unknown[]][] = [
       ['with another key', (challenge, own) => [there.publicKey, own, signHello(here, challenge, own)]],
@@ -99,7 +107,7 @@ describe('dialling', function () {
     for (const [what, answer] of liars) {
       let own = '';
       own = await impostor((challenge) => Promise.resolve(answer(challenge, own)));
-      const result = await dial(own, there.id, ids);
+      const result = await dial(own, there.id, ids, here);
       expect(result.url, what).to.equal(null);
       expect(result.detail, what).to.match(/did not prove/);
     }
@@ -109,25 +117,25 @@ describe('dialling', function () {
     const http = createServer();
     const url = await listen(http);
     await new Promise((resolve) => http.close(resolve));
-    expect((await dial(url, there.id, ids)).detail).to.match(/cannot connect/);
-    expect((await dial('no such host.invalid:1', null, ids)).url).to.equal(null);
-    expect((await dial('ftp://127.0.0.1:1', there.id, ids)).detail).to.match(/http or https/);
+    expect((await dial(url, there.id, ids, here)).detail).to.match(/cannot connect/);
+    expect((await dial('no such host.invalid:1', null, ids, here)).url).to.equal(null);
+    expect((await dial('ftp://127.0.0.1:1', there.id, ids, here)).detail).to.match(/http or https/);
     const silent = await impostor(() => new Promise(() => undefined));
     const beganMs = performance.now();
-    expect((await dial(silent, there.id, ids)).detail).to.match(/no response/);
+    expect((await dial(silent, there.id, ids, here)).detail).to.match(/no response/);
     expect(performance.now() - beganMs).to.be.lessThan(5_000);
   });
 
   it('keeps little for a peer that is connected and takes nothing', async () => {
-    const [http, own] = [createServer(), createServer()];
+    const [http, own] = [createPeerServer(there), createPeerServer(here)];
     const [url, ownUrl] = [await listen(http), await listen(own)];
     const connections: Socket[] = [];
-    http.on('connection', (socket: Socket) => connections.push(socket));
+    http.on('secureConnection', (socket: Socket) => connections.push(socket));
     const [hearing, speaking] = [
       { http, identity: there, address: url },
       { http: own, identity: here, address: ownUrl },
     ].map((end) => {
-      const none = { ids, contents: new Contents(), deliver: () => null, addressOf: () => '' };
+      const none = { ids, tls, contents: new Contents(), deliver: () => null, addressOf: () => '' };
       const transport = new Transport({ ...end, ...none });
       closed.push(() => transport.close());
       return transport;
@@ -153,12 +161,13 @@ describe('dialling', function () {
   });
 
   it('tells at once that a connection was refused, each time that something is sent there', async () => {
-    const [http, gone] = [createServer(), createServer()];
+    const [http, gone] = [createPeerServer(here), createServer()];
     const [address, nowhere] = [await listen(http), await listen(gone)];
     await new Promise((resolve) => gone.close(resolve));
     const told: string[] = [];
     const transport = new Transport({
       http,
+      tls,
       identity: here,
       ids,
       contents: new Contents(),

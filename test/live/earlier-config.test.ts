@@ -4,7 +4,7 @@ import { readNodeConfig, writeNodeConfig } from '../../live/node/config.ts';
 import { Cast } from '../cast.ts';
 import { configOf, FEDERATION } from '../rig.ts';
 
-describe('config.json of a node', () => {
+describe('the stored configuration of a node', () => {
   it('may lack parameters that came after it was written', () => {
     const cast = new Cast([]);
     const written = writeNodeConfig(configOf(cast, FEDERATION, FEDERATION[0]), cast) as {

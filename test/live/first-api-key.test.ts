@@ -3,16 +3,16 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import pino from 'pino';
 import { signedKeyShape } from '../../core/economy/api-keys/documents.ts';
 import { readIdentity } from '../../live/base/identity.ts';
 import { toJson } from '../../live/base/json-shape.ts';
 import { ApiKeyClient } from '../../live/client/api-keys.ts';
 import { GatewayCalls } from '../../live/client/gateway-calls.ts';
 import { RECORDS_FILE } from '../../live/devices/stored-format.ts';
-import { NodeRuntime } from '../../live/host/runtime.ts';
 import { layOut } from '../../live/pilot/layout.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from './pilot.ts';
+import type { NodeHost } from '../../live/host/node-host.ts';
+import { startHere } from './local-nodes.ts';
 
 const LIMITS = { minTrust: 1, regions: null, lifetimeUs: 3_600e6, quotaTokens: null, requestsPerMinute: 60 };
 
@@ -20,19 +20,15 @@ describe('the first second of a gateway with new data', function () {
   this.timeout(30_000);
   const folder = makeFolder();
   const scenario = pilotOf([pilotNode('france/one', 'eu/fr', ['gateway', 'index'])]);
-  let runtime: NodeRuntime;
-  const url = () => `http://127.0.0.1:${runtime.live.port}`;
+  const failed: Error[] = [];
+  let host: NodeHost;
+  const url = () => host.runtime!.users!.url;
   const operator = () => readIdentity(join(folder, 'operators', 'france', '1'));
 
   async function bootEmpty() {
-    const [node] = layOut(scenario, folder, { folder }, new Map());
+    const [node] = await layOut(scenario, { folder });
     rmSync(join(node.folder, RECORDS_FILE), { force: true });
-    runtime = await NodeRuntime.open(node.folder, node.config, pino({ enabled: false }), {
-      onFailed: (error) => expect.fail(error.message),
-    });
-    await sleep(1_010 - (Date.now() % 1_000));
-    runtime.start();
-    await runtime.booted;
+    host = await startHere(node, failed, { onListening: () => sleep(1_010 - (Date.now() % 1_000)) });
   }
 
   async function create(label: string) {
@@ -44,15 +40,16 @@ describe('the first second of a gateway with new data', function () {
   }
 
   after(async () => {
-    await runtime?.stop();
+    await host?.stop();
     removeFolder(folder);
+    expect(failed).to.deep.equal([]);
   });
 
   it('accepts a new key, and refuses a key whose revocation was lost with the old data', async () => {
     await bootEmpty();
     const { client, grant } = await create('first');
     await client.revoke(grant);
-    await runtime.stop();
+    await host.stop();
 
     await bootEmpty();
     await create('second');

@@ -1,19 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { Pending } from '../../core/membership/affiliation-bodies.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
-import {
-  APPROVE,
-  JOIN,
-  JOINED,
-  LEAVE,
-  LEFT,
-  PENDING,
-  REFUSED,
-  type Refused,
-} from '../../core/schema/kinds.ts';
-import { readNodeConfig, readRoster, type LiveConfig } from '../../live/node/config.ts';
+import { JOIN, JOINED, LEAVE, LEFT, PENDING, REFUSED, type Refused } from '../../core/schema/kinds.ts';
+import { readNodeConfig } from '../../live/node/config.ts';
 import { startFederation, type Federation, type RunningNode } from '../../live/pilot/federation.ts';
 import { LiveIds, openIdentity, signHash, type Identity } from '../../live/base/identity.ts';
 import {
@@ -28,14 +17,19 @@ import {
   readMetric,
   removeFolder,
   type Reply,
+  until,
 } from './pilot.ts';
 import { Caller } from './voice.ts';
 import { freePort } from '../free-port.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
+import { connectNode } from '../../live/index.ts';
+import { certify } from '../../sim/base/configure.ts';
+import { must } from './hosts.ts';
+import { configIn } from './local-nodes.ts';
 
 const QUESTION = { model: 'near', text: 'Where does the water go?' };
 const ORDER = { application: null, certificate: null, seeds: [] };
 
-/** Processes that are told over the network, by the operator of their cluster, to come and to go. */
 describe('live nodes that join a cluster and leave it', function () {
   this.timeout(60_000);
   const folder = makeFolder();
@@ -55,7 +49,7 @@ describe('live nodes that join a cluster and leave it', function () {
     ]);
     federation = await startFederation(pilot, { folder });
     [front, first, newcomer] = federation.nodes as [RunningNode, RunningNode, RunningNode];
-    ids = new LiveIds(readRoster(fileOf(front).roster));
+    ids = new LiveIds([]);
     operator = openIdentity(join(folder, 'operators', 'france', '1'));
     await metricsWhen([front, first], 'members', ({ alive }) => alive === 2, 20_000);
     await askUntil(front.url, QUESTION, ({ status }) => status === 200);
@@ -66,10 +60,6 @@ describe('live nodes that join a cluster and leave it', function () {
     await federation?.stop();
     removeFolder(folder);
   });
-
-  function fileOf(node: RunningNode): LiveConfig {
-    return JSON.parse(readFileSync(join(node.folder, 'config.json'), 'utf8')) as LiveConfig;
-  }
 
   async function call(node: RunningNode, as: Identity): Promise<Caller> {
     const caller = await Caller.open(node.url, openIdentity(node.folder).id, as, ids);
@@ -85,20 +75,31 @@ describe('live nodes that join a cluster and leave it', function () {
   it('R5.1-2: an applicant that is not reached where it says is turned down, whoever lends it a signature', async () => {
     const outsider = openIdentity(join(folder, 'outsider'));
     const self = ids.peerOf(outsider.id);
-    const { manifest: example } = readNodeConfig(fileOf(first).node, ids);
+    const {
+      manifest: example,
+      address: taken,
+      genesis,
+      certificate: model,
+    } = readNodeConfig(configIn(first.folder).node, ids);
+    const certificate = certify(
+      ids,
+      genesis,
+      { subject: self, fromWallUs: 0, untilWallUs: model!.untilWallUs },
+      (_, hash) => signHash(operator, hash),
+    );
     const manifest = { ...example, id: self };
     const version = { epoch: 1, version: 1 };
     const signature = signHash(outsider, hashManifest({ pure: ids } as never, manifest, version));
     const caller = await call(front, outsider);
     const apply = async (address: string, signedWith = signature): Promise<string> => {
       const application = { manifest, version, signature: signedWith, address };
-      const n = caller.say(JOIN, { application, certificate: null, seeds: [] });
+      const n = caller.say(JOIN, { application, certificate, seeds: [] });
       return detailOf(await caller.hear(n, PENDING));
     };
-    expect(await apply(first.url)).to.match(/not reached at the address that it gives: another node/);
-    expect(await apply(`http://127.0.0.1:${await freePort()}`)).to.match(/cannot connect/);
+    expect(await apply(taken)).to.match(/not reached at the address that it gives: another node/);
+    expect(await apply(`https://127.0.0.1:${await freePort()}`)).to.match(/cannot connect/);
     expect(await apply('')).to.match(/no address/);
-    expect(await apply(first.url, signHash(operator, 'x'))).to.match(/not signed by it/);
+    expect(await apply(taken, signHash(operator, 'x'))).to.match(/not signed by it/);
     const strange = await call(newcomer, outsider);
     expect(detailOf(await strange.hear(strange.say(JOIN, ORDER), JOINED))).to.match(/whoever runs this node/);
     expect(detailOf(await strange.hear(strange.say(LEAVE, {}), LEFT))).to.match(/whoever runs this node/);
@@ -116,25 +117,25 @@ describe('live nodes that join a cluster and leave it', function () {
       503,
       { name: 'france/newcomer', phase: 'outside' },
     ]);
-    const order = await call(newcomer, operator);
-    const n = order.say(JOIN, ORDER);
-    const pending = (await order.hear(n, PENDING))!.body as Pending;
-    expect(ids.idOf(pending.terms.subject)).to.equal(openIdentity(newcomer.folder).id);
-    expect([pending.signed, pending.needed]).to.deep.equal([0, 1]);
-    const sponsor = federation.nodes.find(
-      ({ folder: own }) => openIdentity(own).id === ids.idOf(pending.sponsor),
-    )!;
-    const desk = await call(sponsor, operator);
-    const { ticket } = pending;
-    const wrong = desk.say(APPROVE, { ticket, signature: signHash(operator, 'another ticket') });
-    expect(detailOf(await desk.hear(wrong, JOINED))).to.match(/not of this ticket/);
-    desk.say(APPROVE, { ticket, signature: signHash(operator, ticket) });
-    expect((await order.hear(n, JOINED))?.kind).to.equal(JOINED);
+    const node = await connectNode(newcomer.folder);
+    const joined = node.joinCluster('france', node.manifest);
+    const key = join(folder, 'operators', 'france', '1');
+    await must(
+      'cluster',
+      'sign',
+      '--gateway',
+      front.url,
+      '--key',
+      key,
+      '--approve',
+      fingerprintOf(openIdentity(newcomer.folder).id),
+    );
+    await joined;
     const seen = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 10_000);
     expect(seen.map(({ alive }) => alive)).to.deep.equal([3, 3, 3]);
     const [directory] = await metricsWhen([front], 'directory_size', (size) => size[''] === 3, 10_000);
     expect(directory).to.deep.equal({ '': 3 });
-    expect((await order.hear(order.say(JOIN, ORDER), JOINED))?.kind, 'a second time').to.equal(JOINED);
+    await node.joinCluster('france', node.manifest);
   });
 
   it('R5.1-2: whoever has started nodes renews their admissions while they run, and they tell how long those hold', async () => {
@@ -145,7 +146,7 @@ describe('live nodes that join a cluster and leave it', function () {
     await federation.renew();
     expect(await leftOf(front), 'it is not due yet').to.be.most(before);
     await federation.renew(366 * 24 * 3_600_000);
-    expect(await leftOf(front)).to.be.above(before);
+    expect(await until(async () => (await leftOf(front)) > before, 10_000)).to.equal(true);
     // Nobody is suspected for it, and nobody asked to join again.
     expect(await readMetric(front.url, 'members')).to.include({ alive: 3, suspect: 0, dead: 0, left: 0 });
   });
@@ -162,16 +163,15 @@ describe('live nodes that join a cluster and leave it', function () {
         if (status !== 200) refused.push(body);
       }
     })();
-    const order = await call(first, operator);
-    const left = await order.hear(order.say(LEAVE, {}), LEFT);
+    const node = await connectNode(first.folder);
+    await node.leaveCluster('france');
     isLeaving = false;
     await asking;
-    expect(left?.kind).to.equal(LEFT);
     expect(refused).to.deep.equal([]);
     const seen = await metricsWhen([front, newcomer], 'members', (counts) => counts['left'] === 1, 10_000);
     for (const counts of seen) expect(counts).to.include({ alive: 2, suspect: 0, dead: 0, left: 1 });
     expect((await ask(front.url, QUESTION)).body['servedBy']).to.equal('france/newcomer');
-    expect((await order.hear(order.say(LEAVE, {}), LEFT))?.kind, 'a second time').to.equal(LEFT);
+    await node.leaveCluster('france');
   });
 
   it('R5.1-2, R5.1-3: after a crash the one is a member without asking, and the other has still left', async () => {
@@ -184,8 +184,8 @@ describe('live nodes that join a cluster and leave it', function () {
       'france/newcomer',
     );
     expect(await readMetric(federation.nodes[1]!.url, 'members')).to.include({ alive: 0 });
-    const order = await call(federation.nodes[1]!, operator);
-    expect((await order.hear(order.say(JOIN, ORDER), JOINED))?.kind, 'and comes again').to.equal(JOINED);
+    const node = await connectNode(first.folder);
+    await node.joinCluster('france', node.manifest);
     const again = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 10_000);
     expect(again.map(({ alive }) => alive)).to.deep.equal([3, 3, 3]);
   });

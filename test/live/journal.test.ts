@@ -7,7 +7,7 @@ import { nameOfKind } from '../../core/node/protocol.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { createNode } from '../../core/node/node-state.ts';
 import { chainLine, chainOf, JOURNAL_FORMAT, JournalWriter } from '../../live/devices/journal.ts';
-import { readNodeConfig, type LiveConfig } from '../../live/node/config.ts';
+import { readNodeConfig } from '../../live/node/config.ts';
 import { Contents } from '../../live/devices/contents.ts';
 import { Disk } from '../../live/devices/disk.ts';
 import { Driver } from '../../live/node/driver.ts';
@@ -16,6 +16,7 @@ import { LiveIds, openIdentity } from '../../live/base/identity.ts';
 import { Keys } from '../../live/devices/keys.ts';
 import { JournalError, replayJournal, type ReplayDifference } from '../../live/node/replay.ts';
 import { askUntil, journalsOf, makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
+import { configIn } from './local-nodes.ts';
 
 describe('the journal of a live node', function () {
   this.timeout(30_000);
@@ -224,7 +225,7 @@ describe('the journal of a live node', function () {
   });
 
   it('keeps the step in which our own code broke, and a replay tells that it did not break again', async () => {
-    const config = JSON.parse(readFileSync(join(nodeFolder, 'config.json'), 'utf8')) as LiveConfig;
+    const config = configIn(nodeFolder);
     const identity = openIdentity(nodeFolder);
     const ids = new LiveIds(config.roster);
     const file = join(folder, 'broken.jsonl');

@@ -43,11 +43,11 @@ export function describeKilledPull(kills: number, sizeBytes: number): void {
       ['one', 'two'].reduce((sum, name) => sum + town.node(name).live.transport.carrier.servedBytes, 0);
 
     async function boot(): Promise<{ child: NodeChild; url: string }> {
-      const [{ config, folder }] = town.apart as [(typeof town.apart)[0]];
-      const started = new NodeChild(config.name, folder, () => undefined);
-      const { port } = await started.waitFor('listening');
-      started.send({ type: 'start', addresses: town.addresses, startedWallUs: Date.now() * 1_000 });
-      return { child: started, url: `http://127.0.0.1:${port}` };
+      const member = town.apart[0]!;
+      const started = new NodeChild(member, () => undefined);
+      await started.waitFor('listening');
+      started.send({ type: 'start', startedWallUs: Date.now() * 1_000 });
+      return { child: started, url: member.url };
     }
 
     it(`loses at most a chunk each time, of ${kills}; in the end the file is equal, and runs`, async () => {

@@ -45,6 +45,13 @@ describe('the loopback listener', function () {
     expect(await statusOf(SOCKET, { ...UPGRADE, ...rebound })).to.equal(400);
   });
 
+  it("needs a key for the board, for vouches and for the members' reports", async () => {
+    for (const path of ['/v1/cluster/invitations', '/V1/Cluster/invitations/', '/v1/vouches'])
+      expect(await statusOf(path, {}, 'POST'), path).to.equal(401);
+    expect(await statusOf('/v1/cluster', {})).to.equal(401);
+    expect(await statusOf('/v1/reports/money', {})).to.equal(403);
+  });
+
   it("does not let a forwarded request control the gateway's agents", async () => {
     expect(await statusOf('/v1/agents', {})).to.equal(200);
     expect(await statusOf('/v1/agents', { forwarded: 'for=192.0.2.7' })).to.equal(401);

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { INCARNATIONS, MAX_INCARNATION_JUMP } from '../../core/membership/incarnation.ts';
@@ -13,7 +12,6 @@ import {
   FIND_MEMBERS,
   GOSSIP,
   MANIFEST,
-  PING,
   REFUSED,
   RUN,
   type Refused,
@@ -21,7 +19,7 @@ import {
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
-import { readNodeConfig, readRoster, type LiveConfig } from '../../live/node/config.ts';
+import { readNodeConfig } from '../../live/node/config.ts';
 import { startFederation, type Federation, type RunningNode } from '../../live/pilot/federation.ts';
 import { hashBytes, LiveIds, openIdentity, signHash, type Identity } from '../../live/base/identity.ts';
 import {
@@ -38,6 +36,10 @@ import {
 } from './pilot.ts';
 import { openVoice, signed, type Voice } from './voice.ts';
 import { freePort } from '../free-port.ts';
+import { io } from 'socket.io-client';
+import { bareFrame } from '../../live/base/frames.ts';
+import { PeerAgent } from '../../live/net/peer-tls.ts';
+import { configIn } from './local-nodes.ts';
 
 const QUESTION = { model: 'near', text: 'Where does the water go?' };
 const LOAD = {
@@ -57,7 +59,7 @@ describe('a live cluster among misbehaving peers', function () {
   this.timeout(60_000);
   const folder = makeFolder();
   const lost: string[] = [];
-  const voices: Voice[] = [];
+  const voices: Pick<Voice, 'socket'>[] = [];
   let federation: Federation;
   let front: RunningNode;
   let compute: RunningNode;
@@ -77,10 +79,8 @@ describe('a live cluster among misbehaving peers', function () {
     federation = await startFederation(pilot, { folder, onLost: (name) => lost.push(name) });
     const careless = federation.nodes[2]!;
     [front, compute] = [federation.nodes[0]!, federation.nodes[1]!];
-    const fileOf = (node: RunningNode): LiveConfig =>
-      JSON.parse(readFileSync(join(node.folder, 'config.json'), 'utf8')) as LiveConfig;
-    ids = new LiveIds(readRoster(fileOf(front).roster));
-    configOf = (node) => readNodeConfig(fileOf(node).node, ids);
+    ids = new LiveIds([]);
+    configOf = (node) => readNodeConfig(configIn(node.folder).node, ids);
     stolen = openIdentity(careless.folder);
     outsider = openIdentity(join(folder, 'outsider'));
     await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 20_000);
@@ -97,6 +97,14 @@ describe('a live cluster among misbehaving peers', function () {
     const voice = await openVoice(node.url);
     voices.push(voice);
     return voice;
+  }
+
+  /** Connects to a node's peer port with the stolen key, and returns a function that sends an envelope. */
+  function linkTo(node: RunningNode): (bytes: Uint8Array) => void {
+    const agent = new PeerAgent(stolen, null) as never;
+    const socket = io(configOf(node).address, { transports: ['websocket'], forceNew: true, agent });
+    voices.push({ socket });
+    return (bytes) => void socket.emit('bare', ...bareFrame({ bytes, contents: [] }));
   }
 
   let nextN = 1_000_000;
@@ -179,7 +187,7 @@ describe('a live cluster among misbehaving peers', function () {
     await expectCounted(front, 'turned_away_total', before, { [reason]: certificates.length });
     // Nor by way of a member that vouches for it.
     const items = certificates.map((claimed) => memberOf(outsider.id, claimed));
-    voice.socket.emit('envelope', ...signed(voice, bytesOf(stolen, front, GOSSIP, { items }), stolen));
+    linkTo(front)(bytesOf(stolen, front, GOSSIP, { items }));
     await expectCounted(front, 'turned_away_total', before, { [reason]: 2 * certificates.length });
     await expectUnharmed();
   });
@@ -221,7 +229,7 @@ describe('a live cluster among misbehaving peers', function () {
   });
 
   it('R5.2-2: a liar kills nobody, and cannot use up the incarnations of others', async () => {
-    const voice = await speakTo(front);
+    const send = linkTo(front);
     const before = await readMetric(front.url, 'turned_away_total');
     const victim = configOf(compute).manifest.id;
     const certificate = configOf(compute).certificate;
@@ -236,28 +244,19 @@ describe('a live cluster among misbehaving peers', function () {
       told({ state: ALIVE, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
       told({ state: DEAD, incarnation: INCARNATIONS + 2 * MAX_INCARNATION_JUMP }),
     ];
-    for (const items of lies.map((lie) => [lie]))
-      voice.socket.emit('envelope', ...signed(voice, bytesOf(stolen, front, GOSSIP, { items }), stolen));
+    for (const items of lies.map((lie) => [lie])) send(bytesOf(stolen, front, GOSSIP, { items }));
     await expectCounted(front, 'turned_away_total', before, { malformed: 2 });
     await expectUnharmed();
   });
 
   it('R4-3: nobody speaks for another: neither in a frame, nor by a manifest, nor with a signature of his own', async () => {
-    const voice = await speakTo(front);
+    const send = linkTo(front);
     const refused = await readMetric(front.url, 'refused_total');
     const beat = { version: { epoch: 1, version: 1 }, load: LOAD };
     const asCompute = openIdentity(compute.folder);
     const overheard = bytesOf(asCompute, front, BEAT, beat);
-    voice.socket.emit('envelope', ...signed(voice, overheard, stolen));
-    const real = signed(voice, bytesOf(stolen, front, PING, { items: [] }), stolen);
-    for (let i = 0; i < 10; i++) voice.socket.emit('envelope', ...real);
-    const elsewhere = await speakTo(compute);
-    voice.socket.emit('envelope', ...signed(elsewhere, bytesOf(stolen, front, PING, { items: [] }), stolen));
-    await expectCounted(front, 'refused_total', refused, {
-      'wrong sender': 1,
-      'said before': 9,
-      'bad signature': 1,
-    });
+    send(overheard);
+    await expectCounted(front, 'refused_total', refused, { 'wrong sender': 1 });
 
     const before = await readMetric(front.url, 'turned_away_total');
     const { manifest } = configOf(compute);
@@ -268,8 +267,7 @@ describe('a live cluster among misbehaving peers', function () {
       attestations: [],
     };
     const wrongs = [announced, { ...announced, manifest: { ...manifest, types: [] } }];
-    for (const body of wrongs)
-      voice.socket.emit('envelope', ...signed(voice, bytesOf(stolen, front, MANIFEST, body), stolen));
+    for (const body of wrongs) send(bytesOf(stolen, front, MANIFEST, body));
     await expectCounted(front, 'turned_away_total', before, { forged: 1, malformed: 1 });
     await expectUnharmed();
   });

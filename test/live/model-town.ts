@@ -5,20 +5,19 @@ import { expect } from 'chai';
 import { READY } from '../../core/node/node-state.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { Caller } from '../../live/client/caller.ts';
-import { LiveConsole } from '../../live/node/console.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../../live/devices/embedding-model.ts';
 import { packModel } from '../../live/models/model-files.ts';
 import { layOut, PUBLISHER_FOLDER, type PreparedNode } from '../../live/pilot/layout.ts';
-import { GatewayUser } from '../../live/http/gateway-user.ts';
-import { createHttp } from '../../live/http/http.ts';
-import { openIdentity, openUser } from '../../live/base/identity.ts';
-import { LiveNode } from '../../live/node/live-node.ts';
+import { openIdentity } from '../../live/base/identity.ts';
+import type { LiveNode } from '../../live/node/live-node.ts';
 import { modelSyncOf } from '../../live/pilot/model-sync.ts';
 import { encodeModel, type GraphNode } from '../../live/devices/onnx-writer.ts';
 import { Publisher, type Description, type Release } from '../../live/client/publisher.ts';
 import type { NodeModels } from '../../live/node/model-sync.ts';
 import type { ResolvedNode } from '../../sim/scenario/resolved.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
+import type { NodeHost } from '../../live/host/node-host.ts';
+import { startHere } from './local-nodes.ts';
 
 export const MODEL = 'lifeos/sense-maker-v1';
 /** The least that lies in a file and is fetched, so that small models have many chunks. */
@@ -112,6 +111,7 @@ export function described(version: number, changes: Partial<Description> = {}): 
 
 export interface TownNode {
   readonly name: string;
+  readonly host: NodeHost;
   readonly live: LiveNode;
   readonly models: NodeModels;
   readonly url: string;
@@ -125,9 +125,8 @@ export class ModelTown {
   readonly failed: readonly Error[];
   /** Names of whoever a node has noted as a liar. */
   readonly lies: string[];
-  /** Nodes of the pilot that a test runs by itself, and where the others listen, by id. */
+  /** Nodes of the pilot that a test runs by itself. */
   readonly apart: readonly PreparedNode[];
-  readonly addresses: Readonly<Record<string, string>>;
 
   /**
    * Opens the nodes of a pilot. `wrap` may stand before the HTTP side of a node: a program that speaks the protocol and lies.
@@ -141,33 +140,23 @@ export class ModelTown {
     const folder = makeFolder();
     const pilot = pilotOf(specs, peerings);
     const scenario = { ...pilot, parameters: { ...pilot.parameters, ...QUICK } };
-    const members = layOut(scenario, folder, { folder }, new Map());
+    const members = await layOut(scenario, { folder });
     const failed: Error[] = [];
     const lies: string[] = [];
     const nodes: TownNode[] = [];
-    const isApart = ({ config }: PreparedNode): boolean => apart.includes(config.name);
-    for (const { folder: own, config } of members.filter((member) => !isApart(member))) {
-      const live: LiveNode = await LiveNode.open(own, config, {
+    const isApart = ({ spec }: PreparedNode): boolean => apart.includes(spec.name);
+    for (const member of members.filter((one) => !isApart(one))) {
+      const { name } = member.spec;
+      const host = await startHere(member, failed, {
         onNoted: (envelope) => {
-          const liar = live.liarIn(envelope);
-          if (liar !== null) lies.push(liar);
+          const liar = nodes.find((one) => one.name === name)?.live.liarIn(envelope);
+          if (liar) lies.push(liar);
         },
-        onFailed: (error) => void failed.push(error),
       });
-      const isGateway = live.driver.node.config.manifest.types.includes('gateway');
-      const user = isGateway ? new GatewayUser(live, openUser(own), () => undefined) : null;
-      live.user = user;
-      live.handler = wrap(
-        config.name,
-        createHttp(live, user, null, (error) => {
-          failed.push(error as Error);
-        }) as RequestListener,
-      );
-      const models = modelSyncOf(new LiveConsole(live));
-      nodes.push({ name: config.name, live, models, url: `http://127.0.0.1:${live.port}` });
+      const { live, console } = host.runtime!;
+      live.handler = wrap(name, live.handler);
+      nodes.push({ name, host, live, models: modelSyncOf(console), url: member.url });
     }
-    const addresses = Object.fromEntries(nodes.map(({ live, url }) => [live.identity.id, url]));
-    for (const { live } of nodes) live.start(addresses);
     // Whoever is not known yet is asked for nothing.
     const clusterOf = ({ live }: TownNode): string => live.driver.node.config.manifest.cluster;
     const isReady = (one: TownNode): boolean => {
@@ -176,7 +165,7 @@ export class ModelTown {
       return phase === READY && membership!.table.liveCount === clusterNodes.length;
     };
     expect(await until(() => nodes.every(isReady), 20_000)).to.equal(true);
-    return new ModelTown(folder, nodes, failed, lies, members.filter(isApart), addresses);
+    return new ModelTown(folder, nodes, failed, lies, members.filter(isApart));
   }
 
   private constructor(
@@ -185,10 +174,8 @@ export class ModelTown {
     failed: Error[],
     lies: string[],
     apart: readonly PreparedNode[],
-    addresses: Readonly<Record<string, string>>,
   ) {
     this.apart = apart;
-    this.addresses = addresses;
     this.folder = folder;
     this.nodes = nodes;
     this.failed = failed;
@@ -239,7 +226,7 @@ export class ModelTown {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.nodes.map(({ live }) => live.stop()));
+    await Promise.all(this.nodes.map(({ host }) => host.stop()));
     removeFolder(this.folder);
     expect(this.failed).to.deep.equal([]);
   }

@@ -2,14 +2,16 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Pending } from '../../core/membership/affiliation-bodies.ts';
-import { APPROVE, JOIN, JOINED, PENDING } from '../../core/schema/kinds.ts';
+import { JOIN, JOINED, PENDING } from '../../core/schema/kinds.ts';
 import { layOut, type PreparedNode } from '../../live/pilot/layout.ts';
-import { LiveIds, openIdentity, signHash } from '../../live/base/identity.ts';
+import { openIdentity } from '../../live/base/identity.ts';
 import { LiveNode } from '../../live/node/live-node.ts';
 import type { ResolvedNode } from '../../sim/scenario/resolved.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
-import { Caller } from './voice.ts';
 import { freePort } from '../free-port.ts';
+import { READY } from '../../core/node/node-state.ts';
+import { LiveConsole } from '../../live/node/console.ts';
+import { approveTicket, configIn } from './local-nodes.ts';
 
 /** Tables are compared often, so that who is lost is soon looked for. */
 const QUICK = { syncUs: 400_000, joinUs: 200_000, joinWaitUs: 1_000_000 };
@@ -18,14 +20,15 @@ const WITHIN_MS = 15_000;
 /** Nodes of this process that stop, and start again elsewhere. */
 class Town {
   readonly folder = makeFolder();
-  readonly members: readonly PreparedNode[];
+  members: readonly PreparedNode[] = [];
   readonly failed: Error[] = [];
   private readonly running = new Map<string, LiveNode>();
 
-  constructor(nodes: ResolvedNode[], peerings: [string, string][] = []) {
+  async layOut(nodes: ResolvedNode[], peerings: [string, string][] = []): Promise<this> {
     const pilot = pilotOf(nodes, peerings);
     const scenario = { ...pilot, parameters: { ...pilot.parameters, ...QUICK } };
-    this.members = layOut(scenario, this.folder, { folder: this.folder }, new Map());
+    this.members = await layOut(scenario, { folder: this.folder });
+    return this;
   }
 
   /** Starts a node, told of addresses by name; `fields` are changes of its configuration. */
@@ -35,16 +38,17 @@ class Town {
     port = 0,
     fields: object = {},
   ): Promise<string> {
-    const { folder, config } = this.find(name);
-    const node = { ...(config.node as object), ...fields };
+    const { folder } = this.find(name);
+    port ||= await freePort();
     const live = await LiveNode.open(
       folder,
-      { ...config, port, node },
+      { ...configIn(folder, { address: `https://127.0.0.1:${port}`, ...fields }), port },
       { onNoted: () => undefined, onFailed: (error) => void this.failed.push(error) },
     );
     this.running.set(name, live);
-    live.start(Object.fromEntries(Object.entries(told).map(([who, url]) => [this.find(who).id, url])));
-    return `http://127.0.0.1:${live.port}`;
+    for (const [who, url] of Object.entries(told)) live.transport.route(this.find(who).id, url);
+    live.start();
+    return `https://127.0.0.1:${live.port}`;
   }
 
   async stop(...names: string[]): Promise<void> {
@@ -75,7 +79,7 @@ class Town {
           if (membership === null || membership.table.liveCount !== names.length) return false;
           return names.every((other) => {
             const peer = this.node(name).ids.peerOf(this.find(other).id);
-            const url = `http://127.0.0.1:${this.node(other).port}`;
+            const url = `https://127.0.0.1:${this.node(other).port}`;
             return peer === self || known.some((one) => one.peer === peer && one.address === url);
           });
         }),
@@ -92,7 +96,7 @@ describe('live nodes that come back at another address', function () {
 
   it('R5.1-1: all at once, each where another was: one that they are told of brings them together', async () => {
     const names = ['front', 'left', 'right'];
-    town = new Town(names.map((name) => pilotNode(`france/${name}`, 'eu/fr', ['index'])));
+    town = await new Town().layOut(names.map((name) => pilotNode(`france/${name}`, 'eu/fr', ['index'])));
     const first = await town.start('front');
     for (const name of ['left', 'right']) await town.start(name, { front: first });
     expect(await town.knowOneAnother(names)).to.equal(true);
@@ -106,7 +110,7 @@ describe('live nodes that come back at another address', function () {
 
   it('R5.1-1: one after the other: what one remembers finds the one that it is told a former address of', async () => {
     const names = ['front', 'left'];
-    town = new Town(names.map((name) => pilotNode(`france/${name}`, 'eu/fr', ['index'])));
+    town = await new Town().layOut(names.map((name) => pilotNode(`france/${name}`, 'eu/fr', ['index'])));
     const former = await town.start('front');
     await town.start('left', { front: former });
     expect(await town.knowOneAnother(names)).to.equal(true);
@@ -127,42 +131,37 @@ describe('live nodes that come back at another address', function () {
   });
 
   it('R5.1-1: a newcomer finds its sponsor where the order says, whatever it was told before', async () => {
-    town = new Town([
+    town = await new Town().layOut([
       pilotNode('france/front', 'eu/fr', ['index']),
       { ...pilotNode('france/newcomer', 'eu/fr', ['index']), isAdmitted: false },
     ]);
     const sponsor = town.find('front').id;
     const seed = (address: string): object => ({ peer: sponsor, address });
     const now = await town.start('front');
-    const former = `http://127.0.0.1:${await freePort()}`;
+    const former = `https://127.0.0.1:${await freePort()}`;
     await town.start('newcomer', { front: former }, 0, { seeds: [seed(former)] });
     const newcomer = town.node('newcomer');
     const operator = openIdentity(join(town.folder, 'operators', 'france', '1'));
-    const ids = new LiveIds(town.find('front').config.roster);
-    const order = await Caller.open(`http://127.0.0.1:${newcomer.port}`, newcomer.identity.id, operator, ids);
-    const desk = await Caller.open(now, sponsor, operator, ids);
-    try {
-      const seeds = [{ peer: ids.peerOf(sponsor), address: now }];
-      const n = order.say(JOIN, { application: null, certificate: null, seeds });
-      const { ticket } = (await order.hear(n, PENDING))!.body as Pending;
-      desk.say(APPROVE, { ticket, signature: signHash(operator, ticket) });
-      expect((await order.hear(n, JOINED))?.kind).to.equal(JOINED);
-      expect(await town.knowOneAnother(['front', 'newcomer'])).to.equal(true);
-    } finally {
-      order.close();
-      desk.close();
-    }
+    const replies: number[] = [];
+    const seeds = [{ peer: newcomer.ids.peerOf(sponsor), address: now }];
+    expect(await until(() => newcomer.driver.node.phase === READY, WITHIN_MS)).to.equal(true);
+    new LiveConsole(newcomer).ask(JOIN, { application: null, certificate: null, seeds }, (kind, body) => {
+      if (kind === PENDING) approveTicket(town.node('front'), operator, (body as Pending).ticket);
+      return replies.push(kind) > 0;
+    });
+    expect(await town.knowOneAnother(['front', 'newcomer'])).to.equal(true);
+    expect(await until(() => replies.includes(JOINED), WITHIN_MS)).to.equal(true);
   });
 
   it('R5.2-4: a bridge of another cluster is answered over the connection by which it speaks', async () => {
     const names = ['france/door', 'japan/gate'] as const;
     const [door, gate] = names;
-    town = new Town(
+    town = await new Town().layOut(
       [pilotNode(door, 'eu/fr', ['bridge', 'index']), pilotNode(gate, 'asia/jp', ['bridge', 'index'])],
       [['france', 'japan']],
     );
     const there = await freePort();
-    const url = await town.start(door, { [gate]: `http://127.0.0.1:${there}` });
+    const url = await town.start(door, { [gate]: `https://127.0.0.1:${there}` });
     await town.start(gate, { [door]: url }, there);
     const areUp = (): Promise<boolean> =>
       until(

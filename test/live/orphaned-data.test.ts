@@ -12,8 +12,8 @@ describe('a scenario that is edited between two starts', () => {
   const warningsOf = (...nodes: object[]): string =>
     findOrphanedData(pilotOf(nodes as never), folder).join('\n');
 
-  before(() => {
-    const [laidOut] = layOut(pilotOf([paris, empty]), folder, { folder }, new Map());
+  before(async () => {
+    const [laidOut] = await layOut(pilotOf([paris, empty]), { folder });
     mkdirSync(join(laidOut!.folder, 'contents'));
     writeFileSync(join(laidOut!.folder, 'contents', 'abc'), 'a diary');
   });

@@ -152,11 +152,11 @@ describe('mutual TLS between nodes', function () {
     expect(bytes).to.equal(0);
   });
 
-  it('identifies a node by dialling, and refuses a plain dial', async () => {
+  it('identifies a node by dialling, and refuses plain HTTP', async () => {
     const [a, b] = [await startNode(), await startNode()];
     expect(await dial(b.address, b.id, a.ids, a.identity)).to.include({ id: b.id, detail: '' });
     expect(await dial(b.address, null, a.ids, a.identity)).to.include({ id: b.id, detail: '' });
-    expect(await dial(`127.0.0.1:${b.port}`, null, a.ids)).to.include({ id: null });
+    expect(await fetch(`http://127.0.0.1:${b.port}`).catch(String)).to.contain('fetch failed');
   });
 
   it('refuses a client without a key, with a borrowed certificate, or with TLS 1.2', async () => {

@@ -304,7 +304,7 @@ describe('live pods whose hosts are lost', function () {
 });
 
 /** What an operator has apart from the disk: the keys that say who it is, and how it is configured. */
-const KEPT_APART = ['key.pem', 'user', 'config.json'];
+const KEPT_APART = ['key.pem', 'user', 'node.yaml', 'documents.json', 'cluster.json'];
 
 function putNewDisk(folder: string): void {
   for (const name of readdirSync(folder))

@@ -35,12 +35,13 @@ const LOAD = {
   draining: false,
 };
 
-describe('the transport between live nodes', function () {
+describe('the signed frames of earlier clients, on an anonymous user port', function () {
   this.timeout(30_000);
   const folder = makeFolder();
   let federation: Federation;
   let gateway: Identity;
   let compute: Identity;
+  const client = openIdentity(`${folder}/client`);
   let ids: LiveIds;
   let encoder: Encoder;
   let voice: Voice;
@@ -76,9 +77,9 @@ describe('the transport between live nodes', function () {
   function envelopeOf(kind: number, body: unknown, changes: Partial<Envelope> = {}): Uint8Array {
     const envelope = new Envelope();
     Object.assign(envelope, { kind, body, n: 1, originBoot: 1 });
-    envelope.from = ids.peerOf(gateway.id);
+    envelope.from = ids.peerOf(client.id);
     envelope.to = ids.peerOf(compute.id);
-    envelope.origin = ids.peerOf(gateway.id);
+    envelope.origin = ids.peerOf(client.id);
     return encoder.envelope(Object.assign(envelope, changes));
   }
 
@@ -100,7 +101,7 @@ describe('the transport between live nodes', function () {
     });
   }
 
-  /** Sends a frame as the gateway would, and returns which counts of the node rose. */
+  /** Sends a frame, and returns which counts of the node rose. */
   async function send(...frame: unknown[]): Promise<Record<string, number>> {
     const before = await readCounts();
     voice.socket.emit('envelope', ...frame);
@@ -128,17 +129,17 @@ describe('the transport between live nodes', function () {
   it('takes a frame that its sender signed', async () => {
     const receivedOf = async (): Promise<number> => {
       const text = await (await fetch(`${federation.nodes[1]!.url}/metrics`)).text();
-      const counted = /^watershed_turned_away_total\{reason="not for this node"\} (\d+)$/m.exec(text);
+      const counted = /^watershed_turned_away_total\{reason="of no member"\} (\d+)$/m.exec(text);
       return Number(counted![1]);
     };
     const before = await receivedOf();
-    voice.socket.emit('envelope', ...signed(voice, beat(), gateway));
+    voice.socket.emit('envelope', ...signed(voice, beat(), client));
     let after = before;
     for (let i = 0; i < 50 && after === before; i++) after = await receivedOf();
-    expect(after, 'a compute node takes a heartbeat in, and ignores it').to.equal(before + 1);
+    expect(after, 'the core receives the heartbeat, and ignores it').to.equal(before + 1);
   });
 
-  it('hears nodes that nobody has told it of, as themselves, and answers over their connection', async () => {
+  it('replies to an unknown key over its connection, with a signed frame', async () => {
     // A node that has just started calls nobody a stranger.
     await sleep(DEFAULT_PARAMETERS.warmUs / 1_000);
     const stranger = openIdentity(`${folder}/stranger`);
@@ -154,7 +155,7 @@ describe('the transport between live nodes', function () {
     expect(isAnswered).to.equal(true);
     const [publicKey, n, bytes, signature] = answers[0] as [string, number, Uint8Array, Uint8Array];
     expect(publicKey).to.equal(gateway.publicKey);
-    expect(ids.verifyFrame(publicKey, own.hearer.placeOf(n), bytes, signature)).to.equal(true);
+    expect(ids.verifyFrame(publicKey, { nonce: own.nonce, n }, bytes, signature)).to.equal(true);
     const answer = new Envelope();
     expect(decodeEnvelope(bytes, ids, answer)).to.equal(null);
     expect([answer.kind, answer.to]).to.deep.equal([REFUSED, from]);
@@ -171,35 +172,35 @@ describe('the transport between live nodes', function () {
     const forged = sign(beat(), stranger)[3];
     const cases: [string, unknown[]][] = [
       ['malformed frame', []],
-      ['malformed frame', sign(beat(), gateway).with(1, -1)],
-      ['malformed frame', sign(beat(), gateway).with(1, 'first')],
-      ['malformed frame', sign(beat(), gateway).with(2, 'text')],
-      ['malformed frame', sign(beat(), gateway).with(4, 'no list')],
-      ['malformed frame', sign(beat(), gateway).with(5, 'no bytes')],
-      ['malformed frame', sign(beat(), gateway).with(4, [1])],
-      ['malformed frame', sign(run(reference()), gateway, [prompt]).with(4, [-1, prompt.length + 1])],
-      ['malformed frame', sign(run(reference()), gateway, [prompt]).with(4, [prompt.length - 1])],
+      ['malformed frame', sign(beat(), client).with(1, -1)],
+      ['malformed frame', sign(beat(), client).with(1, 'first')],
+      ['malformed frame', sign(beat(), client).with(2, 'text')],
+      ['malformed frame', sign(beat(), client).with(4, 'no list')],
+      ['malformed frame', sign(beat(), client).with(5, 'no bytes')],
+      ['malformed frame', sign(beat(), client).with(4, [1])],
+      ['malformed frame', sign(run(reference()), client, [prompt]).with(4, [-1, prompt.length + 1])],
+      ['malformed frame', sign(run(reference()), client, [prompt]).with(4, [prompt.length - 1])],
       ['wrong sender', sign(beat(), stranger)],
-      ['bad signature', sign(beat(), gateway).with(0, 'no key')],
-      ['bad signature', sign(beat(), gateway).with(3, forged)],
-      ['bad signature', sign(beat(), gateway).with(3, Buffer.alloc(3))],
-      ['bad signature', sign(beat(), gateway).with(2, beat({ n: 2 }))],
-      ['bad signature', sign(beat(), gateway).with(1, 1_000_000)],
-      ['bad-magic', sign(changed(0, 0), gateway)],
-      ['bad-version', sign(changed(1, WIRE_VERSION + 1), gateway)],
-      ['unknown-operation', sign(changed(2, 31), gateway)],
-      ['too-large', sign(new Uint8Array(MAX_ENVELOPE_BYTES + 1), gateway)],
-      ['truncated', sign(beat().slice(0, 60), gateway)],
-      ['wrong sender', sign(beat(), compute)],
-      ['wrong sender', sign(beat({ from: -2 }), gateway)],
-      ['wrong receiver', sign(beat({ to: foreign }), gateway)],
-      ['wrong origin', sign(beat({ origin: -1 }), gateway)],
-      ['device envelope', sign(inferred(), gateway)],
-      ['content missing', sign(run(reference()), gateway)],
-      ['content missing', sign(beat(), gateway, [prompt])],
-      ['other content', sign(run(reference()), gateway, [Buffer.from('something else, as long')])],
-      ['other content', sign(run({ ...reference(), sizeBytes: 1 }), gateway, [prompt])],
-      ['malformed frame', sign(run(reference()), gateway, ['text'])],
+      ['bad signature', sign(beat(), client).with(0, 'no key')],
+      ['bad signature', sign(beat(), client).with(3, forged)],
+      ['bad signature', sign(beat(), client).with(3, Buffer.alloc(3))],
+      ['bad signature', sign(beat(), client).with(2, beat({ n: 2 }))],
+      ['bad signature', sign(beat(), client).with(1, 1_000_000)],
+      ['bad-magic', sign(changed(0, 0), client)],
+      ['bad-version', sign(changed(1, WIRE_VERSION + 1), client)],
+      ['unknown-operation', sign(changed(2, 31), client)],
+      ['too-large', sign(new Uint8Array(MAX_ENVELOPE_BYTES + 1), client)],
+      ['truncated', sign(beat().slice(0, 60), client)],
+      ['node on the user port', sign(beat({ from: ids.peerOf(gateway.id) }), gateway)],
+      ['wrong sender', sign(beat({ from: -2 }), client)],
+      ['wrong receiver', sign(beat({ to: foreign }), client)],
+      ['wrong origin', sign(beat({ origin: -1 }), client)],
+      ['device envelope', sign(inferred(), client)],
+      ['content missing', sign(run(reference()), client)],
+      ['content missing', sign(beat(), client, [prompt])],
+      ['other content', sign(run(reference()), client, [Buffer.from('something else, as long')])],
+      ['other content', sign(run({ ...reference(), sizeBytes: 1 }), client, [prompt])],
+      ['malformed frame', sign(run(reference()), client, ['text'])],
     ];
     for (const [reason, frame] of cases) expect(await send(...frame), reason).to.deep.equal({ [reason]: 1 });
   });
@@ -213,22 +214,22 @@ describe('the transport between live nodes', function () {
     const limits = { allowedRegions: ['eu'], budgetTokens: 1, budgetUs: 1, untilWallUs: 1 };
     const asked = { plan: { ...plan, ...limits }, consent: null, permissions: [], beginByWallUs: 1 };
     const swapped = texts.with(19, Buffer.from('what step 91 is given'));
-    const frame = signed(voice, envelopeOf(AGENT, asked), gateway, swapped);
+    const frame = signed(voice, envelopeOf(AGENT, asked), client, swapped);
     expect(await send(...frame)).to.deep.equal({ 'other content': 1 });
   });
 
   it('refuses what was said before, over this connection or another', async () => {
-    const said = signed(voice, beat(), gateway);
+    const said = signed(voice, beat(), client);
     voice.socket.emit('envelope', ...said);
     expect(await send(...said)).to.deep.equal({ 'said before': 1 });
-    const earlier = signed(voice, beat(), gateway);
-    expect(await send(...signed(voice, Uint8Array.from(beat()).fill(31, 2, 3), gateway))).to.deep.equal({
+    const earlier = signed(voice, beat(), client);
+    expect(await send(...signed(voice, Uint8Array.from(beat()).fill(31, 2, 3), client))).to.deep.equal({
       'unknown-operation': 1,
     });
     expect(await send(...earlier), 'overtaken').to.deep.equal({ 'said before': 1 });
     const other = await openVoice(federation.nodes[1]!.url);
-    other.speaker.nextPlace();
-    const overheard = signed(other, beat(), gateway);
+    other.sent.n++;
+    const overheard = signed(other, beat(), client);
     expect(await send(...overheard)).to.deep.equal({ 'bad signature': 1 });
     other.socket.disconnect();
   });
@@ -237,7 +238,7 @@ describe('the transport between live nodes', function () {
     const other = await openVoice(federation.nodes[1]!.url);
     const ended = new Promise((resolve) => other.socket.once('disconnect', resolve));
     const before = await readCounts();
-    other.socket.emit('envelope', ...signed(other, beat(), gateway, [new Uint8Array(32 * 1024 * 1024)]));
+    other.socket.emit('envelope', ...signed(other, beat(), client, [new Uint8Array(32 * 1024 * 1024)]));
     await ended;
     other.socket.disconnect();
     const count = async (): Promise<number> =>

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { LEAVE, REFUSED } from '../../core/schema/kinds.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { openIdentity, readIdentity } from '../../live/base/identity.ts';
-import { Caller } from '../../live/client/caller.ts';
+import { LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
+import { Caller } from './voice.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { viewStandings } from '../../viz/data/standings.ts';
 import { mergeFrames } from '../../viz/data/frame-merge.ts';
@@ -141,10 +141,15 @@ describe('trust in a live cluster', function () {
   });
 
   it('takes orders from operators in office only', async () => {
-    const { url } = federation.nodes[2]!;
-    const caller = await Caller.open(url, readIdentity(join(folder, 'operators/france/1')));
-    const reply = await caller.ask<{ code: number }>(LEAVE, {}, REFUSED).finally(() => caller.close());
-    expect(reply.code).to.equal(NOT_ADMITTED);
+    const { url, folder: own } = federation.nodes[2]!;
+    const caller = await Caller.open(
+      url,
+      readIdentity(own).id,
+      readIdentity(join(folder, 'operators/france/1')),
+      new LiveIds([]),
+    );
+    const reply = await caller.hear(caller.say(LEAVE, {}), REFUSED).finally(() => caller.close());
+    expect(reply?.body).to.include({ code: NOT_ADMITTED });
     await expectAnswer(undefined);
   });
 

@@ -26,7 +26,9 @@ describe('the user port', () => {
 
   async function open(section: object): Promise<UserListener> {
     const handler: RequestListener = (_request, response) => response.end();
-    listeners.push(await UserListener.open({ folder, handler } as LiveNode, { ...LOCAL, ...section }, log));
+    listeners.push(
+      await UserListener.open({ folder, handler, config: {} } as LiveNode, { ...LOCAL, ...section }, log),
+    );
     return listeners.at(-1)!;
   }
 

@@ -1,31 +1,30 @@
+import { randomBytes } from 'node:crypto';
 import { io, type Socket } from 'socket.io-client';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED } from '../../core/schema/kinds.ts';
-import type { FrameContent } from '../../live/base/frames.ts';
-import {
-  FrameReceiver,
-  joinContents,
-  readNonce,
-  FrameSender,
-  type FrameArguments,
-} from '../../live/base/frames.ts';
+import { joinContents, type FrameContent } from '../../live/base/frames.ts';
 import { signFrame, type Identity, type LiveIds } from '../../live/base/identity.ts';
 import { until } from './pilot.ts';
 
-/** A connection to a node, held by a program that speaks the protocol and has no address. */
+/** A WebSocket to an anonymous user port, as clients of releases up to 0.2.0 open it. */
 export interface Voice {
   readonly socket: Socket;
-  readonly speaker: FrameSender;
-  readonly hearer: FrameReceiver;
+  /** The node's nonce, and the number of the last frame sent. */
+  readonly sent: { readonly nonce: Uint8Array; n: number };
+  /** The nonce with which the node signs its replies. */
+  readonly nonce: Uint8Array;
 }
 
 export async function openVoice(url: string): Promise<Voice> {
-  const hearer = new FrameReceiver();
-  const auth = { nonce: Buffer.from(hearer.nonce).toString('hex') };
-  const socket = io(url, { transports: ['websocket'], forceNew: true, auth });
-  const nonce = await new Promise<unknown>((resolve) => socket.once('nonce', resolve));
-  return { socket, speaker: new FrameSender(readNonce(nonce)!), hearer };
+  const nonce = randomBytes(32);
+  const socket = io(url, {
+    transports: ['websocket'],
+    forceNew: true,
+    auth: { nonce: nonce.toString('hex') },
+  });
+  const theirs = await new Promise<Uint8Array>((resolve) => socket.once('nonce', resolve));
+  return { socket, sent: { nonce: theirs, n: 0 }, nonce };
 }
 
 /** A frame as `signer` would say it next over the connection. */
@@ -34,8 +33,8 @@ export function signed(
   bytes: Uint8Array,
   signer: Identity,
   contents: FrameContent[] = [],
-): FrameArguments {
-  const place = voice.speaker.nextPlace();
+): unknown[] {
+  const place = { ...voice.sent, n: ++voice.sent.n };
   const signature = signFrame(signer, place, bytes);
   return [signer.publicKey, place.n, bytes, signature, ...joinContents(contents)];
 }

@@ -3,7 +3,7 @@ import { dayOf, startOfDay, type Billing } from '../../core/economy/billing/cale
 import { LIFELINE } from '../../core/schema/priority.ts';
 import { LIFELINE_START_US } from '../../sim/checks/lifelines.ts';
 import type { LifelineDay } from '../../viz/data/money.ts';
-import type { RequestEnded } from '../recording/report-messages.ts';
+import type { RequestEnded } from './report-messages.ts';
 
 const NONE = { lifelines: 0, begunSoon: 0, refused: 0, others: 0, othersRefused: 0 };
 type Counts = typeof NONE;
@@ -22,7 +22,7 @@ export class LiveLifelines {
     this.startedWallUs = startedWallUs;
   }
 
-  take(cluster: string, { story, priority, computedUs }: RequestEnded): void {
+  take(cluster: string, { story, computedUs }: RequestEnded, priority: number | null): void {
     if (priority === null) return;
     const { askedWallUs, endedWallUs, outcome } = story;
     const days = this.clusters.get(cluster) ?? new Map<number, Counts>();

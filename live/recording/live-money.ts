@@ -1,20 +1,17 @@
-/** Collects each cluster's billing totals for the dashboard, by querying its gateways with an operator's key. */
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+/** Collects each cluster's billing totals for the dashboard, from the reports of its gateways and bridges. */
 import { billsOf } from '../../core/economy/billing/bill.ts';
 import { charge, type Transaction } from '../../core/economy/billing/bookkeeping.ts';
 import { monthOf, startOfMonth, type Billing } from '../../core/economy/billing/calendar.ts';
 import { PURPOSES, type Purpose } from '../../core/economy/ledger/documents.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import type { Money, BillingMonth } from '../../viz/data/money.ts';
-import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
+import { LiveIds } from '../base/identity.ts';
 import { formatMonth } from '../base/months.ts';
-import { CallFailed } from '../client/caller.ts';
-import { currencyOf, readLedger, type LedgerReport } from '../client/ledger-client.ts';
-import { readTransfers, type Transfer } from '../client/settlement-client.ts';
-import type { RunningNode } from './federation.ts';
+import { currencyOf, mergeLedgers, type LedgerReport } from '../client/ledger-client.ts';
+import { transfersOf, type Transfer } from '../client/settlement-client.ts';
 import { LiveLifelines } from './live-lifelines.ts';
 import { paidOut } from '../../sim/checks/money.ts';
+import type { MoneyReport } from './money-report.ts';
 
 /** How long a result is cached. */
 const CACHE_MS = 1_000;
@@ -23,11 +20,17 @@ const MAX_MONTHS = 400;
 
 type ClusterMoney = Required<Pick<Money, 'money' | 'tariffs'>>;
 
+/** A node that may hold billing data. `read` rejects or resolves to null if the node does not respond. */
+export interface MoneySource {
+  readonly cluster: string;
+  readonly types: readonly string[];
+  read(): Promise<MoneyReport | null>;
+}
+
 export class LiveMoney {
   readonly lifelines: LiveLifelines;
-  private readonly folder: string;
   private readonly startedWallUs: number;
-  private readonly nodes: () => readonly RunningNode[];
+  private readonly nodes: () => readonly MoneySource[];
   /** The latest result of each cluster that has a tariff. */
   private readonly known = new Map<string, ClusterMoney>();
   /** The latest transfers that each cluster's bridges reported. */
@@ -35,10 +38,8 @@ export class LiveMoney {
   private last: Promise<Money> | null = null;
   private againMs = 0;
 
-  /** @param folder the federation's folder, which holds the operators' keys */
-  constructor(folder: string, billing: Billing, startedWallUs: number, nodes: () => readonly RunningNode[]) {
+  constructor(billing: Billing, startedWallUs: number, nodes: () => readonly MoneySource[]) {
     this.lifelines = new LiveLifelines(billing, startedWallUs);
-    this.folder = folder;
     this.startedWallUs = startedWallUs;
     this.nodes = nodes;
   }
@@ -53,16 +54,14 @@ export class LiveMoney {
   }
 
   private async readAll(): Promise<Money> {
-    const gateways = this.nodes().filter(({ types }) => types.includes('gateway'));
-    const clusters = [...new Set(gateways.map(({ cluster }) => cluster))];
-    await Promise.all(
-      clusters.map(async (cluster) => {
-        const running = gateways.filter((one) => one.isRunning && one.cluster === cluster);
-        const urls = running.map(({ url }) => url);
-        const told = await this.readOne(cluster, urls);
-        if (told !== null) this.known.set(cluster, told);
-      }),
-    );
+    const nodes = this.nodes().filter(({ types }) => types.includes('gateway') || types.includes('bridge'));
+    const reports = await Promise.all(nodes.map((node) => node.read().catch(() => null)));
+    const clusters = [...new Set(nodes.map(({ cluster }) => cluster))];
+    for (const cluster of clusters)
+      this.take(
+        cluster,
+        reports.filter((_, i) => nodes[i]!.cluster === cluster),
+      );
     const paying = clusters.filter((cluster) => this.known.has(cluster));
     const told = paying.map((cluster) => this.known.get(cluster)!);
     return {
@@ -72,46 +71,31 @@ export class LiveMoney {
     };
   }
 
-  /** Returns null if no gateway responds or the cluster has no tariff. */
-  private async readOne(cluster: string, urls: readonly string[]): Promise<ClusterMoney | null> {
-    const folder = join(this.folder, 'operators', cluster);
+  /** Changes nothing if no gateway has responded, or if the cluster has no tariff. */
+  private take(cluster: string, reports: readonly (MoneyReport | null)[]): void {
+    const { startedWallUs } = this;
     const ids = new LiveIds([]);
-    try {
-      // Try each key, because some operators may have been removed.
-      for (const name of readdirSync(folder).sort()) {
-        const identity = readIdentity(join(folder, name));
-        const ledger = await readLedger(urls, identity, ids);
-        if (ledger.tariffs.length === 0) return null;
-        if (ledger.records === null) continue;
-        const { startedWallUs } = this;
-        const tariffs = ledger.tariffs.map(({ fromWallUs, tariff }) => {
-          const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
-          const prices = { fixedMicros, lifelineRequests, blocks, storageMicros };
-          return { cluster, fromUs: fromWallUs - startedWallUs, ...prices };
-        });
-        const transfers = await this.readTransfers(cluster, identity, currencyOf(ledger));
-        return { tariffs, money: summarizeMonths(ids, ledger, ledger.records, startedWallUs, transfers) };
-      }
-    } catch (error) {
-      if (!(error instanceof CallFailed)) throw error;
-    }
-    return null;
-  }
-
-  private async readTransfers(
-    cluster: string,
-    identity: Identity,
-    currency: string,
-  ): Promise<readonly Transfer[]> {
-    const urls = this.nodes()
-      .filter((one) => one.isRunning && one.cluster === cluster && one.types.includes('bridge'))
-      .map(({ url }) => url);
-    try {
-      if (urls.length > 0) this.transfers.set(cluster, await readTransfers(urls, identity, currency));
-    } catch (error) {
-      if (!(error instanceof CallFailed)) throw error;
-    }
-    return this.transfers.get(cluster) ?? [];
+    const answers = reports.flatMap((report) => (report?.ledger ? [report.ledger] : []));
+    const ledger = answers.length === 0 ? null : mergeLedgers(answers, ids);
+    if (ledger === null || ledger.tariffs.length === 0) return;
+    const settlements = reports.find((report) => report?.settlements)?.settlements;
+    const transfers = settlements
+      ?.filter(({ currency }) => currency === currencyOf(ledger))
+      .flatMap(transfersOf);
+    if (transfers !== undefined) this.transfers.set(cluster, transfers);
+    const tariffs = ledger.tariffs.map(({ fromWallUs, tariff }) => {
+      const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
+      return {
+        cluster,
+        fromUs: fromWallUs - startedWallUs,
+        fixedMicros,
+        lifelineRequests,
+        blocks,
+        storageMicros,
+      };
+    });
+    const money = summarizeMonths(ids, ledger, ledger.records, startedWallUs, this.transfers.get(cluster));
+    this.known.set(cluster, { tariffs, money });
   }
 }
 
