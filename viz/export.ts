@@ -5,7 +5,7 @@ import { RUN_FILES } from '../sim/record/files.ts';
 import { readBytes } from './data/line-file.ts';
 import { checkFolder, openRun } from './data/run-folder.ts';
 import { ViewError } from './data/view.ts';
-import type { Comparison } from './pair/comparison.ts';
+import type { Comparison } from './data/comparison.ts';
 import { standaloneHtml } from './standalone.ts';
 
 /** The browser holds all files of an export in memory. */

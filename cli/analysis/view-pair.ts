@@ -1,7 +1,7 @@
 import { VERSION } from '../../core/node/version.ts';
 import type { Pair } from '../../sim/explore/divergence.ts';
 import { exportPair } from '../../viz/export.ts';
-import type { Comparison } from '../../viz/pair/comparison.ts';
+import type { Comparison } from '../../viz/data/comparison.ts';
 import { RunPair } from '../../viz/pair/run-pair.ts';
 import { servePair } from '../../viz/pair/serve-pair.ts';
 import { printError } from '../terminal/lines.ts';

@@ -17,7 +17,7 @@ import { parseLine, readBytes, readLines } from '../data/line-file.ts';
 import { pathOf } from '../data/run-files.ts';
 import { openRun } from '../data/run-folder.ts';
 import type { RunView } from '../data/run-view.ts';
-import type { Comparison, Divergence } from './comparison.ts';
+import type { Comparison, Divergence } from '../data/comparison.ts';
 
 interface Run {
   readonly name: 'A' | 'B';

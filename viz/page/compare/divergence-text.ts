@@ -2,7 +2,7 @@
 import type { ComparedEvent, FirstDifference, Pair } from '../../../sim/explore/divergence.ts';
 import type { Frame } from '../../../sim/record/frame.ts';
 import type { Fate } from '../../../sim/world/watcher.ts';
-import type { Divergence } from '../../pair/comparison.ts';
+import type { Divergence } from '../../data/comparison.ts';
 import { formatClock } from '../../words/clock.ts';
 import { element } from '../elements.ts';
 import type { Store } from '../store.ts';

@@ -1,5 +1,5 @@
 /** Shows one run, or two runs on one clock below their differences. */
-import type { Comparison, Divergence } from '../../pair/comparison.ts';
+import type { Comparison, Divergence } from '../../data/comparison.ts';
 import { Clock } from '../clock.ts';
 import { mountDashboard, type Dashboard } from '../app/dashboard.ts';
 import { element } from '../elements.ts';

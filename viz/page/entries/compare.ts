@@ -1,5 +1,5 @@
 /** Two runs side by side, from the server or embedded in the HTML file. */
-import type { Comparison } from '../../pair/comparison.ts';
+import type { Comparison } from '../../data/comparison.ts';
 import { SideBySide } from '../compare/side-by-side.ts';
 import { element } from '../elements.ts';
 import { readEmbeddedFiles } from '../source/embedded-files.ts';

@@ -1,7 +1,7 @@
 /** The messages between the playground's page and its workers. */
 import type { SettingDifference } from '../../../sim/scenario/differences.ts';
 import type { Problem } from '../../../formats/problem-report.ts';
-import type { Divergence } from '../../pair/comparison.ts';
+import type { Divergence } from '../../data/comparison.ts';
 
 /** A scenario, and the include files and data files that it may name. */
 export interface Draft {

@@ -7,7 +7,7 @@ import { Simulation } from '../../../../sim/explore/simulate.ts';
 import { MemoryReel } from '../../../../sim/record/memory-reel.ts';
 import { listDifferences } from '../../../../sim/scenario/differences.ts';
 import { ScenarioError } from '../../../../sim/scenario/scenario-error.ts';
-import type { Divergence } from '../../../pair/comparison.ts';
+import type { Divergence } from '../../../data/comparison.ts';
 import type { Checked, Draft, Finished, Jobs, Reply, Request } from '../messages.ts';
 import { resolveDraft } from './resolve-draft.ts';
 
