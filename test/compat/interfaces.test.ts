@@ -1,7 +1,6 @@
 /** Compares the names that earlier releases offered with today's. The tests in test/real/ compare their behaviour. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect } from 'chai';
 import type { Command } from 'commander';
 import ts from 'typescript';
 import { createProgram } from '../../cli/main.ts';

@@ -241,7 +241,8 @@ describe(`release ${PREVIOUS.version}`, function () {
         const client = await pilot.connect(PREVIOUS, gateway);
         const ask = (text: string) => client.ask({ model: 'lab/chat', text, regions: ['eu'], maxTokens: 4 });
         expect(await eventually('an answer from lab', () => ask('Hello'))).to.include({ cluster: 'lab' });
-        await expectRefusal(ask(TOO_LONG), 'INVALID_REQUEST', /\d+ tokens/);
+        // One answer does not show that both bridges have received the offer.
+        await eventually('the refusal', () => expectRefusal(ask(TOO_LONG), 'INVALID_REQUEST', /\d+ tokens/));
       }
     });
 
