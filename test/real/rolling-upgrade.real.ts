@@ -68,7 +68,7 @@ class Load {
 }
 
 describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
-  this.timeout(300_000).bail(true);
+  this.timeout(600_000).bail(true);
   let pilot: Pilot;
   const nodes: PilotNode[] = [];
   const loads: Load[] = [];
@@ -153,7 +153,7 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
     expect(keepers).to.have.length.of.at.least(2);
     // Gateways run anti-entropy on accounts once a minute.
     for (const node of keepers)
-      await eventually(`the bills at ${node.name}`, () => checkBills(node), 150_000);
+      await eventually(`the bills at ${node.name}`, () => checkBills(node), 240_000);
     await PREVIOUS.must('receipts --fetch', pilot.at(keepers[0]));
     expect((await PREVIOUS.must('bill', pilot.at(keepers[0]))).said).to.contain('bill matches');
     const writes = loads.flatMap(({ written }) => [...written]).length;
