@@ -31,3 +31,4 @@ export async function connectNode(folder: string): Promise<NodeHandle> {
   const node = new OwnNode(folder);
   return Object.assign(node, await node.describe());
 }
+export type { CodedReason } from '../core/wording/reason.ts';

@@ -45,3 +45,4 @@ export { AggregateSimulation, simulateAggregate, type AggregateResult } from './
 export { zoomIn, type Zoom, type ZoomOptions } from './aggregate/zoom.ts';
 export type * from './aggregate/definitions.ts';
 export type { MonthRecord, QuintileRecord, RunRecords, VoteRecord } from './aggregate/records.ts';
+export type { CodedReason } from '../core/wording/reason.ts';

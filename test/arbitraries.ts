@@ -36,6 +36,7 @@ export function valuesOf(shape: Shape, pool: Pool): fc.Arbitrary<unknown> {
       return fc.boolean();
     case 'peer':
       return fc.constantFrom(...pool.peers);
+    case 'coded':
     case 'text':
       return textsOf(shape.maxBytes, pool);
     case 'ref':

@@ -4,6 +4,7 @@ import * as kinds from '../core/schema/kinds.ts';
 import { ERROR_CODES } from '../core/schema/outcomes.ts';
 import type { RequestSpec } from '../core/schema/request-spec.ts';
 import { envelopeOf, type Rig } from './rig.ts';
+import { inEnglish } from './reasons.ts';
 
 const refOf = (hash: string) => ({ hash, sizeBytes: 4, keyId: 0 });
 
@@ -86,7 +87,7 @@ export class Call {
   }
 
   get detail(): string {
-    return (this.rig.outcomes('ann', this.n)[0].body as kinds.Refused).detail;
+    return inEnglish((this.rig.outcomes('ann', this.n)[0].body as kinds.Refused).detail);
   }
 }
 

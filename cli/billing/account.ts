@@ -40,7 +40,6 @@ import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';
-import { reword } from '../../viz/words/reword.ts';
 
 interface AccountOptions {
   readonly at?: string;
@@ -69,7 +68,7 @@ export async function runAccountVerb(verb: AccountVerb, ...words: readonly unkno
     return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
   } catch (error) {
     if (error instanceof GatewayRefused) {
-      printError(escapeControls(`${error.code}: ${reword(error.message)}`));
+      printError(escapeControls(`${error.code}: ${error.message}`));
       return error.retryable ? AGAIN : REFUSED;
     }
     const isMisuse = [UsageError, KeyError, JsonError, RangeError].some((kind) => error instanceof kind);

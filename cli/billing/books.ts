@@ -22,7 +22,6 @@ import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine }
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { describePrices } from './prices.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { reword } from '../../viz/words/reword.ts';
 
 export interface BooksOptions extends ClusterOptions {
   readonly csv?: string;
@@ -91,7 +90,7 @@ async function findTransfers(at: ClusterClient, reader: Identity, ledger: Ledger
     return await readTransfers(at.findNodes('bridge'), reader, currencyOf(ledger));
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
-    printError(`Payments between clusters are omitted: ${escapeControls(reword(error.message))}`);
+    printError(`Payments between clusters are omitted: ${escapeControls(error.message)}`);
     return [];
   }
 }

@@ -17,6 +17,7 @@ import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions }
 import { formatTime } from '../governance/format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { explainReceived } from '../../core/wording/released.ts';
 
 /** With an amount, records a payment from the other cluster. Without one, prints the debts. */
 export async function settleDebts(
@@ -66,7 +67,8 @@ export async function settleDebts(
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
       const { fault } = await caller.ask<RemittanceResult>(REMITTANCE, remittance, REMITTANCE_RESULT);
-      if (fault !== '') throw new CallFailed(`${caller.card.name} rejected the payment: ${fault}`);
+      if (fault !== '')
+        throw new CallFailed(`${caller.card.name} rejected the payment: ${explainReceived(fault)}`);
     }
   } finally {
     caller.close();

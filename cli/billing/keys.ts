@@ -22,7 +22,6 @@ import {
   printLine,
 } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { reword } from '../../viz/words/reword.ts';
 
 interface KeyOptions {
   readonly at?: string;
@@ -157,6 +156,6 @@ function findKey(keys: readonly ListedKey[], word: string): ListedKey {
 function explain(remedy: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof GatewayRefused) || error.definite) throw error;
-    throw new GatewayRefused({ ...error, detail: `${reword(error.message)}, so ${remedy}` });
+    throw new GatewayRefused({ ...error, detail: `${error.message}, so ${remedy}` });
   };
 }

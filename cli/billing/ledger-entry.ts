@@ -19,6 +19,7 @@ import { describeDocument, entryId } from './ledger-format.ts';
 import { counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { explain, type Reason } from '../../core/wording/reason.ts';
 
 export interface Session {
   readonly log: DecisionLog;
@@ -70,7 +71,11 @@ export async function enter(
   checkReversal(session, document);
   if (lacking === 0) {
     await treasurer.bring(document).catch((error: unknown) => {
-      throw error instanceof CallFailed ? new CallFailed(inAmounts(session, error.message)) : error;
+      throw error instanceof CallFailed && error.reason !== null
+        ? new CallFailed(
+            `${session.caller.card.name} rejected the document: ${inAmounts(session, error.reason)}`,
+          )
+        : error;
     });
     for (const line of describeDocument(session, document)) printLine(line);
     if (isProposal) await proposeTariff(session, document);
@@ -129,7 +134,7 @@ function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): 
   )
     throw new CallFailed('this tariff has not been adopted; to stop it, vote no on its proposal');
   const fault = findReversalFault(reversal, ledger.records!, null, log.wallUs);
-  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${fault}`);
+  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${explain(fault)}`);
 }
 
 /** Validates a draft, so that other operators are not asked to sign a document that nodes will reject. */
@@ -141,9 +146,15 @@ function checkDraft(session: Session, { tariff, spending }: LedgerDocument): voi
   if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${inAmounts(session, fault)}`);
 }
 
-/** Rewrites the amounts in a node's message from millionths to currency units. */
-function inAmounts({ ledger }: Session, text: string): string {
-  return text.replaceAll(/(\d+) micros/g, (_, micros) => formatAmount(Number(micros), currencyOf(ledger)));
+/** Explains a reason with its amounts in currency units instead of millionths. */
+function inAmounts(session: Session, reason: Reason): string {
+  if (typeof reason === 'string') return reason;
+  const { code, args } = reason;
+  if (code === 'micros') return formatAmount(Number(args[0]), currencyOf(session.ledger));
+  return explain({
+    code,
+    args: args.map((arg) => (typeof arg === 'number' ? arg : inAmounts(session, arg))),
+  });
 }
 
 async function proposeTariff({ caller, log }: Session, document: LedgerDocument): Promise<void> {

@@ -11,7 +11,6 @@ import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/clu
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { reword } from '../../viz/words/reword.ts';
 
 export interface ObserveOptions extends ClusterOptions {
   readonly gateway?: string;
@@ -74,7 +73,7 @@ async function asOperator(
   } catch (error) {
     if (error instanceof KeyError) throw new UsageError(error.message);
     if (!(error instanceof CallFailed)) throw error;
-    printError(reword(error.message));
+    printError(error.message);
     return 1;
   }
 }

@@ -7,7 +7,6 @@ import { AdminError } from '../../live/folder/admin-socket.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
-import { reword } from '../../viz/words/reword.ts';
 import { found, invite } from './found.ts';
 import { join, leave } from './membership.ts';
 import { showKey } from './operator-keys.ts';
@@ -26,7 +25,7 @@ export async function runClusterVerb(verb: ClusterVerb, words: readonly unknown[
     );
     if (!isMisuse && ![ClusterError, CallFailed, AdminError].some((one) => error instanceof one)) throw error;
     const { message } = error as Error;
-    printError(isMisuse ? message : reword(message));
+    printError(message);
     return isMisuse ? USAGE : 1;
   }
 }

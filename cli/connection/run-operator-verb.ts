@@ -4,7 +4,6 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { printError, escapeControls } from '../terminal/lines.ts';
 import { describeFileFault } from '../terminal/files.ts';
 import { UsageError, USAGE } from '../terminal/usage.ts';
-import { reword } from '../../viz/words/reword.ts';
 
 const REFUSED = 1;
 
@@ -21,9 +20,7 @@ export async function runOperatorVerb(verb: OperatorVerb, ...words: readonly unk
       isMisuse || error instanceof CallFailed ? (error as Error).message : describeFileFault(error);
     if (told === null) throw error;
     // A RangeError can quote the core's validation of a charter.
-    printError(
-      escapeControls(error instanceof CallFailed || error instanceof RangeError ? reword(told) : told),
-    );
+    printError(escapeControls(told));
     return error instanceof CallFailed ? REFUSED : USAGE;
   }
 }

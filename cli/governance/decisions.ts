@@ -20,7 +20,6 @@ import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { reword } from '../../viz/words/reword.ts';
 import { describeLostVotes, describeVotesNeeded } from './vote-counts.ts';
 
 export interface DecisionsOptions extends ClusterOptions {
@@ -52,7 +51,7 @@ export async function showDecisions(which: string | undefined, options: Decision
   );
   if (log.archive === null && log.faults.length > 0) {
     printLine(
-      `The node's charter is invalid: ${reword(log.faults[0]!.reason)}. Were the operators changed in the scenario?`,
+      `The node's charter is invalid: ${log.faults[0]!.reason}. Were the operators changed in the scenario?`,
     );
     return REFUSED;
   }
@@ -131,7 +130,7 @@ function verifyDecisions(file: string, genesisFile: string | undefined): number 
   }
   for (const step of log.steps)
     printBlock([`${describeDecision(log, step)}: valid`, ...describeCounted(log, step)]);
-  for (const { what, reason } of log.faults) printError(`${what} is invalid: ${reword(reason)}`);
+  for (const { what, reason } of log.faults) printError(`${what} is invalid: ${reason}`);
   if (log.archive === null && log.faults.length === 0) printLine('The cluster has no charter yet.');
   if (log.faults.length > 0) return REFUSED;
   printLine(`All signatures and vote counts are valid: ${counted(log.steps.length, 'decision')}.`);

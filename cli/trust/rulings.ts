@@ -14,6 +14,7 @@ import { counted, escapeControls, printError, printLine } from '../terminal/line
 import { UsageError } from '../terminal/usage.ts';
 import { AN_ID, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';
 import { formatDay } from './show.ts';
+import { explainReceived } from '../../core/wording/released.ts';
 
 interface GrantOptions extends ClusterOptions {
   /** The lifetime in microseconds. */
@@ -112,7 +113,9 @@ async function rule(
       const ruling = { ...terms, signature: signHash(identity, hashRuling(ids, terms)) };
       const { fault } = await caller.ask<TrustResult>(RULE, { ruling }, TRUST_RESULT);
       if (fault !== '')
-        throw new CallFailed(`${caller.card.name} reports a problem with the change: ${fault}`);
+        throw new CallFailed(
+          `${caller.card.name} reports a problem with the change: ${explainReceived(fault)}`,
+        );
       rulings.push(ruling);
       const state =
         level > EXPERIMENTAL

@@ -8,7 +8,7 @@ import * as outcomes from '../schema/outcomes.ts';
 
 export interface PlanFault {
   readonly code: outcomes.ErrorCode;
-  readonly detail: string;
+  readonly detail: Reason;
   /** The rejection reason, where the error code alone does not identify it. */
   readonly reason?: number;
 }
@@ -17,6 +17,7 @@ import { type Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
 import { hostOf } from './agent-state.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Returns the reason to reject an agent, or null. The whole plan is checked before any step runs (R4-6, R5.3-4). */
 export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
@@ -25,24 +26,24 @@ export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Pee
   const refusal = findPlanFault(node.pure, now, asked, owner);
   if (refusal !== null) return { code: outcomes.CONSENT_REQUIRED, detail: refusal };
   if (now.wallUs >= beginByWallUs + WALL_SKEW_BOUND_US)
-    return { code: outcomes.DEADLINE_EXCEEDED, detail: 'it was to be begun earlier' };
+    return { code: outcomes.DEADLINE_EXCEEDED, detail: because('agent-start-expired') };
   if (!isRegionAllowed(plan.allowedRegions, manifest.region))
     return {
       code: outcomes.NO_ELIGIBLE_NODE,
-      detail: 'it may not be at work in this region',
+      detail: because('agent-region'),
       reason: outcomes.REJECTED_REGION,
     };
   if (plan.steps.length === 0 || plan.steps[0].prompt === null)
-    return { code: outcomes.NO_ELIGIBLE_NODE, detail: 'its first step is given nothing' };
+    return { code: outcomes.NO_ELIGIBLE_NODE, detail: because('agent-without-prompt') };
   const shut = findPodConsentFault(node, now, asked, owner);
   if (shut !== null) return shut;
   const absent = plan.steps.find(({ model }) => findVersion(node, model, now) === null);
   if (absent !== undefined)
-    return { code: outcomes.NO_CAPABLE_NODE, detail: `the model ${absent.model} is not installed here` };
+    return { code: outcomes.NO_CAPABLE_NODE, detail: because('agent-model-missing', absent.model) };
   if (hostOf(node).agents.size >= parameters.maxAgents)
     return {
       code: outcomes.OVERLOADED,
-      detail: 'there are as many agents here as there may be',
+      detail: because('agent-limit'),
       reason: outcomes.REJECTED_AGENT_LIMIT,
     };
   return null;
@@ -57,7 +58,7 @@ function findPodConsentFault(node: Node, now: Now, asked: Plan, owner: Peer): Pl
     if (pods.some(({ permission }) => !isRegionAllowed(permission!.proposal.terms.regions, region)))
       return {
         code: outcomes.NO_ELIGIBLE_NODE,
-        detail: 'the owner of a pod that it touches was asked about other places',
+        detail: because('agent-consent-region'),
         reason: outcomes.REJECTED_REGION,
       };
     const detail = findPodsFault(node, now, { model, pods }, owner, AGENT_USE);

@@ -54,9 +54,9 @@ import {
 import { findJob, type StepTerms } from '../inference/jobs.ts';
 import { discardJob } from '../inference/stopping.ts';
 import { findPlanUpstreamFault } from '../inference/upstreams.ts';
-import { OVER_BUDGET } from '../schema/infer-failures.ts';
 import { diskFault } from '../pods/base/errors.ts';
 import { findAdmissionFault, type PlanFault } from './agent-admission.ts';
+import { codeOf, type Reason } from '../wording/reason.ts';
 
 /** Retry delay after a step or a checkpoint write fails. */
 const RETRY_US = 1_000_000;
@@ -159,7 +159,7 @@ export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Enve
     const isHopeless = !isRetryable(code) || agent.tries > node.config.parameters.retries;
     // A pod's owner withdrew consent. The agent ends as if its own owner had revoked it.
     if (code === CONSENT_REQUIRED) end(node, agent, now, out, AGENT_REVOKED, code, detail);
-    else if (detail === OVER_BUDGET) end(node, agent, now, out, AGENT_EXHAUSTED, OK);
+    else if (codeOf(detail) === 'over-budget') end(node, agent, now, out, AGENT_EXHAUSTED, OK);
     else if (isHopeless) end(node, agent, now, out, AGENT_FAILED, code, detail);
     else setDue(node, agent, now.monoUs + RETRY_US);
   }
@@ -275,7 +275,7 @@ function end(
   out: Outbox,
   state: number,
   code: ErrorCode,
-  detail = '',
+  detail: Reason = '',
 ): void {
   // A queued step would otherwise still receive data that the agent may no longer read.
   if (agent.attempt !== 0) discardStep(node, agent, out);

@@ -6,6 +6,7 @@ import type { Node } from './node.ts';
 import { reply } from '../base/send.ts';
 import { NO_ELIGIBLE_NODE } from '../schema/outcomes.ts';
 import { MAX_ASKED } from '../schema/agent-plan.ts';
+import { because } from '../wording/reason.ts';
 
 /** Relays messages between owners and agent hosts (R4-6). The relay is stateless, so owners can switch gateways. */
 
@@ -20,7 +21,7 @@ function askHost(node: Node, out: Outbox, envelope: Envelope): void {
     forward(node, out, envelope, host);
     return;
   }
-  const detail = 'no compute node of this cluster is known by that id';
+  const detail = because('unknown-agent-host');
   const body: Refused = { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, struck: [] };
   reply(node, out, envelope, REFUSED, body);
 }

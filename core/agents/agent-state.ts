@@ -12,7 +12,6 @@ import {
   record,
   ref,
   shared,
-  text,
   upTo,
   type Of,
 } from '../kernel/shape.ts';
@@ -30,6 +29,7 @@ import {
   type StepResult,
 } from '../schema/agent-plan.ts';
 import { usesOfStep } from '../consent/agent-proposal.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 /** A running agent, or a finished one that is kept to detect retries. */
 const entryShape = record({
@@ -42,7 +42,7 @@ const entryShape = record({
   plan: shared(planShape),
   state: upTo(AGENT_STATES.length - 1),
   code: upTo(ERROR_CODES.length - 1),
-  detail: text(MAX_DETAIL),
+  detail: reasonShape(MAX_DETAIL),
   results: list(shared(record({ answer: ref, generatedTokens: integer })), MAX_STEPS),
   spentTokens: integer,
   /** Remaining time budget as of `sinceUs`. */

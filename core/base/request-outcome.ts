@@ -4,6 +4,7 @@ import type { Node } from './node.ts';
 import { reply } from './send.ts';
 import type { AgentState } from '../schema/agent-plan.ts';
 import { isRetryable, type ErrorCode } from '../schema/outcomes.ts';
+import type { Reason } from '../wording/reason.ts';
 
 /** The result of a request: an answer, a refusal, or the state of the agent that the request started. */
 export type Outcome =
@@ -25,7 +26,7 @@ export function bodyOf({ answer, refused, agent }: Outcome): unknown {
 
 export function refusal(
   code: ErrorCode,
-  detail: string,
+  detail: Reason,
   struck: Refused['struck'],
   retryAfterUs = 0,
 ): Outcome {

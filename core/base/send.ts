@@ -1,8 +1,8 @@
 import { OBSERVER, type Peer } from '../kernel/peers.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { MAX_WHY } from '../schema/device-bodies.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
+import type { Reason } from '../wording/reason.ts';
 
 export type ReplyTarget = Pick<Envelope, 'from' | 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
@@ -56,23 +56,17 @@ export function noteRequest(
 }
 
 /** Reports that `about` is the only node of its type, and so a single point of failure (R3-1). */
-export function noteAlone(node: Node, out: Outbox, about: Peer, kind: string): void {
-  noteNamed(node, out, kinds.NOTE_ALONE, about, kind);
+export function noteAlone(node: Node, out: Outbox, about: Peer, why: Reason): void {
+  noteWhy(node, out, kinds.NOTE_ALONE, '', about, why);
 }
 
 export function noteDiscovered(node: Node, out: Outbox, teller: Peer, cluster: string): void {
-  noteNamed(node, out, kinds.NOTE_DISCOVERED, teller, cluster);
-}
-
-function noteNamed(node: Node, out: Outbox, what: number, about: Peer, name: string): void {
-  const id = { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 };
-  noteRequest(node, out, id, what, name.slice(0, 128), about, 0, 0, []);
+  noteWhy(node, out, kinds.NOTE_DISCOVERED, cluster, teller, '');
 }
 
 /** Reports a node's current trust level and the reason for it (R8.1-3). */
-export function noteLevel(node: Node, out: Outbox, about: Peer, level: number, why: string): void {
-  const id = { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 };
-  noteRequest(node, out, id, kinds.NOTE_LEVEL, why.slice(0, 120), about, 0, level, []);
+export function noteLevel(node: Node, out: Outbox, about: Peer, level: number, why: Reason): void {
+  noteWhy(node, out, kinds.NOTE_LEVEL, '', about, why, [], level);
 }
 
 /** Reports a decision about a pod, model or member, with its reason, the peer involved and the rejected alternatives. */
@@ -82,7 +76,7 @@ export function noteWhy(
   what: number,
   subject: string,
   about: Peer,
-  why: string,
+  why: Reason,
   others: readonly kinds.RejectedCandidate[] = [],
   code = 0,
 ): void {
@@ -94,7 +88,7 @@ export function noteWhy(
     stage: 0,
     code,
     struck: others.slice(0, kinds.MAX_REJECTED),
-    why: why.slice(0, MAX_WHY),
+    why,
   });
 }
 

@@ -19,6 +19,7 @@ import {
   type Report,
 } from './shapes.ts';
 import { readDocument, verifyLog } from '../governance/log/exported-log.ts';
+import { explain, type Reason } from '../wording/reason.ts';
 
 /** The cluster that receives a report. */
 interface Receiver {
@@ -37,8 +38,8 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   const held = receiver.partners.get(key);
   const isOld = held !== undefined && !isNewer(report, held.report);
   if (isOld && report.decisions === held.report.decisions) return held;
-  const refuse = (reason: string): never => {
-    throw new ClusterError(`the report of cluster ${record.genesis.cluster} is refused: ${reason}`);
+  const refuse = (reason: Reason): never => {
+    throw new ClusterError(`the report of cluster ${record.genesis.cluster} is refused: ${explain(reason)}`);
   };
   const fault = findAddressingFault(receiver, report, held === undefined);
   if (fault !== null) refuse(fault);
@@ -88,7 +89,7 @@ function isNewer(report: Report, held: Report): boolean {
   return (order || report.issuedWallUs - held.issuedWallUs) > 0;
 }
 
-function findAddressingFault(receiver: Receiver, report: Report, isNew: boolean): string | null {
+function findAddressingFault(receiver: Receiver, report: Report, isNew: boolean): Reason | null {
   const { genesis } = report.record;
   if (report.to !== receiver.genesis) return 'it is meant for another cluster';
   if (report.issuedWallUs > receiver.wallUs + MAX_AHEAD_US)

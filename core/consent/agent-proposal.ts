@@ -14,6 +14,7 @@ import {
   type ProposedPlan,
   type UsedPod,
 } from '../schema/agent-plan.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Returns the hash that identifies a plan in a consent. Changing any step, budget or region changes it. */
 export function proposalHash(pure: Pure, plan: ProposedPlan): string {
@@ -32,7 +33,7 @@ export function locksOf(pure: Pure, plan: ProposedPlan, owner: Peer) {
 }
 
 /** Returns why an agent may not run, or null. The plan needs both of the owner's consent signatures, unexpired. */
-export function findPlanFault(pure: Pure, now: Now, asked: Plan, owner: Peer): string | null {
+export function findPlanFault(pure: Pure, now: Now, asked: Plan, owner: Peer): Reason | null {
   const { plan, consent } = asked;
   const hash = proposalHash(pure, plan);
   const fault = findConsentFault(pure, now, consent, owner, hash);
@@ -40,7 +41,7 @@ export function findPlanFault(pure: Pure, now: Now, asked: Plan, owner: Peer): s
   const isMissing = plan.steps.some(({ pods }) =>
     pods.some((pod) => permissionFor(pure, asked, hash, pod) === null),
   );
-  return isMissing ? 'the owner of a pod that it touches was not asked' : null;
+  return isMissing ? because('agent-consent-missing') : null;
 }
 
 /** Finds the plan's permission for one pod. The permission is not validated here; see `decideUse`. */

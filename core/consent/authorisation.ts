@@ -25,6 +25,7 @@ import {
 } from '../schema/consent-documents.ts';
 import { patternHash, proposedHash } from './consent-hashes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 export interface PodUse {
   readonly pod: string;
@@ -59,7 +60,7 @@ export interface UseGrounds {
 
 interface DeniedUse {
   readonly shut: typeof FIRST_LOCK | typeof SECOND_LOCK;
-  readonly reason: string;
+  readonly reason: Reason;
 }
 
 /** The grounds for allowing a use of a pod, or else the consent lock that denies the use and why. */
@@ -71,11 +72,11 @@ export interface ConsentClock {
   readonly emergencyUs: number;
 }
 
-function first(reason: string): UseVerdict {
+function first(reason: Reason): UseVerdict {
   return { shut: FIRST_LOCK, reason };
 }
 
-function second(reason: string): UseVerdict {
+function second(reason: Reason): UseVerdict {
   return { shut: SECOND_LOCK, reason };
 }
 
@@ -91,12 +92,12 @@ export function decideUse(
   log: ConsentLog,
   spent: readonly UseCount[] = [],
 ): UseVerdict {
-  if (permission === null) return first('the owner was not asked');
+  if (permission === null) return first(because('consent-missing'));
   const { proposal, pattern } = permission;
   const { terms } = proposal;
   const fault = findProposalFault(today, use, permission) ?? findSupersession(permission, log);
   if (fault !== null) return first(fault);
-  if (!isProposalSigned(pure, proposal)) return first('the proposer has not signed the proposal');
+  if (!isProposalSigned(pure, proposal)) return first(because('consent-proposal-unsigned'));
   const hash = proposedHash(pure, terms);
   const known = log.matters.find(({ proposal: { signature } }) => signature === proposal.signature);
   const said = lockDecisionsOf(pure, use, hash, permission, known);
@@ -116,7 +117,7 @@ export function decideUse(
     limits.push({ under: counterKeyOf(patternId, endWallUs), most: uses });
   }
   for (const { under, most } of limits)
-    if (countSpent(spent, under) >= most) return second('it was used as often as was authorised');
+    if (countSpent(spent, under) >= most) return second(because('consent-used-up'));
   const authorisation = pattern === null ? EXPLICIT : pattern.terms.authorisation;
   return { shut: 0, authorisation, proposal: hash, pattern: patternId, limits };
 }
@@ -146,23 +147,23 @@ function findProposalFault(
   { wallUs }: ConsentClock,
   { pod, reader, use, plan, region }: PodUse,
   { proposal: { terms } }: Permission,
-): string | null {
-  if (terms.proposer !== reader) return 'somebody else was to use it';
-  if (!terms.pods.includes(pod)) return 'the owner was asked about another pod';
-  if (terms.use !== use || terms.plan !== plan) return 'the owner was asked about something else';
-  if (!isRegionAllowed(terms.regions, region)) return 'the owner was asked about other places';
-  if (wallUs >= terms.untilWallUs) return 'the time that the owner was told of is over';
+): Reason | null {
+  if (terms.proposer !== reader) return because('consent-other-user');
+  if (!terms.pods.includes(pod)) return because('consent-other-pod');
+  if (terms.use !== use || terms.plan !== plan) return because('consent-other-operation');
+  if (!isRegionAllowed(terms.regions, region)) return because('consent-other-region');
+  if (wallUs >= terms.untilWallUs) return because('consent-proposal-expired');
   return null;
 }
 
 /** Rejects a proposal that has been replaced by another under the same request number. */
-function findSupersession({ proposal }: Permission, { matters }: ConsentLog): string | null {
+function findSupersession({ proposal }: Permission, { matters }: ConsentLog): Reason | null {
   const { proposer, number, round } = proposal.terms;
   const last = matters.find(
     ({ proposal: { terms } }) => terms.proposer === proposer && terms.number === number,
   );
   if (last === undefined || last.proposal.terms.round < round) return null;
-  return last.proposal.signature === proposal.signature ? null : 'something else has been proposed since';
+  return last.proposal.signature === proposal.signature ? null : because('consent-proposal-replaced');
 }
 
 /** Returns the winning decision for each consent lock, from the log and the permission's validly signed decisions. */
@@ -191,16 +192,16 @@ function findWithdrawal(
   patternId: string,
   pattern: Pattern | null,
   decided: Word | null,
-): string | null {
+): Reason | null {
   if (withdrawals.some(({ target }) => target === hash || target === patternId))
-    return 'the owner has withdrawn it';
+    return because('consent-withdrawn');
   const revoked = lastRevocation({ withdrawals });
   const isAfter =
     revoked === 0 ||
     (pattern === null ? (decided?.version ?? 0) > revoked : pattern.terms.number === revoked);
-  if (!isAfter) return 'the owner has withdrawn all that was authorised';
+  if (!isAfter) return because('all-consent-withdrawn');
   const signedUs = pattern === null ? (decided?.wallUs ?? 0) : pattern.terms.wallUs;
-  return all !== null && signedUs <= all.wallUs ? 'the owner has withdrawn all that was authorised' : null;
+  return all !== null && signedUs <= all.wallUs ? because('all-consent-withdrawn') : null;
 }
 
 interface LockDecisions {
@@ -213,18 +214,18 @@ function findExplicitFault(
   owner: Peer,
   { understood, decided }: LockDecisions,
 ): UseVerdict | null {
-  if (understood?.by !== owner) return first('the owner has not said to have understood it');
+  if (understood?.by !== owner) return first(because('consent-not-understood'));
   if (understood.said !== UNDERSTOOD) return first(UNCLEAR[understood.said]);
-  if (decided?.by !== owner) return second('the owner has not authorised it');
+  if (decided?.by !== owner) return second(because('consent-not-authorised'));
   return findDecisionFault(today, decided, EXPLICIT);
 }
 
-const UNCLEAR = ['', 'the owner has asked a question', 'the owner has rejected it'];
+const UNCLEAR = ['', because('consent-questioned'), because('consent-rejected')];
 const UNDECIDED = [
   '',
-  'the owner has deferred it',
-  'the owner wants it changed',
-  'the owner has rejected it',
+  because('consent-deferred'),
+  because('consent-change-requested'),
+  because('consent-rejected'),
 ];
 
 function findDecisionFault(
@@ -233,9 +234,9 @@ function findDecisionFault(
   authorisation: number,
 ): UseVerdict | null {
   if (decided.said !== EXECUTE) return second(UNDECIDED[decided.said]);
-  if (decided.authorisation !== authorisation) return second('it was authorised in another way');
+  if (decided.authorisation !== authorisation) return second(because('consent-other-mode'));
   if (wallUs >= Math.min(decided.untilWallUs, decided.wallUs + MAX_CONSENT_US))
-    return second('what was authorised has run out');
+    return second(because('consent-expired'));
   return null;
 }
 
@@ -259,22 +260,22 @@ function findPatternFault(
     terms.use === use.use &&
     terms.purpose === proposal.terms.purpose &&
     (terms.proposer === null ? authorisation !== STANDING : terms.proposer === use.reader);
-  if (!fits) return second('it is beyond what the owner has allowed beforehand');
-  if (!isPatternSigned(pure, pattern)) return second('the owner has not signed the pattern');
+  if (!fits) return second(because('advance-consent-exceeded'));
+  if (!isPatternSigned(pure, pattern)) return second(because('advance-consent-unsigned'));
   if (today.wallUs >= Math.min(terms.untilWallUs, terms.wallUs + MAX_CONSENT_US))
-    return second('what was allowed beforehand has run out');
+    return second(because('advance-consent-expired'));
   if (understood?.by === use.owner && understood.said !== UNDERSTOOD) return first(UNCLEAR[understood.said]);
   if (decided?.by === use.owner && decided.said !== EXECUTE) return second(UNDECIDED[decided.said]);
   if (authorisation === STANDING) return null;
   if (authorisation !== DELEGATED && authorisation !== EMERGENCY)
-    return second('a pattern is standing, delegated, or for emergencies');
+    return second(because('advance-consent-mode'));
   if (authorisation === EMERGENCY && (understood?.by !== delegate || understood.said !== UNDERSTOOD))
-    return first('whoever is to decide in emergencies has not said to have understood it');
-  if (decided?.by !== delegate) return second('whoever may authorise it has not');
+    return first(because('delegate-not-understood'));
+  if (decided?.by !== delegate) return second(because('delegate-not-authorised'));
   if (authorisation === EMERGENCY) {
     const isBrief = decided.untilWallUs <= decided.wallUs + today.emergencyUs;
-    if (!isBrief) return second('an emergency does not last so long');
-    if (decided.wallUs > today.wallUs + WALL_SKEW_BOUND_US) return second('the emergency is yet to come');
+    if (!isBrief) return second(because('emergency-too-long'));
+    if (decided.wallUs > today.wallUs + WALL_SKEW_BOUND_US) return second(because('emergency-in-future'));
   }
   return findDecisionFault(today, decided, authorisation);
 }

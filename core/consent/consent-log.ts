@@ -26,6 +26,7 @@ import {
   withdrawalHash,
   lockDecisionHash,
 } from './consent-hashes.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 export function isEmptyLog({ matters, patterns, withdrawals, all }: ConsentLog): boolean {
   return matters.length + patterns.length + withdrawals.length === 0 && all === null;
@@ -231,21 +232,20 @@ export function visibleLog(pure: Pure, owner: Peer, log: ConsentLog, asker: Peer
 }
 
 /** Returns the size limit that merging two logs would exceed, or null. Entries already in the log never exceed one. */
-export function findLogFault(log: ConsentLog, told: ConsentLog, joined: ConsentLog): string | null {
+export function findLogFault(log: ConsentLog, told: ConsentLog, joined: ConsentLog): Reason | null {
   const grew = (what: 'matters' | 'patterns' | 'withdrawals'): boolean =>
     joined[what].length > log[what].length;
   if (grew('matters') && joined.matters.length > MAX_OPEN_CONSENT_REQUESTS)
-    return 'as much is proposed as may be at once';
+    return because('pod-proposal-limit');
   for (const { proposal } of grew('matters') ? told.matters : []) {
     const { proposer } = proposal.terms;
     const own = joined.matters.filter(({ proposal: { terms } }) => terms.proposer === proposer);
-    if (own.length > MAX_OPEN_OF_ONE) return 'the proposer has as much open as may be at once';
+    if (own.length > MAX_OPEN_OF_ONE) return because('proposer-limit');
   }
-  if (grew('patterns') && joined.patterns.length > MAX_OPEN_PATTERNS)
-    return 'as many patterns hold as may at once';
+  if (grew('patterns') && joined.patterns.length > MAX_OPEN_PATTERNS) return because('advance-consent-limit');
   const single = joined.withdrawals.filter(({ target }) => target !== EVERYTHING);
   const isSingle = told.withdrawals.some(({ target }) => target !== EVERYTHING);
   if (isSingle && grew('withdrawals') && single.length > MAX_OPEN_WITHDRAWALS)
-    return 'so much was withdrawn one by one that all has to be withdrawn at once';
+    return because('withdrawal-limit');
   return null;
 }

@@ -11,6 +11,7 @@ import type { Now } from '../kernel/time.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
 import { integer, peer, record, text, upTo } from '../kernel/shape.ts';
 import { AUTHORISATIONS, type Consent } from '../schema/authorisations.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 const understoodShape = record({ understands: peer, proposal: text(128) });
 const authorisedShape = record({
@@ -41,14 +42,14 @@ export function findConsentFault(
   consent: Consent | null,
   owner: Peer,
   proposal: string,
-): string | null {
-  if (consent === null) return 'the owner was not asked';
-  if (consent.owner !== owner) return 'the consent is of another owner';
-  if (consent.proposal !== proposal) return 'the owner was asked about something else';
-  if (now.wallUs >= consent.untilWallUs) return 'the consent has run out';
+): Reason | null {
+  if (consent === null) return because('consent-missing');
+  if (consent.owner !== owner) return because('consent-other-owner');
+  if (consent.proposal !== proposal) return because('consent-other-operation');
+  if (now.wallUs >= consent.untilWallUs) return because('consent-expired');
   if (!pure.verify(owner, understandingHash(pure, owner, proposal), consent.understood))
-    return 'the owner has not said to have understood it';
+    return because('consent-not-understood');
   if (!pure.verify(owner, authorisationHash(pure, consent), consent.authorised))
-    return 'the owner has not authorised it';
+    return because('consent-not-authorised');
   return null;
 }

@@ -5,6 +5,7 @@ import { COMPUTE_USE, EMPTY_CONSENT_LOG, FIRST_LOCK } from '../schema/consent-do
 import { podIdOf } from '../schema/pod-documents.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { decideUse } from './authorisation.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Checks a request's pod permissions without contacting the pod hosts. Returns the reason to reject, or null. */
 export function findPodsFault(
@@ -13,7 +14,7 @@ export function findPodsFault(
   want: Pick<RequestSpec, 'model' | 'pods'>,
   reader: Peer,
   use: number,
-): string | null {
+): Reason | null {
   const { pure, config } = node;
   const today = { wallUs: now.wallUs, emergencyUs: config.parameters.emergencyUs };
   for (const { owner, number, plan, permission } of want.pods) {
@@ -21,10 +22,13 @@ export function findPodsFault(
     const asked = { pod: podIdOf(pure, owner, number), owner, reader, use, plan, region };
     const verdict =
       use === COMPUTE_USE && plan !== want.model
-        ? ({ shut: FIRST_LOCK, reason: 'the owner was asked about another model' } as const)
+        ? ({ shut: FIRST_LOCK, reason: because('consent-other-model') } as const)
         : decideUse(pure, today, asked, permission, EMPTY_CONSENT_LOG);
     if (verdict.shut !== 0)
-      return `the ${verdict.shut === FIRST_LOCK ? 'first' : 'second'} lock is shut: ${verdict.reason}`;
+      return because(
+        verdict.shut === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check',
+        verdict.reason,
+      );
   }
   return null;
 }

@@ -32,6 +32,7 @@ import { NOT_READY, TRUST_TOO_LOW, type ErrorCode } from '../schema/outcomes.ts'
 import { EXPERIMENTAL } from '../trust/attestation.ts';
 import { forwardingOf, mayDo, type Operation } from '../trust/permissions.ts';
 import { standingLogShape } from '../trust/standing-log.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /**
  * Service discovery for one cluster: its nodes, their models and their load.
@@ -145,14 +146,14 @@ function findLookupRefusal(
   now: Now,
   asker: Peer,
   bringing: Operation,
-): { code: ErrorCode; detail: string } | null {
+): { code: ErrorCode; detail: Reason } | null {
   const { directory, warmAtUs } = index;
-  if (now.monoUs < warmAtUs) return { code: NOT_READY, detail: 'listening' };
+  if (now.monoUs < warmAtUs) return { code: NOT_READY, detail: because('index-warming-up') };
   if (mayDo(EXPERIMENTAL, bringing)) return null;
   const slot = directory.slotOf(asker);
-  if (slot < 0) return { code: NOT_READY, detail: 'the asker has not announced itself here yet' };
+  if (slot < 0) return { code: NOT_READY, detail: because('caller-unregistered') };
   if (mayDo(trustAt(node, index, now, slot), bringing) && !directory.isQuarantinedAt(slot)) return null;
-  return { code: TRUST_TOO_LOW, detail: 'the asker is trusted with tests only' };
+  return { code: TRUST_TOO_LOW, detail: because('caller-tests-only') };
 }
 
 /**
@@ -166,12 +167,13 @@ function findWarmUpRefusal(
   { directory, warmAtUs }: IndexNode,
   now: Now,
   { model }: Find,
-): { code: ErrorCode; detail: string } | null {
+): { code: ErrorCode; detail: Reason } | null {
   if (now.monoUs >= warmAtUs + node.config.parameters.heartbeatUs) return null;
   if (directory.offeringOf(model).size > 0) return null;
   const fitting = directory.fittingOf(model);
   for (let i = 0; i < fitting.size; i++)
-    if (directory.loadAt(fitting.at(i)) === null) return { code: NOT_READY, detail: 'listening' };
+    if (directory.loadAt(fitting.at(i)) === null)
+      return { code: NOT_READY, detail: because('index-warming-up') };
   return null;
 }
 
@@ -212,7 +214,7 @@ function surveyTypes(node: Node, index: IndexNode, out: Outbox): void {
       count++;
       only = directory.peerAt(slot);
     }
-    if (count === 1) noteAlone(node, out, only!, type);
+    if (count === 1) noteAlone(node, out, only!, because('only-of-type', type));
   }
 }
 

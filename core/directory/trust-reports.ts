@@ -34,6 +34,7 @@ import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
 import { indexNodesOf, isIndexNode, announcementTargets } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';
 import { attestationsInForce, ceilingOf } from '../trust/ruled-levels.ts';
+import { because } from '../wording/reason.ts';
 
 /** Carries vouches and audits (testimony) to the index nodes, and the resulting trust levels back (R8.1-3). */
 
@@ -221,7 +222,7 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
     const isNew = before === undefined || before.untilWallUs === UNLISTED;
     book.earned.set(subject, { level: found.level, untilWallUs: found.untilWallUs });
     const isChanged = isNew || before.level !== found.level;
-    if (isChanged) noteLevel(node, out, subject, found.level, found.why.join('; '));
+    if (isChanged) noteLevel(node, out, subject, found.level, because('trust-grounds', ...found.why));
     const isOther = found.level !== attestedLevelOf(attested, now.wallUs).level;
     if ((isChanged && !isNew) || (isOther && (isChanged || isTelling))) {
       const holdsUs = Math.max(0, Math.min(parameters.levelUs, found.untilWallUs - now.wallUs));

@@ -40,6 +40,8 @@ import {
 import { namesVisibleTo } from './ledger/readers.ts';
 import { hasOneField, nameOfDocument } from './ledger/records.ts';
 import { startCounting, storage } from './usage/storage-metering.ts';
+import { because, type Reason } from '../wording/reason.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 /** An operator submits documents to any node. The reply has an error for each, or '' once it is on disk. */
 export const LEDGER_SUBMIT = kindOf('REQUEST', 11);
@@ -55,7 +57,7 @@ const MAX_SPAN = 1_024;
 
 const submitShape = record({ documents: list(ledgerDocumentShape, MAX_PER_MESSAGE) });
 export type LedgerSubmit = Readonly<Of<typeof submitShape>>;
-const submittedShape = record({ faults: list(text(256), MAX_PER_MESSAGE) });
+const submittedShape = record({ faults: list(reasonShape(256), MAX_PER_MESSAGE) });
 export type LedgerSubmitted = Readonly<Of<typeof submittedShape>>;
 /** `after` is the hash of the last document already read, or '' for the first page. */
 const queryShape = record({ after: text(128) });
@@ -119,7 +121,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
 function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelope: Envelope): void {
   if ((step.state?.waiting.length ?? 0) >= MAX_WAITING) {
     step.reply(envelope, LEDGER_SUBMITTED, {
-      faults: documents.map(() => 'others wait for the disk: try again'),
+      faults: documents.map(() => because('disk-busy')),
     });
     return;
   }
@@ -134,13 +136,13 @@ function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelo
 }
 
 /** Validates and stores a submitted document. Returns the error, or null. */
-function acceptDocument(step: LedgerStep, document: LedgerDocument): string | null {
+function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | null {
   const { node, now, state } = step;
   const { pure } = node;
   if (hasOneField(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
   const fault = findEntryFault(node, now.wallUs, document);
   if (fault !== null) return fault;
-  if (isFull(step)) return 'the ledger is full';
+  if (isFull(step)) return because('ledger-full');
   put(step, nameOfDocument(pure, document), document, true);
   return null;
 }
@@ -171,7 +173,7 @@ function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from 
   if (!isNews && hasHeard) startLedgerSync(step, step.state!, from);
 }
 
-const REFUSED_BY_DISK = 'the disk of the node does not take it';
+const REFUSED_BY_DISK = because('disk-write-failed');
 
 /** Handles a finished write. A failed write is retried, and waiting operators are warned of the failure. */
 function confirm(step: LedgerStep, n: number, isKept: boolean): void {

@@ -16,6 +16,7 @@ import { write } from './feature-writes.ts';
 import type { MessageClass } from '../schema/message-classes.ts';
 import { forgetNextWake, type Node } from './node.ts';
 import { reply, send, type ReplyTarget } from '../base/send.ts';
+import type { Reason } from '../wording/reason.ts';
 
 interface FeatureMessage<State, Body> {
   /** The permanent number from `kindOf`. `npm run kinds` lists the free numbers. */
@@ -79,7 +80,7 @@ export interface Feature<State = unknown, Saved = unknown> {
   /** Called when a bridge receives an answer from another cluster or serves one to it. */
   onCrossed?(step: Step<State>, request: AnsweredRequest, answer: Answer, crossed: Crossed): void;
   /** Returns a reason for a bridge to reject another cluster's request, or null. `cluster` is its genesis hash. */
-  findExportFault?(step: Step<State>, cluster: string, priority: Priority | null): string | null;
+  findExportFault?(step: Step<State>, cluster: string, priority: Priority | null): Reason | null;
 }
 
 /** The context of one hook call: the feature's state and the actions available to it. */

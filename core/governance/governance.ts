@@ -9,7 +9,7 @@
  * - log/ validates and stores documents, and verifies and applies each entry. gossip.ts spreads them.
  */
 import type { Peer } from '../kernel/peers.ts';
-import { integer, late, list, optional, record, shared, text, type Of } from '../kernel/shape.ts';
+import { integer, late, list, optional, record, shared, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import type { Feature } from '../feature/feature.ts';
 import { expelRemoved } from '../membership/expiry.ts';
@@ -62,6 +62,8 @@ import {
 } from './gossip.ts';
 import { onConsensusStored, onSigned, runValidator, UNSTORED } from './validator.ts';
 import { revalidateAttestations } from '../directory/revalidation.ts';
+import { because, type Reason } from '../wording/reason.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 /** Anyone may submit signed documents, and may read all documents in pages. Each rejected document gets an error. */
 export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
@@ -71,7 +73,7 @@ export const GOVERNANCE_PAGE = kindOf('RESPONSE', 15);
 
 /** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
-const submittedShape = record({ faults: list(text(256), MAX_PER_MESSAGE) });
+const submittedShape = record({ faults: list(reasonShape(256), MAX_PER_MESSAGE) });
 export type GovernanceSubmitted = Readonly<Of<typeof submittedShape>>;
 const queryShape = record({
   /** Offset into the list that `documentsIn` returns. */
@@ -216,26 +218,24 @@ function findLogFor(step: GovernanceStep, document: GovernanceDocument): Governa
 }
 
 /** Adds a document to its log. Returns the error, or null. */
-function routeDocument(step: GovernanceStep, document: GovernanceDocument): string | null {
+function routeDocument(step: GovernanceStep, document: GovernanceDocument): Reason | null {
   const { charter } = document;
   if (charter !== null) return addCharter(step, document, charter);
   const known = findLogFor(step, document);
-  if (known === null) return 'what it is about is not known here, or has been decided';
+  if (known === null) return because('subject-unknown');
   const proposal = document.decision?.entry.proposal ?? null;
   const isKnownToBeSo = isProven(step.state!, known.archive.chain, proposal);
-  return isKnownToBeSo
-    ? ingestDocument(step, known, document)
-    : 'what the region has decided is not known here yet';
+  return isKnownToBeSo ? ingestDocument(step, known, document) : because('region-decision-missing');
 }
 
-function addCharter(step: GovernanceStep, document: GovernanceDocument, charter: Charter): string | null {
+function addCharter(step: GovernanceStep, document: GovernanceDocument, charter: Charter): Reason | null {
   const { pure, given } = step.node;
   const id = nameOfDocument(pure, document);
   const known = step.state?.scopes.get(isOfCluster(charter) ? CLUSTER : id);
   if (known !== undefined) return ingestDocument(step, known, document);
   const isJoined = (one: Joined): boolean => one.charter === id && one.scope === charter.scope;
   if (!isOfCluster(charter) && !(step.state !== null && findFollowed(step.state).some(isJoined)))
-    return 'the cluster has not decided to follow it';
+    return because('scope-not-followed');
   const fault = findCharterFault(pure, given.genesis, charter);
   if (fault !== null) return fault;
   const state = createGovernance(step, charter);

@@ -7,6 +7,7 @@ import { doesCouncilApply, type Divergence } from './councils/guidance.ts';
 import type { InForce, DecidedSetting } from './rules/effects.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import type { Track } from './documents/tracks.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Consensus and gossip take a few seconds. A decision that arrives later than this is reported as late. */
 const LATE_US = 10_000_000;
@@ -19,7 +20,7 @@ export function noteEntries({ node, out }: GovernanceStep, { archive }: Governan
     const { proposal, count } = entry;
     if (proposal === null || count === null) continue;
     const { yes, no, abstained, electorate, outcome } = count;
-    const why = `decision ${entry.height}: ${yes} yes, ${no} no, ${abstained} abstained, of ${electorate} operators`;
+    const why = because('vote-count', entry.height, yes, no, abstained, electorate);
     noteWhy(node, out, NOTE_DECIDED, proposal.title, proposal.author, why, [], outcome);
   }
 }
@@ -35,12 +36,13 @@ export function noteSettings(step: GovernanceStep, state: Governance, before: In
     const last = find(before, one);
     if (last?.decision === one.decision) continue;
     const lateUs = step.now.wallUs - one.fromWallUs;
-    const late =
+    const decision = nameDecision(state, one);
+    const cause =
       lateUs < LATE_US
-        ? ''
-        : `, in force for ${Math.round(lateUs / 1_000_000)} s before this node received it`;
+        ? because('by-decision', decision)
+        : because('by-late-decision', decision, Math.round(lateUs / 1_000_000));
     const isBack = last !== undefined && heightOf(last) > heightOf(one);
-    const why = isBack ? endOf(state, last) : `by ${nameDecision(state, one)}${late}`;
+    const why = isBack ? endOf(state, last) : cause;
     noteSetting(step, state, one, last, why);
   }
   for (const last of before.settled.filter(isGoneBy))
@@ -56,21 +58,21 @@ export function noteDivergences(
 ): void {
   const isKnown = ({ own, council }: Divergence): boolean =>
     before.some((one) => one.own.decision === own.decision && one.council.decision === council.decision);
-  const sayBy = (one: DecidedSetting): string => {
+  const sayBy = (one: DecidedSetting): Reason => {
     const state = [...step.state!.scopes.values()].find(({ archive }) =>
       archive.chain.names.includes(one.decision),
     )!;
-    return `${formatValue(one, one.value!)} by ${nameDecision(state, one)}`;
+    return because('value-by', formatValue(one, one.value!), nameDecision(state, one));
   };
   const { node, out } = step;
   for (const { own, council } of now.filter((one) => !isKnown(one))) {
-    const why = `${sayBy(own)} of the cluster overrides the council's decision: ${sayBy(council)}`;
+    const why = because('council-overridden', sayBy(own), sayBy(council));
     noteWhy(node, out, NOTE_DIVERGED, subjectOf(own), node.self, why);
   }
 }
 
-function endOf(state: Governance, last: DecidedSetting): string {
-  return `because ${nameDecision(state, last)} expired`;
+function endOf(state: Governance, last: DecidedSetting): Reason {
+  return because('decision-expired', nameDecision(state, last));
 }
 
 function noteSetting(
@@ -78,7 +80,7 @@ function noteSetting(
   state: Governance,
   now: DecidedSetting,
   before: DecidedSetting | undefined,
-  why: string,
+  why: Reason,
 ): void {
   const { node, out } = step;
   const what = CHANGES[now.what];
@@ -86,9 +88,9 @@ function noteSetting(
   if (what === 'confirm') return;
   const [is, was] = [now, before].map((one) => one?.value ?? defaultOf(step, state, now));
   const values = isNumber(now)
-    ? `${formatValue(now, is)} instead of ${formatValue(now, was)}`
+    ? because('instead-of', formatValue(now, is), formatValue(now, was))
     : formatValue(now, is);
-  noteWhy(node, out, NOTE_SETTING, subjectOf(now), node.self, `${values}, ${why}`);
+  noteWhy(node, out, NOTE_SETTING, subjectOf(now), node.self, because('setting-changed', values, why));
 }
 
 function subjectOf({ what, name }: DecidedSetting): string {
@@ -99,9 +101,9 @@ function isNumber({ what }: DecidedSetting): boolean {
   return ['parameter', 'limit', 'track', 'threshold'].includes(CHANGES[what]);
 }
 
-function formatValue(of: DecidedSetting, value: number): string {
+function formatValue(of: DecidedSetting, value: number): Reason {
   if (isNumber(of)) return formatNumber(value, of.name);
-  return value === 0 ? 'suspended' : 'in force';
+  return value === 0 ? because('suspended') : because('in-force');
 }
 
 function defaultOf(
@@ -119,12 +121,12 @@ function defaultOf(
 }
 
 /** Formats a value in the unit that its name's suffix implies. */
-function formatNumber(value: number, name: string): string {
-  if (name.endsWith('Us')) return `${value / 1_000_000} s`;
-  return name.endsWith('Ppm') ? `${value / 10_000} %` : String(value);
+function formatNumber(value: number, name: string): Reason {
+  if (name.endsWith('Us')) return because('seconds', value);
+  return name.endsWith('Ppm') ? because('percent', value) : String(value);
 }
 
-function nameDecision({ archive }: Governance, { decision }: DecidedSetting): string {
+function nameDecision({ archive }: Governance, { decision }: DecidedSetting): Reason {
   const height = archive.chain.names.indexOf(decision);
-  return `“${archive.decisions[height - 1]?.entry.proposal?.title ?? ''}” (decision ${height})`;
+  return because('decision', archive.decisions[height - 1]?.entry.proposal?.title ?? '', height);
 }

@@ -21,6 +21,7 @@ import { findInForce, inForceShape } from './rules/effects.ts';
 import { noteEntries } from './notes.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import { acceptDocument } from './log/intake.ts';
+import type { Reason } from '../wording/reason.ts';
 
 /** A node's state for one decision log. It is created when the charter arrives. */
 const governanceShape = record({
@@ -125,7 +126,7 @@ export function ingestDocument(
   step: GovernanceStep,
   state: Governance,
   document: GovernanceDocument,
-): string | null {
+): Reason | null {
   const keeper = archiveContextOf(step, state);
   const { height, head } = state.archive.chain;
   const fault = acceptDocument(keeper, document);

@@ -47,12 +47,7 @@ import {
   STOP_AND_DISCARD,
   type StepTerms,
 } from './jobs.ts';
-import {
-  FAILURE_INVALID,
-  FAILURE_OVER_BUDGET,
-  FAILURE_TIMED_OUT,
-  OVER_BUDGET,
-} from '../schema/infer-failures.ts';
+import { FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../schema/infer-failures.ts';
 import { onConsentAlarm, watchConsent } from './consent-watch.ts';
 import { runIdOf } from './job-pieces.ts';
 import { findUpstreamFault, regionOfModel } from './upstreams.ts';
@@ -60,6 +55,7 @@ import { createFetches, hasPods, takePod } from './pod-context.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
 import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/permissions.ts';
 import { freeCapacity } from './load.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /**
  * A compute node. It runs up to `slots` inference jobs at once, by priority and then in arrival order.
@@ -188,7 +184,7 @@ function findDisplaced(node: Node, compute: Compute, now: Now, want: Run): numbe
 function displace(node: Node, compute: Compute, out: Outbox, place: number): void {
   const [job] = compute.jobs.splice(place, 1);
   const afterUs = Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute));
-  sendRefusal(node, out, job, OVERLOADED, afterUs, 'the queue is full, and others are more protected');
+  sendRefusal(node, out, job, OVERLOADED, afterUs, because('queue-outranked'));
 }
 
 /** A model that has read no token of a prompt after this long is considered hung. */
@@ -253,12 +249,11 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
   startJobs(node, compute, now, out);
 }
 
-function reasonOfFailure({ failure, error }: Inferred): Reason {
+function reasonOfFailure({ failure, error }: Inferred): JobFault {
   if (failure === FAILURE_INVALID) return { code: INVALID_REQUEST, detail: error };
-  if (failure === FAILURE_OVER_BUDGET) return { code: INVALID_REQUEST, detail: OVER_BUDGET };
-  if (failure === FAILURE_TIMED_OUT)
-    return { code: DEADLINE_EXCEEDED, detail: 'the model did not finish in time' };
-  return { code: NO_CAPABLE_NODE, detail: `accelerator: ${error}` };
+  if (failure === FAILURE_OVER_BUDGET) return { code: INVALID_REQUEST, detail: because('over-budget') };
+  if (failure === FAILURE_TIMED_OUT) return { code: DEADLINE_EXCEEDED, detail: because('model-timed-out') };
+  return { code: NO_CAPABLE_NODE, detail: because('accelerator-error', error) };
 }
 
 export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outbox): void {
@@ -278,9 +273,9 @@ export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outb
   });
 }
 
-interface Reason {
+interface JobFault {
   readonly code: ErrorCode;
-  readonly detail: string;
+  readonly detail: Reason;
   /** The retry delay, if it is not simply the time until a running job ends. */
   readonly afterUs?: number;
   /** The rejection reason, where the error code alone does not identify it. */
@@ -288,33 +283,33 @@ interface Reason {
 }
 
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
-function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason | null {
+function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault | null {
   const draining = whyDraining(node);
   if (draining !== null) return { code: NOT_READY, detail: draining };
   if (want.timeLeftUs === 0 || isTooLate(want, now))
-    return { code: DEADLINE_EXCEEDED, detail: 'no time is left' };
+    return { code: DEADLINE_EXCEEDED, detail: because('deadline-passed') };
   if (!isRegionAllowed(want.allowedRegions, node.config.manifest.region))
     return {
       code: NO_ELIGIBLE_NODE,
-      detail: 'the request may not be computed on in this region',
+      detail: because('compute-region'),
       reason: REJECTED_REGION,
     };
   if (findVersion(node, want.model, now) === null)
-    return { code: NO_CAPABLE_NODE, detail: 'the model is not installed here' };
+    return { code: NO_CAPABLE_NODE, detail: because('model-not-installed') };
   const upstream = findUpstreamFault(node.config, want.model, want.allowedRegions, want.pods.length > 0);
   if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM };
   const level = ownTrust(node, now);
   const minTrust = leastTrust(want.minTrust, want.pods.length > 0);
   const operation = servingOf(minTrust);
   if (level < minTrust || !mayDo(level, operation))
-    return { code: TRUST_TOO_LOW, detail: `${operation} is not for a node that is ${TRUST_LEVELS[level]}` };
+    return { code: TRUST_TOO_LOW, detail: because('compute-trust', operation, TRUST_LEVELS[level]) };
   if (freeCapacity(node, compute) === 0 && !mayEvict(compute.jobs, want.priority ?? null))
-    return { code: OVERLOADED, detail: 'the queue is full' };
+    return { code: OVERLOADED, detail: because('queue-full') };
   const afterUs = isLimitedHere(node, now, want) ? rateLimitDelayUs(node, compute, now) : 0;
   if (afterUs > 0 && findDisplaced(node, compute, now, want) < 0)
     return {
       code: OVERLOADED,
-      detail: 'a peer serves the public at a limited rate',
+      detail: because('peer-rate-limit'),
       afterUs,
       reason: REJECTED_RATE_LIMIT,
     };
@@ -327,7 +322,7 @@ function findConsentReason(
   now: Now,
   { from, origin, attempt }: Envelope,
   want: RequestSpec,
-): Reason | null {
+): JobFault | null {
   const use = isStep(node, from, attempt) ? AGENT_USE : COMPUTE_USE;
   const detail = findPodsFault(node, now, want, origin, use);
   return detail === null ? null : { code: CONSENT_REQUIRED, detail };
@@ -377,17 +372,17 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
       i++;
     } else if (now.monoUs >= job.deadlineUs) {
       compute.jobs.splice(i, 1);
-      sendRefusal(node, out, job, DEADLINE_EXCEEDED, 0, 'the deadline passed in the queue');
+      sendRefusal(node, out, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
     } else if (compute.running >= node.config.slots) {
       i++;
     } else if (ownTrust(node, now) < leastTrust(job.want.minTrust, job.want.pods.length > 0)) {
       compute.jobs.splice(i, 1);
-      sendRefusal(node, out, job, TRUST_TOO_LOW, 0, 'the trust of the node has fallen while it waited');
+      sendRefusal(node, out, job, TRUST_TOO_LOW, 0, because('trust-fell'));
     } else {
       const version = findVersion(node, job.want.model, now);
       if (version === null) {
         compute.jobs.splice(i, 1);
-        sendRefusal(node, out, job, NO_CAPABLE_NODE, 0, 'the model is not here any more');
+        sendRefusal(node, out, job, NO_CAPABLE_NODE, 0, because('model-unloaded'));
         continue;
       }
       if (!isReadyToRun(node, now, out, version)) {
@@ -430,7 +425,7 @@ function refuse(
   compute: Compute,
   out: Outbox,
   envelope: Envelope,
-  { code, detail, afterUs, reason }: Reason,
+  { code, detail, afterUs, reason }: JobFault,
 ): void {
   const soonestUs = afterUs ?? roomAfterUs(node, compute);
   const retryAfterUs = isRetryable(code) ? Math.max(MIN_JOB_RETRY_US, soonestUs) : 0;

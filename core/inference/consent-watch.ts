@@ -9,6 +9,7 @@ import type { PodCheck, PodChecked } from '../schema/pod-records.ts';
 import { MIN_JOB_RETRY_US, sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
 import { discardJob } from './stopping.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /**
  * While a job runs on pod data, the compute node asks pod hosts twice a second whether the consent still holds
@@ -37,7 +38,7 @@ export function onConsentAlarm(node: Node, now: Now, out: Outbox): void {
   compute.nextCheckUs = watched.length === 0 ? null : now.monoUs + CHECK_EVERY_US;
   for (const job of watched) {
     if (job.fetches.every(({ freshUntilUs }) => now.monoUs < freshUntilUs)) askHosts(node, now, out, job);
-    else endJob(node, out, job, NOT_READY, 'no pod host confirms that the consent still holds');
+    else endJob(node, out, job, NOT_READY, because('consent-unconfirmed'));
   }
 }
 
@@ -74,7 +75,7 @@ export function onConsentChecked(node: Node, now: Now, out: Outbox, envelope: En
   return true;
 }
 
-function endJob(node: Node, out: Outbox, job: Job, code: ErrorCode, detail: string): void {
+function endJob(node: Node, out: Outbox, job: Job, code: ErrorCode, detail: Reason): void {
   discardJob(node, node.compute!.jobs, out, job);
   sendRefusal(node, out, job, code, isRetryable(code) ? MIN_JOB_RETRY_US : 0, detail);
 }

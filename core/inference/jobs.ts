@@ -7,6 +7,7 @@ import { agreementKey } from '../schema/key-kinds.ts';
 import type { ErrorCode } from '../schema/outcomes.ts';
 import type { Node } from './node.ts';
 import { fetchesShape } from './pod-context.ts';
+import type { Reason } from '../wording/reason.ts';
 
 /** Ways to stop a running job: return the partial answer (the user cancelled), or discard the output. */
 export const STOP_AND_ANSWER = 0;
@@ -90,7 +91,7 @@ export function sendRefusal(
   job: Job,
   code: ErrorCode,
   retryAfterUs: number,
-  detail: string,
+  detail: Reason,
 ): void {
   const body = { code, retryAfterUs, detail, struck: [] };
   out.send(REFUSED, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);

@@ -11,6 +11,7 @@ import {
   type Job,
 } from './jobs.ts';
 import type { Node } from './node.ts';
+import { because } from '../wording/reason.ts';
 
 /** Ending jobs early on a compute node (R5.3-6). A running job keeps its slot until the accelerator has answered. */
 
@@ -22,18 +23,11 @@ export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Enve
     discardJob(node, jobs, out, job);
     // Reply, because this CANCEL may be a delayed one and the caller may be waiting again under the same attempt
     // number.
-    sendRefusal(
-      node,
-      out,
-      job,
-      NOT_READY,
-      MIN_JOB_RETRY_US,
-      'the job was dropped because its asker had stopped waiting',
-    );
+    sendRefusal(node, out, job, NOT_READY, MIN_JOB_RETRY_US, because('job-abandoned'));
   } else if (job.isStarted) interrupt(node, out, job, STOP_AND_ANSWER);
   else {
     discardJob(node, jobs, out, job);
-    sendRefusal(node, out, job, CANCELLED, 0, 'the request was cancelled in the queue');
+    sendRefusal(node, out, job, CANCELLED, 0, because('cancelled-in-queue'));
   }
   return true;
 }

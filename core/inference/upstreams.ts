@@ -1,6 +1,7 @@
 import type { NodeConfig, Upstream } from '../schema/config.ts';
 import type { ProposedPlan } from '../schema/agent-plan.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Residency rules for models that an upstream server computes (R5.3-4). The caller checks the node's own region. */
 
@@ -19,18 +20,17 @@ export function findUpstreamFault(
   model: string,
   allowedRegions: readonly string[],
   hasPodData: boolean,
-): string | null {
+): Reason | null {
   const upstream = upstreamOf(config, model);
   if (upstream === undefined) return null;
-  if (!isRegionAllowed(allowedRegions, upstream.region))
-    return `the upstream server runs in ${upstream.region}, which the request does not allow`;
+  if (!isRegionAllowed(allowedRegions, upstream.region)) return because('upstream-region', upstream.region);
   if (hasPodData && !(upstream.mayReceivePods && upstream.region === config.manifest.region))
-    return 'the upstream server may not receive pod data';
+    return because('upstream-pod-data');
   return null;
 }
 
 /** Applies `findUpstreamFault` to each agent step. A step that reads the previous step's output inherits its pod data. */
-export function findPlanUpstreamFault(config: NodeConfig, plan: ProposedPlan): string | null {
+export function findPlanUpstreamFault(config: NodeConfig, plan: ProposedPlan): Reason | null {
   let hasPodData = false;
   for (const { model, prompt, pods } of plan.steps) {
     hasPodData = pods.length > 0 || (prompt === null && hasPodData);

@@ -27,6 +27,7 @@ import { startDetector, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
 import { renewOwn } from '../membership/expiry.ts';
 import { ownApplication, startHeartbeats } from '../membership/announcing.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The number of unanswered ticket polls after which an applicant tries another sponsor. */
 const MAX_UNANSWERED_POLLS = 3;
@@ -35,14 +36,14 @@ const MAX_UNANSWERED_POLLS = 3;
 export function onJoinCommand(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   if (!mayCommand(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
-    const detail = 'only whoever runs this node tells it to join';
+    const detail = because('join-operator-only');
     reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, detail));
     return;
   }
   const order = envelope.body as Join;
   if (order.certificate !== null && isCertificateExpired(order.certificate, now)) {
     countRefusal(node, REFUSAL_LATE);
-    reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, 'the certificate has run out'));
+    reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, because('certificate-expired')));
     return;
   }
   const held = order.certificate ?? certificateOf(node);
@@ -56,7 +57,7 @@ export function onJoinCommand(node: Node, now: Now, out: Outbox, envelope: Envel
   if (affiliation.joining !== null) {
     const { origin, originBoot, n } = affiliation.joining.order;
     if (envelope.origin === origin && envelope.originBoot === originBoot && envelope.n === n) return;
-    endJoining(node, out, affiliation, affiliation.joining, OVERLOADED, 'the node was told to join again');
+    endJoining(node, out, affiliation, affiliation.joining, OVERLOADED, because('join-restarted'));
   }
   const contacts = contactsOf(node, order.seeds);
   const joining: Joining = {
@@ -93,8 +94,7 @@ function staysMember(node: Node, now: Now, out: Outbox): boolean {
 function stopLeaving(node: Node, out: Outbox, affiliation: Affiliation): void {
   const order = affiliation.leaving?.order ?? null;
   affiliation.leaving = null;
-  if (order !== null)
-    replyTo(node, out, order, REFUSED, refusalOf(OVERLOADED, 'the node was told to join again'));
+  if (order !== null) replyTo(node, out, order, REFUSED, refusalOf(OVERLOADED, because('join-restarted')));
 }
 
 /** Returns the distinct contacts to try: the command's seeds, the configured seeds, then the last known members. */
@@ -121,14 +121,7 @@ function tryNext(node: Node, now: Now, out: Outbox, affiliation: Affiliation, jo
     joining.next = 0;
     joining.rounds++;
     if (joining.rounds >= parameters.joinRounds || joining.contacts.length === 0)
-      endJoining(
-        node,
-        out,
-        affiliation,
-        joining,
-        CLUSTER_UNREACHABLE,
-        'nobody whom the node knows lets it in',
-      );
+      endJoining(node, out, affiliation, joining, CLUSTER_UNREACHABLE, because('no-sponsor'));
     else joining.dueUs = now.monoUs + parameters.joinWaitUs;
     return;
   }
@@ -255,12 +248,12 @@ export function endJoining(
   affiliation: Affiliation,
   joining: Joining,
   code: number,
-  detail: string,
+  detail: Reason,
 ): void {
   affiliation.joining = null;
   replyTo(node, out, joining.order, REFUSED, refusalOf(code, detail));
 }
 
-function refusalOf(code: number, detail: string): Refused {
+function refusalOf(code: number, detail: Reason): Refused {
   return { code, retryAfterUs: 0, detail, struck: [] };
 }

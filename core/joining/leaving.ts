@@ -23,6 +23,7 @@ import { movePods, hasHandedOver, noteStaying } from '../pods/replication/handov
 import { MAX_STAYING, type Left } from '../membership/affiliation-bodies.ts';
 import { isDepartureSpread, announceDeparture, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
+import { because } from '../wording/reason.ts';
 
 /**
  * Handles the operator's leave command (R5.1-3).
@@ -33,13 +34,13 @@ import { isStarted } from '../membership/members.ts';
 export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   if (!mayCommand(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
-    const detail = 'only whoever runs this node tells it to leave';
+    const detail = because('leave-operator-only');
     reply(node, out, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
     return;
   }
   const affiliation = affiliationOf(node);
   const { joining, leaving } = affiliation;
-  if (joining !== null) endJoining(node, out, affiliation, joining, OVERLOADED, 'the node was told to leave');
+  if (joining !== null) endJoining(node, out, affiliation, joining, OVERLOADED, because('told-to-leave'));
   if (leaving !== null && leaving.stage !== GONE) {
     leaving.order = replyAddressOf(envelope);
     return;

@@ -29,6 +29,7 @@ import { hashManifest } from '../schema/manifest-hash.ts';
 import { findFault } from '../schema/manifest-faults.ts';
 import { addTester } from '../membership/testers.ts';
 import { findTesterFault, isForTester } from '../trust/tester-certificate.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Handles an application: verifies the applicant's identity, then dials it back before admitting it (R5.1-2). */
 export function onApplication(
@@ -40,7 +41,7 @@ export function onApplication(
 ): void {
   const { certificate } = envelope.body as Join;
   if (!isOwnAdmitted(node, now) || isDeparting(node)) {
-    refuse(node, out, envelope, NOT_READY, REFUSAL_OUTSIDE, 'this node is no member itself');
+    refuse(node, out, envelope, NOT_READY, REFUSAL_OUTSIDE, because('sponsor-not-member'));
     return;
   }
   const fault = findApplicationFault(node, now, envelope.from, application, certificate);
@@ -51,7 +52,7 @@ export function onApplication(
   const open = candidacyOf(node.affiliation, envelope.from);
   const isFull = (node.affiliation?.candidacies.length ?? 0) >= node.config.parameters.maxTickets;
   if (open === undefined && isFull) {
-    refuse(node, out, envelope, OVERLOADED, REFUSAL_FULL, 'too many others apply');
+    refuse(node, out, envelope, OVERLOADED, REFUSAL_FULL, because('application-limit'));
     return;
   }
   const affiliation = affiliationOf(node);
@@ -90,7 +91,7 @@ export function onApplicantDialled(node: Node, now: Now, out: Outbox, envelope: 
   else {
     close(affiliation, candidacy);
     countRefusal(node, REFUSAL_UNREACHED);
-    const why = `not reached at the address that it gives: ${detail.slice(0, 60)}`;
+    const why = because('address-unreachable', detail);
     replyTo(node, out, candidacy.owed, REFUSED, refusalOf(NOT_ADMITTED, why));
   }
   return true;
@@ -102,7 +103,7 @@ export function onApprove(node: Node, now: Now, out: Outbox, envelope: Envelope)
   const { pure, config } = node;
   const { from } = envelope;
   if (!config.genesis.operators.includes(from)) {
-    const detail = 'only operators of the cluster admit nodes';
+    const detail = because('admit-operator-only');
     refuse(node, out, envelope, NOT_ADMITTED, REFUSAL_UNADMITTED, detail);
     return;
   }
@@ -112,12 +113,12 @@ export function onApprove(node: Node, now: Now, out: Outbox, envelope: Envelope)
     (one) => one.ticket === ticket && (one.terms?.fromWallUs ?? -1) >= sinceWallUs,
   );
   if (affiliation === null || candidacy === undefined) {
-    const detail = 'no such ticket: it has run out, or is of another node';
+    const detail = because('unknown-ticket');
     refuse(node, out, envelope, NOT_ADMITTED, REFUSAL_LATE, detail);
     return;
   }
   if (!pure.verify(from, ticket, signature)) {
-    const detail = 'the signature is not this operator’s, or not of this ticket';
+    const detail = because('ticket-signature');
     refuse(node, out, envelope, NOT_ADMITTED, REFUSAL_FORGED, detail);
     return;
   }
@@ -139,7 +140,7 @@ export function onSponsorAlarm(affiliation: Affiliation, now: Now): void {
 
 interface Fault {
   readonly reason: number;
-  readonly detail: string;
+  readonly detail: Reason;
 }
 
 function findApplicationFault(
@@ -150,18 +151,18 @@ function findApplicationFault(
   certificate: Certificate | null,
 ): Fault | null {
   const { pure, config } = node;
-  if (manifest.id !== from) return { reason: REFUSAL_FORGED, detail: 'the manifest is of another node' };
+  if (manifest.id !== from) return { reason: REFUSAL_FORGED, detail: because('manifest-other-node') };
   if (manifest.cluster !== config.genesis.cluster)
-    return { reason: REFUSAL_MISPLACED, detail: `this is cluster ${config.genesis.cluster}` };
+    return { reason: REFUSAL_MISPLACED, detail: because('other-cluster', config.genesis.cluster) };
   const fault = findFault(manifest);
   if (fault !== null) return { reason: REFUSAL_MALFORMED, detail: fault };
   if (!pure.verify(from, hashManifest(node, manifest, version), signature))
-    return { reason: REFUSAL_FORGED, detail: 'the manifest is not signed by it' };
-  if (address === '') return { reason: REFUSAL_UNREACHED, detail: 'no address to be reached at' };
+    return { reason: REFUSAL_FORGED, detail: because('manifest-unsigned') };
+  if (address === '') return { reason: REFUSAL_UNREACHED, detail: because('no-address') };
   if (address === NO_ADDRESS && manifest.types.some((type) => type !== 'compute'))
-    return { reason: REFUSAL_UNREACHED, detail: 'only a compute node may join without an address' };
+    return { reason: REFUSAL_UNREACHED, detail: because('address-required') };
   if (certificate === null && config.hasSuppliedDocuments === true)
-    return { reason: REFUSAL_UNADMITTED, detail: 'this cluster admits nodes by invitation only' };
+    return { reason: REFUSAL_UNADMITTED, detail: because('invitation-only') };
   const check = certificate !== null && isForTester(certificate) ? findTesterFault : admit;
   const why = certificate === null ? null : check(pure, config.genesis, certificate, from, now);
   return why === null ? null : { reason: REFUSAL_UNADMITTED, detail: why };
@@ -223,7 +224,7 @@ function close({ candidacies }: Affiliation, candidacy: Candidacy): void {
   candidacies.splice(candidacies.indexOf(candidacy), 1);
 }
 
-function refusalOf(code: number, detail: string): Refused {
+function refusalOf(code: number, detail: Reason): Refused {
   const retryAfterUs = code === NOT_ADMITTED ? 0 : SECOND_US;
   return { code, retryAfterUs, detail, struck: [] };
 }
@@ -234,7 +235,7 @@ function refuse(
   envelope: Envelope,
   code: number,
   reason: number,
-  detail: string,
+  detail: Reason,
 ): void {
   countRefusal(node, reason);
   reply(node, out, envelope, REFUSED, refusalOf(code, detail));

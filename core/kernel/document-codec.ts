@@ -71,6 +71,9 @@ export class DocumentEncoder {
       case 'peer':
         this.peer(value as Peer);
         return;
+      case 'coded':
+        writer.text(shape.coding.write(value));
+        return;
       case 'text':
         writer.text(value as string);
         return;
@@ -220,6 +223,8 @@ export class Decoder {
       }
       case 'peer':
         return this.peer();
+      case 'coded':
+        return shape.coding.read(reader.text(shape.maxBytes));
       case 'text':
         return reader.text(shape.maxBytes);
       case 'ref':
@@ -296,8 +301,9 @@ export function sizeOfValue(shape: Shape, value: unknown): number {
       return 1;
     case 'peer':
       return 33;
+    case 'coded':
     case 'text': {
-      const sizeBytes = measureText(value as string);
+      const sizeBytes = measureText(shape.tag === 'coded' ? shape.coding.keyOf(value) : (value as string));
       return measureVarint(sizeBytes) + sizeBytes;
     }
     case 'ref': {

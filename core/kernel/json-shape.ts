@@ -9,6 +9,8 @@ export function toJson<T>(shape: Shape<T>, value: T, nameOf: (peer: Peer) => str
 
 function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): unknown {
   switch (shape.tag) {
+    case 'coded':
+      return shape.coding.toJson(value).text;
     case 'peer':
       return nameOf(value as Peer);
     case 'optional':
@@ -17,9 +19,13 @@ function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): un
       return (value as unknown[]).map((item) => write(shape.item, item, nameOf));
     case 'record': {
       const fields = value as Record<string, unknown>;
-      return Object.fromEntries(
-        shape.names.map((name, i) => [name, write(shape.shapes[i]!, fields[name], nameOf)]),
-      );
+      const json: Record<string, unknown> = {};
+      shape.names.forEach((name, i) => {
+        const field = shape.shapes[i]!;
+        json[name] = write(field, fields[name], nameOf);
+        if (field.tag === 'coded') Object.assign(json, field.coding.toJson(fields[name]).beside);
+      });
+      return json;
     }
     case 'shared':
       return write(shape.shape, value, nameOf);
@@ -41,7 +47,7 @@ export function fromJson<T>(shape: Shape<T>, json: unknown, ids: Ids, place: str
   return read(shape as Shape, json, ids, place) as T;
 }
 
-function read(shape: Shape, json: unknown, ids: Ids, place: string): unknown {
+function read(shape: Shape, json: unknown, ids: Ids, place: string, beside = {}): unknown {
   switch (shape.tag) {
     case 'integer':
       if (Number.isSafeInteger(json) && (json as number) >= shape.least && (json as number) <= shape.most)
@@ -50,6 +56,9 @@ function read(shape: Shape, json: unknown, ids: Ids, place: string): unknown {
     case 'flag':
       if (typeof json === 'boolean') return json;
       throw fault(place, 'true or false', json);
+    case 'coded':
+      if (typeof json === 'string') return shape.coding.fromJson(json, beside);
+      throw fault(place, 'a text', json);
     case 'text':
       if (typeof json === 'string' && measureText(json) <= shape.maxBytes) return json;
       throw fault(place, `a text of at most ${shape.maxBytes} bytes`, json);
@@ -70,7 +79,10 @@ function read(shape: Shape, json: unknown, ids: Ids, place: string): unknown {
     case 'record': {
       const fields = fieldsOf(json, place);
       return Object.fromEntries(
-        shape.names.map((name, i) => [name, read(shape.shapes[i]!, fields[name], ids, `${place}.${name}`)]),
+        shape.names.map((name, i) => [
+          name,
+          read(shape.shapes[i]!, fields[name], ids, `${place}.${name}`, fields),
+        ]),
       );
     }
     case 'shared':

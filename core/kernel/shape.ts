@@ -13,6 +13,7 @@ export type Shape<T = unknown> =
   | { readonly tag: 'flag'; readonly of?: T }
   | { readonly tag: 'peer'; readonly of?: T }
   | { readonly tag: 'ref'; readonly of?: T }
+  | { readonly tag: 'coded'; readonly maxBytes: number; readonly coding: Coding<unknown>; readonly of?: T }
   | { readonly tag: 'text'; readonly maxBytes: number; readonly of?: T }
   | {
       readonly tag: 'optional';
@@ -55,7 +56,19 @@ export interface Ref {
   readonly keyId: number;
 }
 
+/** Converts an immutable value to and from the text that encodes it. */
+interface Coding<T> {
+  write(value: T): string;
+  read(text: string): T;
+  /** Identifies the value in digests and sizes, without the parts of its text that are only for people. */
+  keyOf(value: T): string;
+  /** In JSON, the value is a text, with machine-readable fields beside it in the same object. */
+  toJson(value: T): { readonly text: string; readonly beside: object };
+  fromJson(text: string, beside: Record<string, unknown>): T;
+}
+
 interface Parts {
+  readonly coding?: Coding<unknown> | null;
   readonly least?: number;
   readonly most?: number;
   readonly maxBytes?: number;
@@ -79,8 +92,8 @@ interface Parts {
 function createShape<T>(tag: Shape['tag'], parts: Parts): Shape<T> {
   const { least = 0, most = 0, maxBytes = 0, maxItems = 0, names = [], shapes = [] } = parts;
   const { item = null, isLate = false, isAdded = false, added = 0, widerMark = 0 } = parts;
-  const { key = null, value = null, shape = null, make = null } = parts;
-  const ofItems = { item, isLate, isAdded, added, widerMark, key, value, shape, make };
+  const { key = null, value = null, shape = null, make = null, coding = null } = parts;
+  const ofItems = { item, isLate, isAdded, added, widerMark, key, value, shape, make, coding };
   const all = { tag, least, most, maxBytes, maxItems, names, shapes, ...ofItems };
   return all as unknown as Shape<T>;
 }
@@ -99,6 +112,11 @@ export function upTo(most: number): Shape<number> {
 
 export function text(maxBytes: number): Shape<string> {
   return createShape('text', { maxBytes });
+}
+
+/** A value that is encoded like `text(maxBytes)`. */
+export function coded<T>(maxBytes: number, coding: Coding<T>): Shape<T> {
+  return createShape('coded', { maxBytes, coding });
 }
 
 export function optional<T>(item: Shape<T>): Shape<T | null> {
@@ -140,6 +158,7 @@ function markBefore(first: Shape): number {
       return markBefore(first.shape);
     case 'ref':
     case 'text':
+    case 'coded':
     case 'list':
       // The encoding of a string or list starts with byte 255 only if its length exceeds 254.
       return 255;

@@ -70,6 +70,9 @@ function fold(shape: Shape, value: unknown, digest: Digest, rank: Rank): void {
     case 'peer':
       digest.integer(rankOrDevice(value as Peer, rank));
       return;
+    case 'coded':
+      digest.text(shape.coding.keyOf(value));
+      return;
     case 'text':
       digest.text(value as string);
       return;
@@ -240,6 +243,9 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Em
       }
       return;
     }
+    case 'coded':
+      if (shape.coding.keyOf(left) !== shape.coding.keyOf(right)) emitDifference(path, left, right, say);
+      return;
     default:
       if (left !== right) emitDifference(path, left, right, say);
   }

@@ -22,6 +22,7 @@ import {
 } from '../schema/admission-documents.ts';
 import { replyAddressShape, type ReplyAddress, replyTo } from '../base/reply-address.ts';
 import { isOperatorInOffice } from '../trust/authority.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The state of an applicant while it joins a cluster. */
 const joiningShape = record({
@@ -136,9 +137,9 @@ export function isDeparting(node: Node): boolean {
   return node.affiliation !== null && node.affiliation.leaving !== null;
 }
 
-export function whyDraining(node: Node): string | null {
-  if (isDeparting(node)) return 'the node is leaving its cluster';
-  return node.affiliation?.isStopping === true ? 'the node is shutting down' : null;
+export function whyDraining(node: Node): Reason | null {
+  if (isDeparting(node)) return because('leaving');
+  return node.affiliation?.isStopping === true ? because('shutting-down') : null;
 }
 
 export function hasLeft(node: Node): boolean {

@@ -20,6 +20,7 @@ import {
   forgetOldest,
   notifyMemberChange,
 } from './updates.ts';
+import { because } from '../wording/reason.ts';
 
 /** Merges one update that `speaker` sent. Returns the row of its subject, or −1 if the subject is not a member. */
 export function mergeUpdate(
@@ -130,15 +131,7 @@ export function accuse(
   table.setState(row, node.pure.rank(peer), incarnation, SUSPECT);
   beginSuspicion(node, membership, now, peer, accuser);
   const isOwn = from === node.self;
-  noteWhy(
-    node,
-    out,
-    NOTE_SUSPECTED,
-    '',
-    peer,
-    isOwn ? 'direct and indirect probes timed out' : '',
-    namesOf(accuser),
-  );
+  noteWhy(node, out, NOTE_SUSPECTED, '', peer, isOwn ? because('probes-timed-out') : '', namesOf(accuser));
   const isNew = membership.queue.drop(peer);
   spread(node, membership, now, peer, accuser === NOBODY ? node.self : accuser, isNew);
   notifyMemberChange(node, membership, peer, table.typesAt(row), state, SUSPECT, now, out);
@@ -190,7 +183,7 @@ function namesOf(...accusers: readonly Peer[]): RejectedCandidate[] {
 export function declareDead(node: Node, membership: Membership, now: Now, out: Outbox, i: number): void {
   const { peer, accusers, startUs } = membership.suspicions[i];
   const row = membership.table.find(peer);
-  const why = `suspected for ${Math.round((now.monoUs - startUs) / 1_000)} ms without a refutation`;
+  const why = because('suspicion-unrefuted', Math.round((now.monoUs - startUs) / 1_000));
   noteWhy(node, out, NOTE_DEAD, '', peer, why, namesOf(...accusers));
   depart(node, membership, now, out, row, membership.table.incarnationAt(row), DEAD);
 }

@@ -33,6 +33,7 @@ import { entryOf, MAX_WAITING, stableOf, type Current, type ModelHost } from './
 import { noteGone, noteRefused } from './model-notes.ts';
 import { createCurrent, isUsable, storeCurrent, targetOf } from './rollout.ts';
 import { isCrowdedOut } from './next-pull.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 const RETRY_US = 1_000_000;
 /** The time limit for other holders to confirm their copies during a removal. */
@@ -40,7 +41,7 @@ const REMOVAL_US = 3_000_000;
 
 export function onModelCommand(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   if (!mayCommand(node, envelope.from)) {
-    refuse(node, out, envelope, NOT_ADMITTED, 'only whoever runs this node tells it what models to have');
+    refuse(node, out, envelope, NOT_ADMITTED, because('models-operator-only'));
     return;
   }
   const { order, model } = envelope.body as ModelOrder;
@@ -66,7 +67,7 @@ function installOrUpdate(
   }
   // The later command wins, so cancel a pending removal of the same model.
   if (host.removal?.name === model) {
-    const detail = `${model} has been ordered again meanwhile`;
+    const detail = because('model-redeployed', model);
     replyTo(node, out, host.removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
     host.removal = null;
   }
@@ -84,7 +85,7 @@ function installOrUpdate(
   host.nextLookUs = now.monoUs;
   if (host.waiting.length === MAX_WAITING) {
     const { owed } = host.waiting.shift()!;
-    replyTo(node, out, owed, REFUSED, refusal(OVERLOADED, 'too many orders wait here'));
+    replyTo(node, out, owed, REFUSED, refusal(OVERLOADED, because('model-command-limit')));
   }
   host.waiting.push({
     owed: replyAddressOf(envelope),
@@ -98,22 +99,22 @@ function findFault(
   host: ModelHost,
   model: string,
   now: Now,
-): { code: ErrorCode; detail: string } | null {
+): { code: ErrorCode; detail: Reason } | null {
   const id = stableOf(host, model);
   if (node.compute === null || id === null)
     return {
       code: UNKNOWN_MODEL,
-      detail: node.compute === null ? 'this is no compute node' : `no publisher has released ${model}`,
+      detail: node.compute === null ? because('not-a-compute-node') : because('model-unreleased', model),
     };
   const entry = entryOf(host, id)!;
   if (!isAllowedHere(node, entry))
-    return { code: NO_ELIGIBLE_NODE, detail: `${model} may not be in ${node.config.manifest.region}` };
+    return { code: NO_ELIGIBLE_NODE, detail: because('model-region', model, node.config.manifest.region) };
   if (!wouldFit(node, entry.requiredMemoryBytes))
-    return { code: NO_CAPABLE_NODE, detail: `${model} does not fit into the accelerator's memory` };
+    return { code: NO_CAPABLE_NODE, detail: because('model-exceeds-memory', model) };
   if (entry.sizeBytes > node.config.modelDiskBytes)
-    return { code: NO_CAPABLE_NODE, detail: `${model} does not fit on the disk` };
+    return { code: NO_CAPABLE_NODE, detail: because('model-exceeds-disk', model) };
   return hasNoUsableVersion(node, host, model, now)
-    ? { code: NO_ELIGIBLE_NODE, detail: `${model} has been withdrawn, or has not proven itself` }
+    ? { code: NO_ELIGIBLE_NODE, detail: because('model-unusable', model) }
     : null;
 }
 
@@ -130,26 +131,14 @@ export function answerCommands(node: Node, host: ModelHost, now: Now, out: Outbo
     const current = host.currents.get(name);
     const id = stableOf(host, name);
     if (current === undefined || !current.isWanted)
-      replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, `${name} has been removed meanwhile`));
+      replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-removed', name)));
     else if (isDone(host, current, order, id)) replyTo(node, out, owed, MODEL_STATE, stateOf(host, name));
     else if (order === ORDER_UPDATE && id !== null && !isUsable(node, host, id, now))
-      replyTo(
-        node,
-        out,
-        owed,
-        REFUSED,
-        refusal(NO_CAPABLE_NODE, `the new version of ${name} has not proven itself, and was rolled back`),
-      );
+      replyTo(node, out, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-rolled-back', name)));
     else if (hasNoUsableVersion(node, host, name, now))
-      replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, `${name} has been withdrawn meanwhile`));
+      replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-withdrawn', name)));
     else if (isCrowdedOut(node, host, targetOf(node, host, name, current, now) ?? current.id))
-      replyTo(
-        node,
-        out,
-        owed,
-        REFUSED,
-        refusal(NO_CAPABLE_NODE, `${name} does not fit on the disk beside what is there`),
-      );
+      replyTo(node, out, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-disk-space', name)));
     else continue;
     host.waiting.splice(host.waiting.indexOf(waiting), 1);
   }
@@ -190,11 +179,11 @@ function remove(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: En
     return;
   }
   if (host.removal !== null) {
-    refuse(node, out, envelope, OVERLOADED, 'another model is being removed');
+    refuse(node, out, envelope, OVERLOADED, because('removal-in-progress'));
     return;
   }
   if ((host.kept.get(id) ?? 0) > now.monoUs) {
-    refuse(node, out, envelope, OVERLOADED, 'another node relies on this copy');
+    refuse(node, out, envelope, OVERLOADED, because('copy-relied-on'));
     return;
   }
   const { region } = node.config.manifest;
@@ -229,8 +218,8 @@ export function onRemovalAlarm(node: Node, host: ModelHost, now: Now, out: Outbo
   const { removal } = host;
   if (removal === null || now.monoUs < removal.untilUs) return;
   host.removal = null;
-  const detail = `${removal.open.join(', ')} is promised a copy of ${removal.name}, and nobody else there keeps one`;
-  noteRefused(node, out, removal.name, node.self, `it stays: ${detail}`);
+  const detail = because('last-copy', removal.open.join(', '), removal.name);
+  noteRefused(node, out, removal.name, node.self, because('model-not-removed', detail));
   replyTo(node, out, removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
 }
 
@@ -247,17 +236,17 @@ function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: 
     deleteLocalCopy(node, host, out, host.pull.id);
   for (const one of [id, previous]) {
     if (one === '') continue;
-    noteGone(node, host, out, model, one, 'removed by the operator');
+    noteGone(node, host, out, model, one, because('removed-by-operator'));
     deleteLocalCopy(node, host, out, one);
     unload(node, host, out, one);
   }
 }
 
-function refusal(code: ErrorCode, detail: string) {
+function refusal(code: ErrorCode, detail: Reason) {
   return { code, retryAfterUs: isRetryable(code) ? RETRY_US : 0, detail, struck: [] };
 }
 
-function refuse(node: Node, out: Outbox, envelope: Envelope, code: ErrorCode, detail: string): void {
+function refuse(node: Node, out: Outbox, envelope: Envelope, code: ErrorCode, detail: Reason): void {
   if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
   reply(node, out, envelope, REFUSED, refusal(code, detail));
 }

@@ -15,6 +15,7 @@ import {
   type RevocationTerms,
   type VerdictTerms,
 } from '../schema/model-documents.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The hash includes the document type, so a signature is never valid for a document of another type. */
 function hasherOf<T>(sort: string, shape: Shape): (pure: Pure, terms: T) => string {
@@ -37,12 +38,11 @@ export function pagesOf(hashes: readonly string[]): Page[] {
 }
 
 /** Returns the reason why an entry is invalid, or null. */
-export function findEntryFault(terms: EntryTerms): string | null {
+export function findEntryFault(terms: EntryTerms): Reason | null {
   const { name, sizeBytes, chunkBytes, pages, regions } = terms;
-  if (name === '') return 'a model must have a name';
-  if (sizeBytes === 0 || chunkBytes === 0) return 'a model and its chunks have a size';
-  if (pages.length !== Math.ceil(countChunks(terms) / MAX_PAGE))
-    return 'it has as many lists as its chunks fill';
-  if (regions.length === 0) return 'it may be nowhere: name the regions where copies may be';
+  if (name === '') return because('model-unnamed');
+  if (sizeBytes === 0 || chunkBytes === 0) return because('model-empty');
+  if (pages.length !== Math.ceil(countChunks(terms) / MAX_PAGE)) return because('chunk-list-count');
+  if (regions.length === 0) return because('model-without-region');
   return null;
 }

@@ -9,6 +9,7 @@ import type { LoadModel, ModelLoaded } from '../schema/model-bodies.ts';
 import { entryOf, LEAVING, LOADED, LOADING, type Current, type ModelHost } from './model-state.ts';
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
 import { send } from '../base/send.ts';
+import type { Reason } from '../wording/reason.ts';
 
 /** The initial and maximum delay of the exponential backoff after a failed load. */
 const FIRST_BACKOFF_US = 2_000_000;
@@ -80,7 +81,7 @@ export function unload(node: Node, host: ModelHost, out: Outbox, id: string): vo
 }
 
 /** Handles the accelerator's reply to a load. Returns the error, or '' if there is none. */
-export function onModelLoaded(node: Node, host: ModelHost, now: Now, envelope: Envelope): string {
+export function onModelLoaded(node: Node, host: ModelHost, now: Now, envelope: Envelope): Reason {
   const { id, error, isUnread } = envelope.body as ModelLoaded;
   const load = host.loads.find((one) => one.id === id && one.state === LOADING);
   if (load === undefined) {

@@ -36,6 +36,7 @@ import {
   onPullStored,
 } from './transfer.ts';
 import { approvedPinnedModels, mayServeVersion } from './approval.ts';
+import { because } from '../wording/reason.ts';
 
 /**
  * Model distribution on compute nodes, bridges and gateways. This file dispatches messages and timers.
@@ -157,7 +158,7 @@ function onLoadEnded(node: Node, host: ModelHost, now: Now, out: Outbox, envelop
     if (current.id !== id) continue;
     if (isUnread) loseCurrent(node, host, out, name, current);
     else if (current.isTrial && host.signing === null)
-      endTrial(node, host, now, out, name, current, false, 'the accelerator does not load it');
+      endTrial(node, host, now, out, name, current, false, because('load-failed'));
   }
   if (isUnread) deleteLocalCopy(node, host, out, id);
 }

@@ -4,14 +4,15 @@ import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { noteWhy } from '../base/send.ts';
 import { entryOf, type Current, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Explanatory notes about models for the observer. Nothing here affects the node's behaviour. */
 
 /** Returns a label for a version, using the publisher's version number if it is known. */
-export function nameVersion(host: ModelHost, id: string): string {
-  if (id === '') return 'none';
+export function nameVersion(host: ModelHost, id: string): Reason {
+  if (id === '') return because('no-version');
   const entry = entryOf(host, id);
-  return entry === null ? `version ${id.slice(0, 8)}` : `version ${entry.version}`;
+  return entry === null ? because('version', id.slice(0, 8)) : because('version', entry.version);
 }
 
 /** Reports a switch to another version. Call it before changing `current`. */
@@ -26,22 +27,28 @@ export function noteRuns(
   const before = host.currents.get(name)?.id ?? '';
   const verdict = host.registry.verdicts.get(id);
   const pointer = host.registry.channels.get(name);
-  let reason = 'first deployment of the current release';
-  if (isTrial) reason = `this node is the canary among the nodes that run ${nameVersion(host, before)}`;
-  else if (pointer?.id !== id)
-    reason = 'the previous release is used, because the current one cannot run here';
-  else if (verdict?.isGood === true) reason = 'it passed its canary trial';
+  let reason = because('first-deployment');
+  if (isTrial) reason = because('canary', nameVersion(host, before));
+  else if (pointer?.id !== id) reason = because('previous-release');
+  else if (verdict?.isGood === true) reason = because('canary-passed');
   const judge = verdict?.isGood === true ? verdict.judge : node.self;
-  const after = before === '' ? '' : ` after ${nameVersion(host, before)}`;
-  noteWhy(node, out, kinds.NOTE_MODEL_RUNS, name, judge, `${nameVersion(host, id)}${after}: ${reason}`);
+  const version = nameVersion(host, id);
+  const why =
+    before === ''
+      ? because('about-version', version, reason)
+      : because('version-switched', version, nameVersion(host, before), reason);
+  noteWhy(node, out, kinds.NOTE_MODEL_RUNS, name, judge, why);
 }
 
 /** Reports the version that was restored from disk at startup. */
 export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: string): void {
   const { id, isTrial } = host.currents.get(name)!;
   if (id === '') return;
-  const trial = isTrial ? ', with its canary trial unfinished' : '';
-  const why = `${nameVersion(host, id)}: it was on disk when the node started${trial}`;
+  const why = because(
+    'about-version',
+    nameVersion(host, id),
+    because(isTrial ? 'found-on-disk-in-trial' : 'found-on-disk'),
+  );
   noteWhy(node, out, kinds.NOTE_MODEL_RUNS, name, node.self, why);
 }
 
@@ -53,12 +60,12 @@ export function noteRollback(
   name: string,
   { id, previous }: Current,
   to: string,
-  why: string,
+  why: Reason,
 ): void {
   const { judge } = host.registry.verdicts.get(id) ?? { judge: node.self };
-  const landing =
-    to === '' ? 'to none: no earlier version is available' : `to ${nameVersion(host, previous)}`;
-  noteWhy(node, out, kinds.NOTE_MODEL_BACK, name, judge, `from ${nameVersion(host, id)} ${landing}: ${why}`);
+  const landing = to === '' ? because('no-earlier-version') : nameVersion(host, previous);
+  const rollback = because('rolled-back', nameVersion(host, id), landing, why);
+  noteWhy(node, out, kinds.NOTE_MODEL_BACK, name, judge, rollback);
 }
 
 export function noteProven(
@@ -67,26 +74,35 @@ export function noteProven(
   out: Outbox,
   name: string,
   id: string,
-  figures: string,
+  figures: Reason,
 ): void {
-  noteWhy(node, out, kinds.NOTE_MODEL_PROVEN, name, node.self, `${nameVersion(host, id)}: ${figures}`);
+  noteWhy(
+    node,
+    out,
+    kinds.NOTE_MODEL_PROVEN,
+    name,
+    node.self,
+    because('about-version', nameVersion(host, id), figures),
+  );
 }
 
-export function compareTallies(tried: ModelTally, before: ModelTally): string {
-  const speak = ({ jobs, failures, us, readTokens, writtenTokens }: ModelTally): string => {
-    const work = `${readTokens} tokens read and ${writtenTokens} written`;
-    const pace = us === 0 ? '' : `, ${work} in ${Math.round(us / 1_000)} ms`;
-    return `${failures} of ${jobs} jobs failed${pace}`;
+export function compareTallies(tried: ModelTally, before: ModelTally): Reason {
+  const speak = ({ jobs, failures, us, readTokens, writtenTokens }: ModelTally): Reason => {
+    const failed = because('trial-failures', failures, jobs);
+    return us === 0
+      ? failed
+      : because('trial-figures', failed, readTokens, writtenTokens, Math.round(us / 1_000));
   };
-  return before.jobs === 0 ? speak(tried) : `${speak(tried)}; previous version: ${speak(before)}`;
+  return before.jobs === 0 ? speak(tried) : because('trial-comparison', speak(tried), speak(before));
 }
 
 export function notePulled(node: Node, host: ModelHost, out: Outbox, { id, holders }: Pull): void {
   const { liars } = host;
   const from = holders.filter(({ given }) => given > 0).map(({ peer }) => ({ peer, cluster: '', reason: 0 }));
-  const why = liars.length === 0 ? '' : `; sources skipped for sending bad data: ${liars.length}`;
+  const version = nameVersion(host, id);
+  const why = liars.length === 0 ? version : because('sources-skipped', version, liars.length);
   const { name } = entryOf(host, id)!;
-  noteWhy(node, out, kinds.NOTE_MODEL_PULLED, name, node.self, `${nameVersion(host, id)}${why}`, from);
+  noteWhy(node, out, kinds.NOTE_MODEL_PULLED, name, node.self, why, from);
 }
 
 export function noteGone(
@@ -95,12 +111,19 @@ export function noteGone(
   out: Outbox,
   name: string,
   id: string,
-  why: string,
+  why: Reason,
 ): void {
   if (host.held.has(id))
-    noteWhy(node, out, kinds.NOTE_MODEL_GONE, name, node.self, `${nameVersion(host, id)}: ${why}`);
+    noteWhy(
+      node,
+      out,
+      kinds.NOTE_MODEL_GONE,
+      name,
+      node.self,
+      because('about-version', nameVersion(host, id), why),
+    );
 }
 
-export function noteRefused(node: Node, out: Outbox, name: string, by: Peer, why: string): void {
+export function noteRefused(node: Node, out: Outbox, name: string, by: Peer, why: Reason): void {
   noteWhy(node, out, kinds.NOTE_MODEL_REFUSED, name, by, why);
 }

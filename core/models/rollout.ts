@@ -41,6 +41,7 @@ import { choosePull, isPullStalled } from './next-pull.ts';
 import { mergeVerdict, spreadVerdict } from './registry.ts';
 import { dueRelays } from './relay.ts';
 import { mayServeVersion } from './approval.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /**
  * Canary rollout and rollback (R7.2-1, R7.2-2).
@@ -90,9 +91,9 @@ function advanceRollout(
   current: Current,
 ): readonly string[] {
   if (current.id !== '' && isWithdrawn(host, current.id, now))
-    rollBack(node, host, now, out, name, current, 'its publisher has withdrawn it');
+    rollBack(node, host, now, out, name, current, because('version-withdrawn'));
   else if (current.id !== '' && isBad(host, current.id))
-    rollBack(node, host, now, out, name, current, 'it failed its canary trial');
+    rollBack(node, host, now, out, name, current, because('canary-failed'));
   if (!current.isWanted) return NONE;
   if (current.isTrial) {
     evaluateTrial(node, host, now, out, name, current);
@@ -130,7 +131,7 @@ function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, curre
   const id = stableOf(host, name);
   if (id === null || id === current.unfit || wouldFit(node, entryOf(host, id)!.requiredMemoryBytes)) return;
   current.unfit = id;
-  const why = `${nameVersion(host, id)} does not fit into the accelerator's memory, excluding the reserve`;
+  const why = because('version-exceeds-memory', nameVersion(host, id));
   noteRefused(node, out, name, node.self, why);
 }
 
@@ -232,7 +233,7 @@ function rollBack(
   out: Outbox,
   name: string,
   current: Current,
-  why: string,
+  why: Reason,
 ): void {
   const { id, previous } = current;
   const isLeft = previous !== '' && hasCompleteCopy(host, previous) && isUsable(node, host, previous, now);
@@ -256,7 +257,7 @@ function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean 
 /** Handles an unreadable current version by running the previous version until the current one is downloaded again. */
 export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
   const left = hasCompleteCopy(host, current.previous) ? current.previous : '';
-  noteRollback(node, host, out, name, current, left, 'its chunks cannot be read from the disk any more');
+  noteRollback(node, host, out, name, current, left, because('chunks-unreadable'));
   current.id = left;
   current.pollFor = '';
   current.previous = '';
@@ -270,7 +271,14 @@ function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Cur
   if (host.loads.every(({ id }) => id !== current.id)) preload(node, host, now, out, current);
   if (current.previous === '' || !isLoaded(host, current.id) || hasRunningJob(node, current.previous)) return;
   const name = entryOf(host, current.id)?.name ?? '';
-  noteGone(node, host, out, name, current.previous, `${nameVersion(host, current.id)} replaced it`);
+  noteGone(
+    node,
+    host,
+    out,
+    name,
+    current.previous,
+    because('version-replaced', nameVersion(host, current.id)),
+  );
   deleteLocalCopy(node, host, out, current.previous);
   host.tallies.delete(current.previous);
   current.previous = '';
@@ -339,7 +347,7 @@ export function endTrial(
   name: string,
   current: Current,
   isGood: boolean,
-  figures: string,
+  figures: Reason,
 ): void {
   const terms = { id: current.id, judge: node.self, isGood };
   const hash = verdictHash(node.pure, terms);
@@ -348,7 +356,7 @@ export function endTrial(
   if (isGood) {
     noteProven(node, host, out, name, current.id, figures);
     storeCurrent(node, out, name, current);
-  } else rollBack(node, host, now, out, name, current, `canary trial failed on this node: ${figures}`);
+  } else rollBack(node, host, now, out, name, current, because('canary-failed-here', figures));
 }
 
 /** Stores and gossips a signed verdict. Returns false if no verdict is waiting for this signature. */

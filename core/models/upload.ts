@@ -31,6 +31,7 @@ import type { Holder, Stock } from '../schema/model-bodies.ts';
 import { MAX_UPLOADS, type ModelHost } from './model-state.ts';
 import { mergeModelDocuments } from './registry.ts';
 import { stopPull } from './pull.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 const RETRY_US = 1_000_000;
 
@@ -38,12 +39,11 @@ export function onModelUpload(node: Node, host: ModelHost, now: Now, out: Outbox
   const body = envelope.body as Stock;
   const { entry, page } = body;
   const id = idOfEntry(node.pure, entry);
-  const refuse = (code: ErrorCode, detail: string): void => {
+  const refuse = (code: ErrorCode, detail: Reason): void => {
     if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
     reply(node, out, envelope, REFUSED, { ...refusal(code), detail });
   };
-  if (envelope.from !== entry.publisher)
-    return refuse(NOT_ADMITTED, 'only the publisher of a version puts it on a disk');
+  if (envelope.from !== entry.publisher) return refuse(NOT_ADMITTED, because('publisher-only'));
   mergeModelDocuments(node, host, out, {
     entries: [entry],
     channels: [],
@@ -51,16 +51,14 @@ export function onModelUpload(node: Node, host: ModelHost, now: Now, out: Outbox
     verdicts: [],
     asks: false,
   });
-  if (!host.registry.entries.has(id))
-    return refuse(NOT_ADMITTED, 'nobody publishes models here under this name, or the entry is not sound');
+  if (!host.registry.entries.has(id)) return refuse(NOT_ADMITTED, because('invalid-registry-entry'));
   if (!isAllowedHere(node, entry))
-    return refuse(NO_ELIGIBLE_NODE, `${entry.name} may not be in ${node.config.manifest.region}`);
+    return refuse(NO_ELIGIBLE_NODE, because('model-region', entry.name, node.config.manifest.region));
   const neededBytes = host.held.has(id) ? 0 : entry.sizeBytes;
   if (heldBytes(host) + neededBytes > node.config.modelDiskBytes)
-    return refuse(NO_CAPABLE_NODE, 'there is no room for it among the models of this node');
-  if (host.stocking.length >= MAX_UPLOADS) return refuse(OVERLOADED, 'too much is being put here');
-  if (!isValidUpload(node, body))
-    return refuse(NOT_ADMITTED, 'these are not the chunks that its publisher has signed');
+    return refuse(NO_CAPABLE_NODE, because('model-storage-full'));
+  if (host.stocking.length >= MAX_UPLOADS) return refuse(OVERLOADED, because('upload-limit'));
+  if (!isValidUpload(node, body)) return refuse(NOT_ADMITTED, because('chunks-unsigned'));
   const held = openLocalCopy(host, id, entry);
   const known = held.pages[page];
   if (known !== null && known.count === known.have.length && !isUploading(host, id, page)) {
@@ -91,7 +89,7 @@ export function onUploadStored(
   const held = host.held.get(id);
   if (held !== undefined && condition !== DISK_FINE) held.pages[page] = null;
   if (held === undefined || condition !== DISK_FINE) {
-    replyTo(node, out, owed, REFUSED, { ...refusal(OVERLOADED), detail: 'the disk has not kept it' });
+    replyTo(node, out, owed, REFUSED, { ...refusal(OVERLOADED), detail: because('disk-write-failed') });
     return;
   }
   if (hasAllChunks(held) && !host.stocking.some((one) => one.id === id)) {

@@ -58,7 +58,10 @@ export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: Envelope): Ref
   return null;
 }
 
-/** Returns an envelope's wire size without encoding it. Each peer counts as a full id, even if it is repeated. */
+/**
+ * Returns an envelope's wire size without encoding it. Each peer counts as a full id, even if it is repeated, and a
+ * reason counts without its English.
+ */
 export function sizeOfEnvelope(envelope: Envelope): number {
   return sizeOfHead(envelope) + sizeOfValue(KINDS[envelope.kind]!.body, envelope.body);
 }

@@ -15,6 +15,7 @@ import type { Priority } from '../schema/priority.ts';
 import type { Node } from './node-state.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { mayCommand } from '../membership/affiliation.ts';
+import type { Reason } from '../wording/reason.ts';
 
 /** The feature that handles each message kind. */
 
@@ -157,7 +158,7 @@ export function findExportFault(
   out: Outbox,
   cluster: string,
   priority: Priority | null,
-): string | null {
+): Reason | null {
   for (const feature of FEATURES) {
     const fault = feature.findExportFault?.(new Step(feature, node, now, out), cluster, priority) ?? null;
     if (fault !== null) return fault;

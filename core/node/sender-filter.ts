@@ -30,6 +30,7 @@ import { ceilingOf } from '../trust/ruled-levels.ts';
 import { mayDo } from '../trust/permissions.ts';
 import { findTester } from '../membership/testers.ts';
 import { interceptsTester } from './tester-messages.ts';
+import { because } from '../wording/reason.ts';
 
 const REQUEST = TYPES.indexOf('REQUEST');
 /** The kinds other than requests whose senders expect a reply. */
@@ -68,7 +69,7 @@ export function rejectsSender(node: Node, now: Now, out: Outbox, envelope: Envel
 function rejectsDemoted(node: Node, out: Outbox, envelope: Envelope): boolean {
   const { kind, from } = envelope;
   if (mayDo(ceilingOf(node.config, from), 'process-personal') || !PERSONAL.includes(kind)) return false;
-  const detail = 'the operators have demoted the node that forwarded this request; use another gateway';
+  const detail = because('forwarder-demoted');
   reply(node, out, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
   return true;
 }
@@ -116,8 +117,8 @@ function rejectEnvelope(node: Node, now: Now, out: Outbox, envelope: Envelope, w
   // The caller is not at fault in these cases, so let it retry on another node.
   const isElsewhere = isNew || (!isStranger && (hasLeft(node) || isOver));
   const code = isElsewhere ? NOT_READY : NOT_ADMITTED;
-  const outside = isOver ? 'its admission has run out' : 'this node is in no cluster';
-  const unknown = isNew ? 'this node does not know its members yet' : 'only members of the cluster ask this';
+  const outside = isOver ? because('admission-expired') : because('no-cluster');
+  const unknown = isNew ? because('members-unknown') : because('members-only');
   const detail = isStranger ? unknown : outside;
   const retryAfterUs = isElsewhere ? AGAIN_US : 0;
   reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });

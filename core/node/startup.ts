@@ -28,6 +28,7 @@ import * as kinds from '../schema/kinds.ts';
 import { LOADING, NO_KNOWN, READY, SIGNING, STORING, type Node } from './node-state.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_STARTING } from '../base/refusals.ts';
 import { note, reply, send } from '../base/send.ts';
+import { because } from '../wording/reason.ts';
 
 /** Node startup: load the disk, store the new version numbers, sign the manifest, then become ready. */
 
@@ -40,7 +41,7 @@ export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, o
       reply(node, out, envelope, kinds.REFUSED, {
         code: NOT_READY,
         retryAfterUs,
-        detail: 'starting',
+        detail: because('starting'),
         struck: [],
       });
     }

@@ -19,6 +19,7 @@ import type { PodDelete, PodRead, PodWrite } from '../schema/pod-records.ts';
 import type { Run } from '../schema/request-spec.ts';
 import { testUserOf } from '../trust/tester-certificate.ts';
 import type { Node } from './node-state.ts';
+import { because } from '../wording/reason.ts';
 
 const REQUEST = kinds.TYPES.indexOf('REQUEST');
 
@@ -35,7 +36,7 @@ export function interceptsTester(
     return true;
   if (isAllowedReply(envelope) || isAllowedRequest(envelope, testUserOf(certificate))) return false;
   countRefusal(node, REFUSAL_UNADMITTED);
-  const detail = 'a conformance tester may not send this request';
+  const detail = because('tester-forbidden');
   if (kinds.typeOfKind(envelope.kind) === REQUEST)
     reply(node, out, envelope, kinds.REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
   return true;

@@ -46,6 +46,7 @@ import {
   type Border,
   type SessionState,
 } from './sessions.ts';
+import { because } from '../wording/reason.ts';
 
 export function startBorder(node: Node, border: Border, now: Now, out: Outbox): void {
   const { agreements, directory, sessions } = border;
@@ -55,7 +56,7 @@ export function startBorder(node: Node, border: Border, now: Now, out: Outbox): 
   for (const { peer, address } of node.config.seedBridges) sendRoute(node, out, peer, address);
   sendClusterRecords(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
   const { bridges = [], genesis } = node.config.record ?? {};
-  if (bridges.length === 1) noteAlone(node, out, node.self, `bridge of ${genesis!.cluster}`);
+  if (bridges.length === 1) noteAlone(node, out, node.self, because('only-bridge', genesis!.cluster));
 }
 
 /** Replaces the bridge's peerings and the records of their clusters with those that its owner has verified. */

@@ -3,6 +3,7 @@ import { hashDocument } from '../kernel/document-codec.ts';
 import { findGenesisFault } from '../trust/genesis.ts';
 import { isSignedByOperators } from '../trust/signatures.ts';
 import { clusterTermsShape, type ClusterRecord, type ClusterTerms } from '../schema/border-documents.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The hash that operators sign. */
 export function clusterRecordHash(pure: Pure, terms: ClusterTerms): string {
@@ -10,12 +11,12 @@ export function clusterRecordHash(pure: Pure, terms: ClusterTerms): string {
 }
 
 /** Returns the reason why a record is invalid, or null. A valid record does not make its cluster trustworthy. */
-export function findRecordFault(pure: Pure, record: ClusterRecord): string | null {
+export function findRecordFault(pure: Pure, record: ClusterRecord): Reason | null {
   const { genesis, bridges, region, signatures } = record;
   const fault = findGenesisFault(genesis);
   if (fault !== null) return fault;
-  if (region === '') return 'a cluster must lie in a region';
-  if (new Set(bridges.map(({ peer }) => peer)).size < bridges.length) return 'a bridge is named twice';
+  if (region === '') return because('cluster-without-region');
+  if (new Set(bridges.map(({ peer }) => peer)).size < bridges.length) return because('duplicate-bridge');
   const isSigned = isSignedByOperators(pure, genesis, clusterRecordHash(pure, record), signatures);
-  return isSigned ? null : 'it is not signed by the operators of its genesis record';
+  return isSigned ? null : because('cluster-record-unsigned');
 }

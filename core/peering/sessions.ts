@@ -23,6 +23,7 @@ import type { ClusterRecord } from '../schema/border-documents.ts';
 import { recordOf, type ClusterDirectory } from './cluster-directory.ts';
 import { MAX_MODELS, name } from '../schema/manifest.ts';
 import { doesExport, otherSideOf, sideOf } from './peering.ts';
+import { because } from '../wording/reason.ts';
 
 /** A session with a bridge of a peered cluster, which tracks its liveness, latency and exports (R5.2-4). */
 const sessionShape = record({
@@ -94,7 +95,7 @@ export function alignSessions(node: Node, border: Border, now: Now, out: Outbox)
       if (kept === undefined) opened.push(session);
     }
     if (record?.bridges.length === 1 && opened.at(-1)?.genesis === key)
-      noteAlone(node, out, record.bridges[0].peer, `bridge of ${record.genesis.cluster}`);
+      noteAlone(node, out, record.bridges[0].peer, because('only-bridge', record.genesis.cluster));
   }
   sessions.sessions = wanted;
   for (const session of before) {

@@ -70,6 +70,7 @@ import {
 import { displaceOperation, refuseOperation } from './operations/operations.ts';
 import { onReplicaAck, onOperationsAlarm, proceedOperation } from './operations/progress.ts';
 import { send } from '../base/send.ts';
+import { because } from '../wording/reason.ts';
 
 /**
  * Pods hold people's data. Pod hosts replicate a pod only where its owner's policy allows.
@@ -185,7 +186,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
     const isMetadata = envelope.kind === kinds.POD_DELETE || envelope.kind === kinds.POD_RULE;
     if (pods.isQuarantined && !isMetadata) refuse(node, out, envelope, QUARANTINED);
     else if (now.monoUs >= pods.readyUs) onRequest(node, pods, now, out, envelope);
-    else refuse(node, out, envelope, fault(NOT_READY, 'it has just started'));
+    else refuse(node, out, envelope, fault(NOT_READY, because('pod-host-starting')));
     return true;
   }
   if (envelope.kind === kinds.LEASE) {
@@ -253,7 +254,7 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
   }
   const slot = findSlot(node, pods.works, (one) => classOfOperation(pods, one), envelope);
   if (slot === null) {
-    refuse(node, out, envelope, fault(OVERLOADED, 'as many requests as it can take are open'));
+    refuse(node, out, envelope, fault(OVERLOADED, because('host-request-limit')));
     return;
   }
   const { size } = pods.works;

@@ -4,6 +4,7 @@ import type { Now } from '../kernel/time.ts';
 import type { MembershipHooks } from '../membership/node.ts';
 import type { PodClient } from './client/state.ts';
 import type { PodHost } from './base/state.ts';
+import type { Reason } from '../wording/reason.ts';
 
 export interface Node extends peering.Node {
   readonly pods: PodHost | null;
@@ -13,5 +14,5 @@ export interface Node extends peering.Node {
 
 export interface PodHooks extends MembershipHooks {
   /** Explains why an owner may not add this many bytes and pods on this host, or returns null. */
-  findAccountFault(node: Node, now: Now, owner: Peer, bytes: number, pods: number): string | null;
+  findAccountFault(node: Node, now: Now, owner: Peer, bytes: number, pods: number): Reason | null;
 }

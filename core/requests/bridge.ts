@@ -54,6 +54,7 @@ import {
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { forwardingOf, mayDo } from '../trust/permissions.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** A bridge, the only node type that communicates with other clusters (R5.2-4). */
 export const bridgeShape = record({
@@ -90,9 +91,7 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   const { want, path, waitUs, priority = null } = envelope.body as Cross;
   const isFromOutside = path.length > 0 || sessionWith(bridge.sessions, envelope.from) !== null;
   const refused =
-    (want.pods.length > 0
-      ? refusalFor(node, REJECTED_PODS, 'data of pods do not leave their cluster')
-      : null) ??
+    (want.pods.length > 0 ? refusalFor(node, REJECTED_PODS, because('pod-data-at-border')) : null) ??
     (isFromOutside ? findBorderFault(node, bridge, now, envelope.from, want, path) : null) ??
     findTrustFault(node, now, want);
   if (refused !== null) {
@@ -113,7 +112,7 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
     return;
   }
   if (isNew && isFromOutside && isAtLimit(bridge, sessionWith(bridge.sessions, from)!, priority)) {
-    const detail = 'the other cluster has as many requests here as its peering allows';
+    const detail = because('peering-limit');
     replyOutcome(node, out, envelope, refusalFor(node, REJECTED_PEERING_LIMIT, detail));
     return;
   }
@@ -147,7 +146,7 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
 }
 
 /** Returns a refusal that lists this bridge with a rejection reason, which is more specific than the error code. */
-function refusalFor(node: Node, reason: RejectionReason, detail: string): Outcome {
+function refusalFor(node: Node, reason: RejectionReason, detail: Reason): Outcome {
   const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
   return refusal(errorOfRejections(struck), detail, struck);
 }
@@ -164,22 +163,18 @@ function findBorderFault(
   const session = sessionWith(bridge.sessions, from);
   if (session === null || agreementWith(node, bridge.agreements, session.genesis, now) === null) {
     countRefusal(node, REFUSAL_UNPEERED);
-    return refusalFor(node, REJECTED_UNPEERED, 'no peering is in force with whoever brings the request');
+    return refusalFor(node, REJECTED_UNPEERED, because('no-peering'));
   }
   // A request may cross only one border, directly from its user's cluster.
   if (path.length !== 1 || path[0] !== session.cluster) {
     countRefusal(node, REFUSAL_REPLAYED);
-    return refusalFor(
-      node,
-      REJECTED_CROSSED,
-      'the request has crossed another border before, or come in a circle',
-    );
+    return refusalFor(node, REJECTED_CROSSED, because('already-forwarded'));
   }
   if (!isExportedTo(node, bridge, session, want.model, now))
-    return refusalFor(node, REJECTED_UNEXPORTED, 'this cluster does not export the model');
+    return refusalFor(node, REJECTED_UNEXPORTED, because('model-not-exported'));
   // Do not rely on the caller's residency check (R5.3-4).
   if (!isRegionAllowed(want.allowedRegions, node.config.manifest.region))
-    return refusalFor(node, REJECTED_REGION, 'the request may not be brought to this region');
+    return refusalFor(node, REJECTED_REGION, because('bridge-region'));
   return null;
 }
 
@@ -189,7 +184,7 @@ function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcom
   if (hasLeft(node)) return null;
   const level = ownTrust(node, now);
   if (mayDo(level, forwardingOf(minTrust))) return null;
-  return refusal(TRUST_TOO_LOW, `a node that is ${TRUST_LEVELS[level]} is a bridge for tests only`, []);
+  return refusal(TRUST_TOO_LOW, because('bridge-tests-only', TRUST_LEVELS[level]), []);
 }
 
 /** Returns true if a cluster has reached this bridge's even share of the peering's in-flight limit. */
@@ -238,13 +233,7 @@ function answerAgain(node: Node, out: Outbox, envelope: Envelope, { askers, answ
   const { from } = envelope;
   if (askers.some((asker) => asker === from || isOfOneCluster(node, asker, from)))
     reply(node, out, envelope, ANSWER, answer);
-  else
-    replyOutcome(
-      node,
-      out,
-      envelope,
-      refusalFor(node, REJECTED_CROSSED, 'the request has been here, by another way'),
-    );
+  else replyOutcome(node, out, envelope, refusalFor(node, REJECTED_CROSSED, because('duplicate-route')));
 }
 
 /** Returns the genesis hash of a peered bridge's cluster, even if the peering and its session have just ended. */

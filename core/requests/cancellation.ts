@@ -6,6 +6,7 @@ import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
 import type { Node } from './node.ts';
 import { sendToAsked, type Search, type Searcher } from './search-state.ts';
+import { because } from '../wording/reason.ts';
 
 /**
  * Cancellation at gateways and bridges (R5.3-6).
@@ -40,12 +41,12 @@ export function repeatCancel(node: Node, search: Search, out: Outbox): void {
 }
 
 export function cancelled(struck: Search['struck']): Outcome {
-  return refusal(CANCELLED, 'the request was cancelled', struck);
+  return refusal(CANCELLED, because('cancelled'), struck);
 }
 
 /** The outcome of an abandoned search. It is retryable, in case the caller is waiting again when it arrives. */
 export function abandoned({ struck }: Search): Outcome {
-  return refusal(NOT_READY, 'the request was dropped because its asker had stopped waiting', struck);
+  return refusal(NOT_READY, because('request-abandoned'), struck);
 }
 
 /** Tells the peer that a search is waiting for, if there is one, to discard the work. */

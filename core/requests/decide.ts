@@ -6,6 +6,7 @@ import { isRegionAllowed } from '../schema/regions.ts';
 import { findEjected, type Targets } from './breaker.ts';
 import type { Router } from './router.ts';
 import {
+  REJECTION_CODES,
   CLUSTER_UNREACHABLE,
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
@@ -33,13 +34,13 @@ import {
   REJECTED_UNPEERED,
   REJECTED_UNREACHABLE,
   REJECTED_UPSTREAM,
-  REJECTION_REASONS,
   TRUST_TOO_LOW,
   type ErrorCode,
   type RejectionReason,
 } from '../schema/outcomes.ts';
 import { mayDisplace, type Priority } from '../schema/priority.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The chosen node, and the reasons why others were rejected (R5.3-1). */
 export interface Decision {
@@ -137,9 +138,9 @@ export function expectedWaitUs(candidate: Candidate, ownInFlight: number, rttUs:
 const BORDER_REASONS = [REJECTED_DEBT, REJECTED_UNPEERED, REJECTED_UNEXPORTED, REJECTED_CROSSED];
 
 /** Describes other clusters' refusals, for clients that do not show the list of rejections. Empty if there were none. */
-export function describeBorderRefusal(struck: readonly RejectedCandidate[]): string {
+export function describeBorderRefusal(struck: readonly RejectedCandidate[]): Reason {
   const found = struck.find(({ reason }) => BORDER_REASONS.includes(reason));
-  return found === undefined ? '' : `another cluster refused the request: ${REJECTION_REASONS[found.reason]}`;
+  return found === undefined ? '' : because('refused-abroad', because(REJECTION_CODES[found.reason]));
 }
 
 /** Returns the error code of the rejection that came closest to success, which is the most useful one to the user. */

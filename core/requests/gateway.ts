@@ -46,6 +46,7 @@ import { forwardingOf, leastTrust, mayDo } from '../trust/permissions.ts';
 import type { Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
+import { because } from '../wording/reason.ts';
 
 /**
  * A gateway, the entry point for users. It gives each request one final outcome, and caches it for duplicates.
@@ -124,7 +125,7 @@ function acceptRequest(
   }
 }
 
-const KEY_IN_USE = 'a stream has already begun under this idempotency key; send the request with a new key';
+const KEY_IN_USE = because('stream-already-begun');
 
 /** Returns true if a new call reuses the idempotency key of an open or cached stream (R5.3-5). */
 function reusesStreamKey(gateway: Gateway, envelope: Envelope, known: CachedOutcome | undefined): boolean {
@@ -186,7 +187,7 @@ export function releaseAnswer(
 }
 
 function heldTooLong({ struck }: Search): Outcome {
-  return refusal(DEADLINE_EXCEEDED, 'the answer was held back until the deadline had passed', struck);
+  return refusal(DEADLINE_EXCEEDED, because('answer-held-back'), struck);
 }
 
 function finish(node: Node, gateway: Gateway, now: Now, out: Outbox, search: Search, outcome: Outcome): void {
@@ -256,17 +257,17 @@ function findFault(
 ): Outcome | null {
   if (envelope.from !== envelope.origin) {
     countRefusal(node, REFUSAL_FORGED);
-    return refusal(NOT_ADMITTED, 'a request is brought by whoever it is of', []);
+    return refusal(NOT_ADMITTED, because('sender-not-author'), []);
   }
   const { origin, originBoot, n } = envelope;
   if (gateway.searcher.searches.holds(origin, originBoot, n)) return null;
   const draining = whyDraining(node);
   if (draining !== null) return refusal(NOT_READY, draining, []);
   if (memoryOf(node, spec.model) === null)
-    return refusal(UNKNOWN_MODEL, `the federation knows no model ${spec.model}`, []);
+    return refusal(UNKNOWN_MODEL, because('unknown-model', spec.model), []);
   const level = ownTrust(node, now);
   if (!mayDo(level, forwardingOf(spec.minTrust)))
-    return refusal(TRUST_TOO_LOW, `a node that is ${TRUST_LEVELS[level]} is a gateway for tests only`, []);
+    return refusal(TRUST_TOO_LOW, because('gateway-tests-only', TRUST_LEVELS[level]), []);
   // Check consent here, because contacting a host already discloses the request's contents (R5.3-4).
   const fault =
     plan === null

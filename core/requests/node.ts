@@ -10,6 +10,7 @@ import type { RequestSpec } from '../schema/request-spec.ts';
 import type { Bridge } from './bridge.ts';
 import type { Gateway } from './gateway.ts';
 import type { Stream } from './search-state.ts';
+import type { Reason } from '../wording/reason.ts';
 
 export interface Node extends inference.Node {
   readonly gateway: Gateway | null;
@@ -42,7 +43,7 @@ export interface RequestHooks extends PodHooks {
     out: Outbox,
     cluster: string,
     priority: Priority | null,
-  ): string | null;
+  ): Reason | null;
 }
 
 export interface Crossed {

@@ -52,6 +52,7 @@ import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
 import { abandonAsked, cancelled, repeatCancel } from './cancellation.ts';
 import { ANOTHER_RUN, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** Opens a search. Returns its outcome if it ends immediately, or null while it continues. */
 export function openSearch(
@@ -80,7 +81,7 @@ export function openSearch(
     return null;
   }
   if (searches.size >= roomFor(priority, node.config.parameters.maxSearches))
-    return refusal(OVERLOADED, 'this node holds as many requests as it may', []);
+    return refusal(OVERLOADED, because('too-many-requests'), []);
   const search: Search = {
     key: searches.takeKey(),
     origin: envelope.origin,
@@ -167,7 +168,7 @@ export function onPiece(
   envelope: Envelope,
 ): Outcome | null {
   if (search.isFinding || search.want.isStreamed !== true) return null;
-  if (isPastDeadline(search, now)) return tooLate(search, now, 'the first piece came after the deadline');
+  if (isPastDeadline(search, now)) return tooLate(search, now, because('first-piece-late'));
   const outcome = takePiece(node, search, now, out, envelope.body as kinds.Piece);
   if (outcome !== null) return outcome;
   // A piece counts as a keep-alive, but not as a round-trip sample.
@@ -176,7 +177,7 @@ export function onPiece(
   return null;
 }
 
-function tooLate(search: Search, now: Now, detail: string): Outcome {
+function tooLate(search: Search, now: Now, detail: Reason): Outcome {
   return hasBegun(search) ? expiredStream(search, now) : refusal(DEADLINE_EXCEEDED, detail, search.struck);
 }
 
@@ -186,7 +187,7 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
   // A node that was paused may process a queued answer before its overdue deadline timer.
-  if (isPastDeadline(search, now)) return tooLate(search, now, 'the answer came after the deadline');
+  if (isPastDeadline(search, now)) return tooLate(search, now, because('answer-late'));
   if (hasBegun(search)) {
     if ((answer.run ?? 0) !== search.stream!.run) return brokenStream(search, ANOTHER_RUN);
     // Allow time to store the usage record, even if the stream ended just before its limit.
@@ -272,7 +273,7 @@ export function onRefused(
 }
 
 /** Returns the outcome of a partly delivered stream that the next hop has ended with a refusal. */
-function endOfStream(search: Search, code: ErrorCode, detail: string): Outcome {
+function endOfStream(search: Search, code: ErrorCode, detail: Reason): Outcome {
   const isPassedOn = [DEADLINE_EXCEEDED, CONSENT_REQUIRED, UNKNOWN_OUTCOME].includes(code);
   return isPassedOn ? refusal(code, detail, search.struck) : brokenStream(search, detail);
 }
@@ -303,8 +304,8 @@ export function onSearchDue(
     if (!isFinding) recordPeerFailure(node, searcher, now, out, silent);
     // The host may have started the agent, so a retry could start it twice (R5.3-2).
     if (!isFinding && search.plan !== null)
-      return refusal(UNKNOWN_OUTCOME, 'who was to take the agent on is silent', search.struck);
-    if (hasBegun(search)) return brokenStream(search, 'the node that was sending it has stopped responding');
+      return refusal(UNKNOWN_OUTCOME, because('agent-host-timed-out'), search.struck);
+    if (hasBegun(search)) return brokenStream(search, because('stream-source-timed-out'));
     if (isFinding) recordIndexTimeout(node, searcher.recall, now, silent);
     else {
       // Do not try the unresponsive node again in either role, compute or bridge.

@@ -6,6 +6,7 @@ import { LIFELINE, priorityShape, type Priority } from '../schema/priority.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import type { Search } from './search-state.ts';
 import { roomAfterUs } from './stages.ts';
+import { because } from '../wording/reason.ts';
 
 /**
  * Load shedding: after a request finds no capacity, a gateway briefly refuses similar requests of equal or lower
@@ -31,7 +32,7 @@ export function findShedRefusal(
   const what = sheddingKeyOf(spec);
   const found = full.find((one) => one.what === what && one.priority <= priority && monoUs < one.untilUs);
   if (found === undefined) return null;
-  return refusal(OVERLOADED, 'others that are more protected take all there is', [], found.untilUs - monoUs);
+  return refusal(OVERLOADED, because('load-shed'), [], found.untilUs - monoUs);
 }
 
 /** Records that a search found no capacity. Returns the updated list. */

@@ -54,6 +54,7 @@ import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts
 import { ceilingOf } from '../trust/ruled-levels.ts';
 import { forwardingOf, mayDo } from '../trust/permissions.ts';
 import { hasApprovedVersion, needsApproval } from '../models/approval.ts';
+import { because } from '../wording/reason.ts';
 
 /** Advances a search through its stages: this node, its cluster, then peered clusters. Returns null while it waits. */
 export function advance(
@@ -65,7 +66,7 @@ export function advance(
 ): Outcome | null {
   if (search.isCancelled === true) return cancelled(search.struck);
   if (isPastDeadline(search, now))
-    return refusal(DEADLINE_EXCEEDED, 'the deadline passed before an answer came', search.struck);
+    return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.struck);
   if (search.stage === STAGE_LOCAL) {
     const local = candidateOfSelf(node, now, search.want.model);
     if (local !== null && askOneOf(node, searcher, search, now, out, [local])) return null;
@@ -84,12 +85,12 @@ export function advance(
   if (search.scope === SCOPE_OUTWARD && askCluster(node, searcher, search, now, out)) return null;
   if (endSpillover(search)) return advance(node, searcher, search, now, out);
   const isDark = search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
-  if (isDark) return refusal(NOT_READY, 'no index node answered', search.struck);
+  if (isDark) return refusal(NOT_READY, because('index-timed-out'), search.struck);
   // Without a live bridge, the offers of other clusters are unknown, so do not report that none has the model.
   if (search.scope === SCOPE_ALL && search.bridges.length === 0) reject(search, lostBridges(node));
   const isOfferedByNobody = search.struck.length === 0;
   const detail = isOfferedByNobody
-    ? `nobody in reach offers ${search.want.model} now`
+    ? because('no-reachable-node', search.want.model)
     : describeBorderRefusal(search.struck);
   const code = errorOfRejections(search.struck);
   return refusal(code, detail, search.struck, code === OVERLOADED ? roomAfterUs(search) : 0);

@@ -6,6 +6,7 @@ import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../schema/outcomes.ts';
 import { MAX_STREAM_US, STREAM_STALL_US } from '../schema/request-spec.ts';
 import type { Node } from './node.ts';
 import { hasBegun, SCOPE_ALL, sendToAsked, type Search, type Stream } from './search-state.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /**
  * Streams at gateways and bridges (R5.3-5). A bridge forwards each piece as it arrives. A gateway reorders pieces,
@@ -46,16 +47,16 @@ function putInOrder(stream: Stream, piece: Piece): Piece[] {
   return ready;
 }
 
-export const ANOTHER_RUN = 'the model was started a second time';
+export const ANOTHER_RUN = because('model-restarted');
 
 /** Returns the outcome of an interrupted stream. The error is not definite, because the user has part of the answer. */
-export function brokenStream(search: Search, cause: string): Outcome {
-  return refusal(UNKNOWN_OUTCOME, `the stream broke: ${cause.slice(0, 120)}`, search.struck);
+export function brokenStream(search: Search, cause: Reason): Outcome {
+  return refusal(UNKNOWN_OUTCOME, because('stream-broke', cause), search.struck);
 }
 
 /** Returns the outcome of a partly delivered stream that has stalled or exceeded its maximum duration. */
 export function expiredStream(search: Search, now: Now): Outcome {
   const isTooLong = now.monoUs >= search.stream!.untilUs!;
-  const detail = isTooLong ? 'the stream reached its limit of 10 minutes' : 'no piece arrived for a minute';
+  const detail = isTooLong ? because('stream-too-long') : because('stream-stalled');
   return refusal(DEADLINE_EXCEEDED, detail, search.struck);
 }

@@ -15,6 +15,7 @@ import {
   type Rulings,
   type RulingsStep,
 } from './state.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 export const RULINGS_GOSSIP = kindOf('REPLICATE', 12);
 export const RULINGS_SYNC = kindOf('REPLICATE', 13);
@@ -44,17 +45,16 @@ function storedVersionOf({ state }: RulingsStep, { subject, issuer }: Ruling): R
 }
 
 /** Returns the reason why a ruling cannot be stored, or null. */
-export function findMergeFault(step: RulingsStep, ruling: Ruling): string | null {
+export function findMergeFault(step: RulingsStep, ruling: Ruling): Reason | null {
   const { pure, config } = step.node;
   const known = storedVersionOf(step, ruling);
-  if (known !== undefined && outranks(known, ruling))
-    return 'its signer has made a later ruling on this node';
+  if (known !== undefined && outranks(known, ruling)) return because('later-ruling');
   const fault = findRulingFault(pure, config, step.now.wallUs, ruling);
   if (fault !== null || known !== undefined || step.state === null) return fault;
   const { rulings } = step.state;
   const count = [...rulings.values()].filter((all) => all.some((one) => one.issuer === ruling.issuer)).length;
   const isFull = count >= MAX_RULED || (rulings.get(ruling.subject)?.length ?? 0) >= MAX_ISSUERS;
-  return isFull ? `one key may rule on at most ${MAX_RULED} nodes` : null;
+  return isFull ? because('ruling-limit', MAX_RULED) : null;
 }
 
 /** Applies a valid ruling at once, and returns the id of its write. */

@@ -8,6 +8,7 @@ import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { EXPERIMENTAL, VERIFIED } from '../trust/attestation.ts';
 import { isAttestor, type Attestors } from '../trust/authority.ts';
 import { genesisHash } from '../trust/genesis.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The longest time for which a ruling, or a vouch made at run time, may grant a trust level. */
 export const MAX_GRANT_US = 366 * 24 * HOUR_US;
@@ -44,16 +45,18 @@ export function findRulingFault(
   config: NodeConfig,
   wallUs: number,
   ruling: Ruling,
-): string | null {
+): Reason | null {
   const { issuer, level, ceiling } = ruling;
-  if (!isAttestor(config, issuer)) return 'its signer is neither an operator in office nor an attestor';
-  if (ruling.genesis !== genesisHash(pure, config.genesis)) return 'it was signed for another cluster';
-  if (ruling.subject < 0) return 'its subject is not a node';
-  if (level < EXPERIMENTAL || level > ceiling) return 'its level must be between 1 and its ceiling';
+  if (!isAttestor(config, issuer)) return because('ruling-signer');
+  if (ruling.genesis !== genesisHash(pure, config.genesis)) return because('ruling-other-cluster');
+  if (ruling.subject < 0) return because('ruling-subject');
+  if (level < EXPERIMENTAL || level > ceiling) return because('ruling-level');
   // A future-dated ruling would override every other ruling until its date.
-  if (ruling.wallUs > wallUs + WALL_SKEW_BOUND_US) return 'it is dated in the future; check the clocks';
-  if (ruling.untilWallUs > ruling.wallUs + MAX_GRANT_US) return 'it grants a level for more than a year';
-  return pure.verify(issuer, hashRuling(pure, ruling), ruling.signature) ? null : 'its signature is invalid';
+  if (ruling.wallUs > wallUs + WALL_SKEW_BOUND_US) return because('dated-in-future');
+  if (ruling.untilWallUs > ruling.wallUs + MAX_GRANT_US) return because('ruling-too-long');
+  return pure.verify(issuer, hashRuling(pure, ruling), ruling.signature)
+    ? null
+    : because('invalid-signature');
 }
 
 /** Returns true if ruling `one` overrides `other`: the later ruling wins, and then the stricter. */

@@ -6,7 +6,7 @@
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import type { Feature } from '../feature/feature.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { record, text, type Of } from '../kernel/shape.ts';
+import { record, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL } from '../schema/message-classes.ts';
@@ -43,6 +43,8 @@ import {
   type RulingsRecord,
   type RulingsStep,
 } from './state.ts';
+import { because, type Reason } from '../wording/reason.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 export const RULE = kindOf('REQUEST', 29);
 export const VOUCH = kindOf('REQUEST', 28);
@@ -51,7 +53,7 @@ export const TRUST_RESULT = kindOf('ANNOUNCE', 12);
 
 const ruleShape = record({ ruling: rulingShape });
 const vouchBodyShape = record({ vouch: vouchShape });
-const resultShape = record({ fault: text(256) });
+const resultShape = record({ fault: reasonShape(256) });
 export type TrustResult = Readonly<Of<typeof resultShape>>;
 
 /** The number of members to which a submitted ruling is sent directly. */
@@ -113,9 +115,7 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
     const sender = state!.waiting.get(n);
     if (sender === undefined) return;
     state!.waiting.delete(n);
-    const fault = isKept
-      ? ''
-      : 'it applies now, but the node could not write it to disk; free space and repeat';
+    const fault = isKept ? '' : because('applied-not-stored');
     replyTo(node, out, sender, TRUST_RESULT, { fault });
   },
   configure(state, config) {
@@ -131,9 +131,7 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
 function onRule(step: RulingsStep, ruling: Ruling, envelope: Envelope): void {
   // Only the issuer may submit a ruling, so that a stranger cannot cause disk writes by replaying one.
   const isOwn = envelope.from === ruling.issuer;
-  const fault = isOwn
-    ? (findMergeFault(step, ruling) ?? findBusyFault(step))
-    : 'only its signer may submit it';
+  const fault = isOwn ? (findMergeFault(step, ruling) ?? findBusyFault(step)) : because('signer-only');
   if (fault !== null) return step.reply(envelope, TRUST_RESULT, { fault });
   const n = storeRuling(step, ruling);
   step.state!.waiting.set(n, replyAddressOf(envelope));
@@ -152,27 +150,25 @@ function onVouch(step: RulingsStep, vouch: Vouch, envelope: Envelope): void {
   node.presence.vouched = 0;
 }
 
-function findBusyFault({ state }: RulingsStep): string | null {
-  return (state?.waiting.size ?? 0) >= MAX_WAITING ? 'the node is waiting for its disk; try again' : null;
+function findBusyFault({ state }: RulingsStep): Reason | null {
+  return (state?.waiting.size ?? 0) >= MAX_WAITING ? because('waiting-for-disk') : null;
 }
 
-function findVouchFault({ node, now }: RulingsStep, vouch: Vouch): string | null {
+function findVouchFault({ node, now }: RulingsStep, vouch: Vouch): Reason | null {
   const { pure, self, config } = node;
   if (vouch.voucher !== self || !pure.verify(self, hashVouch(pure, vouch), vouch.signature))
-    return 'this node has not signed it';
-  if (vouch.subject === self || vouch.subject < 0) return 'a node can vouch only for other nodes';
+    return because('vouch-unsigned');
+  if (vouch.subject === self || vouch.subject < 0) return because('vouch-for-self');
   const level = ownTrust(node, now);
-  if (!mayDo(level, 'vouch'))
-    return `a node must be community or verified to vouch, and this one is ${TRUST_LEVELS[level]}`;
+  if (!mayDo(level, 'vouch')) return because('voucher-trust', TRUST_LEVELS[level]);
   if (config.vouches.some((one) => one.subject === vouch.subject && one.version > vouch.version))
-    return 'this node has made a later vouch for that node';
-  if (vouch.untilWallUs > now.wallUs + MAX_GRANT_US) return 'a vouch lasts at most a year';
+    return because('later-vouch');
+  if (vouch.untilWallUs > now.wallUs + MAX_GRANT_US) return because('vouch-too-long');
   const others = config.vouches.filter(({ subject }) => subject !== vouch.subject);
-  if (others.length >= MAX_SUBJECTS)
-    return `a node can vouch for at most ${MAX_SUBJECTS} different nodes in all`;
+  if (others.length >= MAX_SUBJECTS) return because('vouch-subject-limit', MAX_SUBJECTS);
   // A node that vouches for more than `maxVouches` nodes loses its own trust level.
   const { maxVouches } = config.parameters;
   const inForce = others.filter((one) => one.level > 0 && now.wallUs < one.untilWallUs).length;
   const isOver = vouch.level > 0 && inForce >= maxVouches;
-  return isOver ? `this node already vouches for ${maxVouches} nodes; withdraw one vouch first` : null;
+  return isOver ? because('vouch-limit', maxVouches) : null;
 }

@@ -9,7 +9,6 @@ import {
   peer,
   record,
   ref,
-  text,
   upTo,
   type Of,
   type Shape,
@@ -22,6 +21,7 @@ import { podId } from './pod-terms.ts';
 import { ERROR_CODES } from './outcomes.ts';
 import { MAX_DETAIL } from './request-bodies.ts';
 import { MAX_PODS_OF_REQUEST } from './request-spec.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 export const MAX_STEPS = 32;
 const MAX_PERMISSIONS = 16;
@@ -86,7 +86,7 @@ export const agentStateShape = record({
   /** The error code of a failed agent; otherwise OK. */
   code: upTo(ERROR_CODES.length - 1),
   /** An explanation for the owner, or ''. */
-  detail: text(MAX_DETAIL),
+  detail: reasonShape(MAX_DETAIL),
   /** The number of completed steps, and the total number. */
   step: integer,
   steps: integer,
@@ -119,7 +119,7 @@ const agentRecordFields = record({
   plan: planShape,
   state: upTo(AGENT_STATES.length - 1),
   code: upTo(ERROR_CODES.length - 1),
-  detail: text(MAX_DETAIL),
+  detail: reasonShape(MAX_DETAIL),
   /** The results of the completed steps, which serve as the checkpoint. */
   results: list(record({ answer: ref, generatedTokens: integer }), MAX_STEPS),
   spentTokens: integer,

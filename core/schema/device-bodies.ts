@@ -20,6 +20,7 @@ import {
   type Of,
   type WithOptional,
 } from '../kernel/shape.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 export const condition = upTo(DISK_CONDITIONS.length - 1);
 /** Requests the page of entries after this key, in key order; '' starts from the beginning. */
@@ -60,8 +61,8 @@ export const inferredBody = record({
   generatedTokens: integer,
   provider: text(64),
   computedUs: integer,
-  /** Why the job failed. With FAILURE_INVALID, this exact text becomes the `detail` of the user's refusal. */
-  error: text(256),
+  /** Why the job failed. With FAILURE_INVALID, this becomes the `detail` of the user's refusal. */
+  error: reasonShape(256),
   /** The prompt's tokens, with contexts and template, as the model counted them. Null: use the caller's estimate. */
   promptTokens: late(integer),
   /** If `answer` is null: one of the FAILURE_ constants in `infer-failures.ts`. Null means that the model or the machine failed. */
@@ -75,10 +76,11 @@ export const dialledBody = record({
   /** The verified peer, or null. An unsolicited reply with sequence number 0 reports a refused connection to this peer. */
   peer: optional(peer),
   isReached: flag,
-  detail: text(512),
+  detail: reasonShape(512),
 });
 export const routeBody = record({ peer, address });
-export const MAX_WHY = 256;
+/** Notes never leave the node, so the limit is generous. */
+const MAX_WHY = 16_384;
 
 export const notedBody = record({
   /** The event; see NOTES. */
@@ -90,7 +92,7 @@ export const notedBody = record({
   code: upTo(ERROR_CODES.length - 1),
   struck: rejectedCandidates,
   /** An explanation, if the other fields are not enough. */
-  why: text(MAX_WHY),
+  why: reasonShape(MAX_WHY),
 });
 
 export type Load = Readonly<Of<typeof loadBody>>;

@@ -7,6 +7,3 @@ export const FAILURE_INVALID = 0;
 export const FAILURE_OVER_BUDGET = 1;
 /** The job reached `timeLeftUs`, or its stream reached `MAX_STREAM_US`. The user gets DEADLINE_EXCEEDED. */
 export const FAILURE_TIMED_OUT = 2;
-
-/** The detail of the refusal by which a compute node reports FAILURE_OVER_BUDGET to its own agent. */
-export const OVER_BUDGET = 'the prompt does not fit the remaining token budget';

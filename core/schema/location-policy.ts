@@ -1,14 +1,12 @@
 import { name } from './manifest.ts';
 import { flag, integer, list, optional, record, type Of } from '../kernel/shape.ts';
 import { coversRegion, isRegionAllowed } from './regions.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 const MAX_POLICY_REGIONS = 32;
 /** The maximum retention, about a thousand years. */
 const MAX_RETENTION_DAYS = 365_000;
 const DAY_US = 86_400_000_000;
-
-/** The refusal text for a recipient in a forbidden region. A recipient in an allowed region may still succeed. */
-export const ALLOWS_NOTHING = 'lies where the policy of the pod allows nothing';
 
 /** A pod's data residency, encryption and retention policy. */
 export const locationPolicyShape = record({
@@ -63,22 +61,21 @@ export function isDurablePlace({ selectors, required }: PlaceRule, region: strin
 }
 
 /** Returns the reason why a policy is unsatisfiable or contradictory, or null. */
-export function findPolicyFault(homeRegion: string, policy: DataLocationPolicy): string | null {
+export function findPolicyFault(homeRegion: string, policy: DataLocationPolicy): Reason | null {
   const { allowedRegions, requiredRegion, crossBorderAllowed, retention } = policy;
-  if (homeRegion === '') return 'a pod must have a home region';
-  if (allowedRegions.includes('') || requiredRegion === '') return 'a region of the policy has no name';
-  if (retention.maxDays === 0) return 'a retention of 0 days keeps nothing: name 1 day or more, or none';
+  if (homeRegion === '') return because('policy-without-home');
+  if (allowedRegions.includes('') || requiredRegion === '') return because('policy-region-unnamed');
+  if (retention.maxDays === 0) return because('retention-zero');
   if (retention.maxDays !== null && retention.maxDays > MAX_RETENTION_DAYS)
-    return `a retention is at most ${MAX_RETENTION_DAYS} days`;
-  if (crossBorderAllowed && allowedRegions.length === 0)
-    return 'data may cross borders and no region is allowed: name where they may be';
+    return because('retention-too-long', MAX_RETENTION_DAYS);
+  if (crossBorderAllowed && allowedRegions.length === 0) return because('policy-without-regions');
   if (requiredRegion !== null && allowedRegions.length > 0 && !overlapsRegion(allowedRegions, requiredRegion))
-    return `data must be in ${requiredRegion}, and no allowed region has to do with it`;
+    return because('required-region-excluded', requiredRegion);
   if (crossBorderAllowed) return null;
   if (requiredRegion !== null && !overlapsRegion([homeRegion], requiredRegion))
-    return `data must be in ${requiredRegion} and may not leave ${homeRegion}: make it the home region, or allow crossing`;
+    return because('required-region-abroad', requiredRegion, homeRegion);
   if (requiredRegion === null && allowedRegions.length > 0 && !overlapsRegion(allowedRegions, homeRegion))
-    return `data may not leave ${homeRegion}, and no allowed region has to do with it`;
+    return because('home-region-excluded', homeRegion);
   return null;
 }
 

@@ -10,6 +10,7 @@ import {
   versionId,
   withdrawalShape,
 } from './model-documents.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 /** The maximum number of documents of one type in a message. */
 export const MAX_MODEL_DOCUMENTS = 64;
@@ -122,7 +123,7 @@ export const unloadModelBody = record({ id: versionId });
 export const modelLoadedBody = record({
   id: versionId,
   /** The reason for a failed load; '' on success. */
-  error: text(256),
+  error: reasonShape(256),
   /** True if chunks could not be read from disk, which is not a fault of the version. */
   isUnread: flag,
 });

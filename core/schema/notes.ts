@@ -1,5 +1,6 @@
 import type { Noted } from './device-bodies.ts';
 import { ERROR_CODES, OK } from './outcomes.ts';
+import { because, explain } from '../wording/reason.ts';
 /** The events that a node reports to its observer in NOTED messages. The core never depends on them. */
 export const NOTES = [
   'opened',
@@ -62,7 +63,7 @@ export const NOTE_UNSTORED = 8;
 /** The session with the foreign bridge `chosen` came up or went down. */
 export const NOTE_SESSION_UP = 9;
 export const NOTE_SESSION_DOWN = 10;
-/** A single point of failure (R3-1): `chosen` is the only node of the type named in `model`. */
+/** A single point of failure (R3-1): `chosen` is the only node of the type named in `why`. */
 export const NOTE_ALONE = 11;
 
 /** A member was suspected, was declared dead or has left; or this node refuted a suspicion. */
@@ -79,7 +80,7 @@ export const NOTE_QUARANTINED = 17;
 export const NOTE_DISCOVERED = 18;
 /** The peer `chosen` served data that does not match the publisher's signed hashes. */
 export const NOTE_LIED = 19;
-/** The trust level of `chosen` changed to `code`, for the reason in `model`. */
+/** The trust level of `chosen` changed to `code`, for the reason in `why`. */
 export const NOTE_LEVEL = 20;
 /** The certificate of `chosen` has expired, so it is no longer a member. This may be the reporting node itself. */
 export const NOTE_EXPIRED = 21;
@@ -139,15 +140,16 @@ export const NOTE_POD_ABSENCE = 43;
 export const NOTE_POD_OVERRIDE = 44;
 
 /** The reasons why a pod host does or does not hold a replica of a pod. */
-export const PLACEMENTS = [
-  'is to have a copy',
-  'its region is not allowed',
-  'is not there',
-  'has left the cluster',
-  'comes later in the order of the pod',
-  'is not trusted enough to hold it',
-  'is to have a copy, and has taken none for long',
+const PLACEMENT_CODES = [
+  'placed-holder',
+  'placed-region',
+  'placed-away',
+  'placed-left',
+  'placed-later',
+  'placed-unfit',
+  'placed-idle',
 ] as const;
+export const PLACEMENTS = PLACEMENT_CODES.map((code) => explain(because(code)));
 export const PLACED_HOLDER = 0;
 export const PLACED_REGION = 1;
 export const PLACED_AWAY = 2;
@@ -157,13 +159,14 @@ export const PLACED_UNFIT = 5;
 export const PLACED_IDLE = 6;
 
 /** The reasons why a pod host has not confirmed a deletion, as seen by the waiting host. */
-export const ABSENCES = [
-  'has not answered yet',
-  'is suspected',
-  'is given up',
-  'has left the cluster',
-  'has still to erase its own copy',
+const ABSENCE_CODES = [
+  'absent-silent',
+  'absent-suspected',
+  'absent-dead',
+  'absent-left',
+  'absent-own',
 ] as const;
+export const ABSENCES = ABSENCE_CODES.map((code) => explain(because(code)));
 export const ABSENT_SILENT = 0;
 export const ABSENT_SUSPECT = 1;
 export const ABSENT_DEAD = 2;

@@ -1,3 +1,5 @@
+import { because, explain } from '../wording/reason.ts';
+
 /**
  * The result codes of a request (R5.3-1). A definite error guarantees that the request had no effect and never will.
  * The numbers appear on the wire, so they must never be reused.
@@ -61,32 +63,33 @@ export function isRetryable(code: ErrorCode): boolean {
 }
 
 /** The reasons for rejecting a candidate. The numbers appear on the wire, so they must never be reused. */
-export const REJECTION_REASONS = [
-  'no strike',
-  'does not offer the model',
-  'too little memory for the model',
-  'trust too low',
-  'region not allowed',
-  'queue full',
-  'draining',
-  'did not answer in time',
-  'refused',
-  'cluster out of reach',
-  'accelerator failed',
-  'not an answer for this node type',
-  'failed too often of late',
-  'upstream server not allowed',
-  'the asking cluster has unpaid bills',
-  'no peering in force',
-  'model not exported',
-  'request already crossed a border',
-  'request limit of the peering reached',
-  'would not answer sooner',
-  'not eligible',
-  'pod data may not leave its cluster',
-  'rate limit for public requests reached',
-  'agent limit reached',
+export const REJECTION_CODES = [
+  'rejected-none',
+  'rejected-model',
+  'rejected-memory',
+  'rejected-trust',
+  'rejected-region',
+  'rejected-busy',
+  'rejected-draining',
+  'rejected-timeout',
+  'rejected-refused',
+  'rejected-unreachable',
+  'rejected-accelerator',
+  'rejected-node-type',
+  'rejected-ejected',
+  'rejected-upstream',
+  'rejected-debt',
+  'rejected-unpeered',
+  'rejected-unexported',
+  'rejected-forwarded',
+  'rejected-peering-limit',
+  'rejected-not-sooner',
+  'rejected-ineligible',
+  'rejected-pod-data',
+  'rejected-rate-limit',
+  'rejected-agent-limit',
 ] as const;
+export const REJECTION_REASONS = REJECTION_CODES.map((code) => explain(because(code)));
 
 export type RejectionReason = number;
 export const REJECTED_NONE = 0;

@@ -4,6 +4,7 @@ import { integer, list, peer, record, text } from '../kernel/shape.ts';
 import { findPolicyFault } from './location-policy.ts';
 import { MAX_KNOWN_HOSTS } from './pod-records.ts';
 import { podId, termsShape, type PodDeletion, type PodPolicy, type PolicyTerms } from './pod-terms.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 const namedShape = record({ what: text(32), owner: peer, number: integer });
 
@@ -24,13 +25,11 @@ export function policyHash(pure: Pure, terms: PolicyTerms): string {
   return hashDocument(pure, signedTermsShape, { what: 'policy of pod', terms });
 }
 
-export function findPodPolicyFault(pure: Pure, { terms, signature }: PodPolicy): string | null {
-  if (terms.version < 1) return 'versions of a policy begin with 1';
+export function findPodPolicyFault(pure: Pure, { terms, signature }: PodPolicy): Reason | null {
+  if (terms.version < 1) return because('policy-version-zero');
   const fault = findPolicyFault(terms.homeRegion, terms.policy);
   if (fault !== null) return fault;
-  return pure.verify(terms.owner, policyHash(pure, terms), signature)
-    ? null
-    : 'the owner has not signed the policy';
+  return pure.verify(terms.owner, policyHash(pure, terms), signature) ? null : because('policy-unsigned');
 }
 
 export function isDeletionSigned(pure: Pure, { owner, number, signature }: PodDeletion): boolean {

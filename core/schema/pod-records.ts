@@ -22,6 +22,7 @@ import { AUTHORISATIONS, consentShape } from './authorisations.ts';
 import { podDeletionShape, podId, podPolicyShape } from './pod-terms.ts';
 import { MAX_DEADLINE_US } from './request-spec.ts';
 import { dotShape, MAX_SIBLINGS, MAX_VERSIONS, vectorShape, versionShape } from './pod-version.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 /** The maximum number of receipts that a pod holds until its owner collects them. One reader may use half. */
 export const MAX_OPEN_RECEIPTS = 256;
@@ -188,7 +189,7 @@ export const podCheckBody = record({
 export type PodCheck = Readonly<Of<typeof podCheckBody>>;
 /** `refusal` says why the use is no longer allowed, and is null if it still is. */
 export const podCheckedBody = record({
-  refusal: optional(record({ code: upTo(ERROR_CODES.length - 1), detail: text(256) })),
+  refusal: optional(record({ code: upTo(ERROR_CODES.length - 1), detail: reasonShape(256) })),
 });
 export type PodChecked = Readonly<Of<typeof podCheckedBody>>;
 /** Submits consent documents for a pod, or queries its consent state if `told` is empty (R6.2-4). */

@@ -16,6 +16,7 @@ import {
 import { ERROR_CODES, STAGES, REJECTION_REASONS } from './outcomes.ts';
 import { priorityShape } from './priority.ts';
 import { requestSpecShape } from './request-spec.ts';
+import { reasonShape } from '../wording/reason-shape.ts';
 
 export const rejectedCandidateShape = record({
   peer,
@@ -131,7 +132,7 @@ export const MAX_DETAIL = 512;
 export const refusedShape = record({
   code: upTo(ERROR_CODES.length - 1),
   retryAfterUs: integer,
-  detail: text(MAX_DETAIL),
+  detail: reasonShape(MAX_DETAIL),
   struck: rejectedCandidates,
 });
 

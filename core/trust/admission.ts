@@ -14,6 +14,7 @@ import {
 } from '../schema/admission-documents.ts';
 import { genesisHash, isBackdated, isRemoved, termAt } from './genesis.ts';
 import { countSigners } from './signatures.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The hash that operators sign to admit a node. */
 export function admissionHash(pure: Pure, terms: AdmissionTerms): string {
@@ -58,22 +59,22 @@ export function admit(
   certificate: Certificate | null,
   subject: Peer,
   now: Now,
-): string | null {
-  if (certificate === null) return 'no certificate of admission';
-  if (certificate.subject !== subject) return 'the certificate is of another node';
+): Reason | null {
+  if (certificate === null) return because('no-certificate');
+  if (certificate.subject !== subject) return because('certificate-other-node');
   const { isOfCluster, signers, needed, fromWallUs, untilWallUs } = check(
     pure,
     genesis,
     certificate,
     subject,
   );
-  if (!isOfCluster) return 'the certificate is of another cluster';
-  if (now.wallUs < fromWallUs) return 'the certificate does not hold yet';
-  if (now.wallUs >= untilWallUs) return 'the certificate has run out';
-  if (isRemoved(genesis, subject)) return 'the operators have removed it';
-  if (isBackdated(genesis, certificate)) return 'the certificate is signed by earlier operators';
+  if (!isOfCluster) return because('certificate-other-cluster');
+  if (now.wallUs < fromWallUs) return because('certificate-not-yet-valid');
+  if (now.wallUs >= untilWallUs) return because('certificate-expired');
+  if (isRemoved(genesis, subject)) return because('node-removed');
+  if (isBackdated(genesis, certificate)) return because('certificate-earlier-operators');
   if (signers >= needed) return null;
-  return `${signers} of the ${needed} signatures of operators that are needed`;
+  return because('certificate-signatures', signers, needed);
 }
 
 export function isAdmitted(

@@ -13,7 +13,7 @@ export const EXPERIMENTAL = 1;
 export const PEER = 2;
 export const COMMUNITY = 3;
 export const VERIFIED = 4;
-export const TRUST_LEVELS = ['', 'experimental', 'peer', 'community', 'verified'] as const;
+export { TRUST_LEVELS } from '../wording/values.ts';
 
 const signedShape = record({
   subject: peer,

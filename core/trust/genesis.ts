@@ -1,6 +1,7 @@
 import type { Peer, Pure } from '../kernel/peers.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
 import { genesisShape, type Certificate, type Genesis } from '../schema/admission-documents.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** The operators that may admit nodes from a given time. */
 export interface Term extends Pick<Genesis, 'operators' | 'threshold'> {
@@ -81,12 +82,11 @@ export function genesisHash(pure: Pure, genesis: Genesis): string {
 /** A cache, because bridges need the hash for every cluster record that they receive. */
 const hashes = new WeakMap<Genesis, { readonly pure: Pure; readonly hash: string }>();
 
-export function findGenesisFault({ cluster, region, operators, threshold }: Genesis): string | null {
-  if (cluster === '') return 'a cluster must have a name';
-  if (region === '') return 'a cluster must lie in a region';
-  if (operators.length === 0) return 'a cluster must have at least one operator';
-  if (new Set(operators).size < operators.length) return 'an operator is named twice';
-  if (threshold < 1 || threshold > operators.length)
-    return `the threshold must be 1 … ${operators.length}, the number of operators`;
+export function findGenesisFault({ cluster, region, operators, threshold }: Genesis): Reason | null {
+  if (cluster === '') return because('cluster-unnamed');
+  if (region === '') return because('cluster-without-region');
+  if (operators.length === 0) return because('no-operators');
+  if (new Set(operators).size < operators.length) return because('duplicate-operator');
+  if (threshold < 1 || threshold > operators.length) return because('threshold-range', operators.length);
   return null;
 }

@@ -3,6 +3,7 @@ import type { Parameters } from '../schema/parameters.ts';
 import { COMMUNITY, EXPERIMENTAL, PEER, VERIFIED } from './attestation.ts';
 import { mayDo } from './permissions.ts';
 import type { Audit, Vouch } from '../schema/standing-documents.ts';
+import { because, codeOf, type Reason, type CodedReason } from '../wording/reason.ts';
 
 /** A vouch with its voucher's credentials. */
 export interface BackedVouch {
@@ -35,27 +36,27 @@ export interface Standing {
   readonly level: number;
   /** The time at which the trust level must be recomputed, because it may drop. */
   readonly untilWallUs: number;
-  /** Human-readable reasons why the level was raised or not. */
-  readonly why: readonly string[];
+  /** The reasons why the level was raised or not. */
+  readonly why: readonly Reason[];
 }
 
 /** Computes a node's trust level (R8.1-3). Each document counts once, so replaying messages cannot raise a level. */
 export function standingOf(grounds: TrustEvidence, wallUs: number, rules: Parameters): Standing {
-  const why: string[] = [];
+  const why: Reason[] = [];
   if (grounds.isGuilty)
-    return { level: EXPERIMENTAL, untilWallUs: NEVER_US, why: ['there is proof of its misbehaviour'] };
+    return { level: EXPERIMENTAL, untilWallUs: NEVER_US, why: [because('proven-misbehaviour')] };
   let level = Math.max(EXPERIMENTAL, grounds.attested);
   let untilWallUs = level > EXPERIMENTAL ? grounds.attestedUntilWallUs : NEVER_US;
-  if (level > EXPERIMENTAL) why.push(`an attestor grants it level ${level}`);
+  if (level > EXPERIMENTAL) why.push(because('attested', level));
   const backing = countedVouches(grounds.vouches, wallUs, rules, why);
-  const stepTo = (next: number, until: number, reason: string): void => {
+  const stepTo = (next: number, until: number, reason: Reason): void => {
     level = next;
     untilWallUs = Math.min(untilWallUs, until);
     why.push(reason);
   };
   if (level < PEER) {
     const lack = findUnmetRequirement(grounds, backing, PEER, 1, 1, rules.risePeerUs, rules.peerUptimePpm);
-    if (lack === null) stepTo(PEER, lastUntil(backing, PEER, 1), 'vouched for as a peer');
+    if (lack === null) stepTo(PEER, lastUntil(backing, PEER, 1), because('vouched-peer'));
     else why.push(lack);
   }
   if (level === PEER) {
@@ -71,13 +72,13 @@ export function standingOf(grounds: TrustEvidence, wallUs: number, rules: Parame
       communityUptimePpm,
     );
     // Use the earliest expiry, because any of the vouches may be needed.
-    if (lack === null) stepTo(COMMUNITY, lastUntil(backing, COMMUNITY, 0), 'vouched for as a community node');
+    if (lack === null) stepTo(COMMUNITY, lastUntil(backing, COMMUNITY, 0), because('vouched-community'));
     else why.push(lack);
   }
   if (level === COMMUNITY) {
     const audit = grounds.audits.find((one) => isValidAudit(one, wallUs, rules));
-    if (audit === undefined) why.push('no audit is in force');
-    else stepTo(VERIFIED, audit.untilWallUs, 'audited');
+    if (audit === undefined) why.push(because('no-audit'));
+    else stepTo(VERIFIED, audit.untilWallUs, because('audited'));
   }
   return { level, untilWallUs, why };
 }
@@ -92,16 +93,19 @@ function countedVouches(
   vouches: readonly BackedVouch[],
   wallUs: number,
   { maxVouches }: Parameters,
-  why: string[],
+  why: Reason[],
 ): BackedVouch[] {
   const counted = new Map<number, BackedVouch>();
+  const report = (reason: CodedReason): void => {
+    if (!why.some((one) => codeOf(one) === reason.code)) why.push(reason);
+  };
   for (const one of vouches) {
     const { vouch, voucherLevel, inForce, isGuilty } = one;
     if (!isInForce(vouch, wallUs) || vouch.voucher === vouch.subject) continue;
-    if (isGuilty) why.push('a voucher has misbehaved');
-    else if (!mayDo(voucherLevel, 'vouch')) why.push('a voucher may not vouch');
+    if (isGuilty) report(because('voucher-misbehaved'));
+    else if (!mayDo(voucherLevel, 'vouch')) report(because('voucher-unqualified'));
     // If a node vouches for more than `maxVouches` nodes at once, all its vouches are ignored.
-    else if (inForce > maxVouches) why.push(`a voucher vouches for ${inForce} nodes at once`);
+    else if (inForce > maxVouches) report(because('voucher-over-limit', inForce));
     else {
       const before = counted.get(vouch.voucher);
       if (before === undefined || before.vouch.level < vouch.level) counted.set(vouch.voucher, one);
@@ -119,13 +123,13 @@ function findUnmetRequirement(
   controllers: number,
   leastUs: number,
   leastPpm: number,
-): string | null {
+): Reason | null {
   const enough = backing.filter(({ vouch }) => vouch.level >= level);
-  if (enough.length < count) return `${enough.length} of ${count} vouches for level ${level}`;
+  if (enough.length < count) return because('too-few-vouches', enough.length, count, level);
   const runBy = new Set(enough.map((one) => one.runBy));
-  if (runBy.size < controllers) return `its vouchers belong to ${runBy.size} of ${controllers} organisations`;
-  if (observedUs < leastUs) return `observed for ${observedUs} of ${leastUs} µs`;
-  return uptimePpm < leastPpm ? `up for ${uptimePpm} of ${leastPpm} ppm of the time` : null;
+  if (runBy.size < controllers) return because('too-few-organisations', runBy.size, controllers);
+  if (observedUs < leastUs) return because('observed-too-briefly', observedUs, leastUs);
+  return uptimePpm < leastPpm ? because('uptime-too-low', uptimePpm, leastPpm) : null;
 }
 
 /** Returns the latest expiry among the vouches for this trust level, or the earliest expiry if `count` is 0. */

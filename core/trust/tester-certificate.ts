@@ -8,6 +8,7 @@ import type { AdmissionTerms, Certificate, Genesis } from '../schema/admission-d
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { admissionHash } from './admission.ts';
 import { genesisHash, isRemoved } from './genesis.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 const PREFIX = 'tester of ';
 const LIFETIME_US = 3_600 * SECOND_US;
@@ -51,7 +52,7 @@ export function findTesterFault(
   certificate: Certificate,
   subject: Peer,
   now: Now,
-): string | null {
+): Reason | null {
   const { signatures, fromWallUs, untilWallUs } = certificate;
   const hash = admissionHash(pure, certificate);
   const isValid =
@@ -61,10 +62,8 @@ export function findTesterFault(
     signatures.length === 2 &&
     signatures[0].operator !== signatures[1].operator &&
     signatures.every(({ operator, signature }) => pure.verify(operator, hash, signature));
-  if (!isValid) return 'the invitation is not valid for this tester and cluster';
-  return isTesterCurrent(genesis, certificate, now)
-    ? null
-    : 'the invitation has expired, or its signer is not an operator in office';
+  if (!isValid) return because('tester-invitation-invalid');
+  return isTesterCurrent(genesis, certificate, now) ? null : because('tester-invitation-expired');
 }
 
 /** Returns true while a verified certificate is in force. It ends early if its operator leaves office. */

@@ -10,6 +10,8 @@ import { fieldsOf } from '../base/json-shape.ts';
 import { memberIdIn } from '../base/relay-path.ts';
 import { authorizeAt } from '../base/signed-request.ts';
 import { urlOf } from '../net/link.ts';
+import { explain, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
+import { upgradeReason } from '../../core/wording/released.ts';
 
 const CONNECT_MS = 5_000;
 /** The longest time for which a node holds an HTTP request open. */
@@ -21,6 +23,16 @@ const ANSWER_MS = 10_000;
 /** The node refused, or did not answer. */
 export class CallFailed extends Error {
   override readonly name = 'CallFailed';
+  /** The error code of a refusal, e.g. `NOT_ADMITTED`, or null. */
+  code: string | null = null;
+  /** The reason code and its arguments, or null if the node gave none. */
+  reason: CodedReason | null = null;
+}
+
+/** Returns the error for a reason that a node gave. Its message starts with `context`. */
+export function rejection(context: string, received: Reason, code: string | null = null): CallFailed {
+  const reason = upgradeReason(received);
+  return Object.assign(new CallFailed(`${context}: ${explain(reason)}`), { code }, reasonField(reason));
 }
 
 /** The description of a node that `/v1/node` returns. */
@@ -100,7 +112,7 @@ export class Caller {
     try {
       return await this.ask<T>(kind, body, wanted, [], withinMs);
     } catch (error) {
-      if (!this.card.isGuarded || !(error as Error).message.startsWith('NOT_ADMITTED')) throw error;
+      if (!this.card.isGuarded || (error as CallFailed).code !== 'NOT_ADMITTED') throw error;
       throw new CallFailed(
         `this key may not manage ${this.card.name}; its owner can list the key under \`admins\` in node.yaml, or run this command with the node's folder`,
       );
@@ -147,7 +159,7 @@ export class Caller {
     if (!isValid || envelope.kind !== REFUSED)
       throw new CallFailed(`${this.card.name} sent an invalid reply`);
     const { code, detail } = envelope.body as Refused;
-    throw new CallFailed(`${ERROR_CODES[code]}: ${detail}`);
+    throw rejection(ERROR_CODES[code], detail, ERROR_CODES[code]);
   }
 }
 

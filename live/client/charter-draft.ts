@@ -17,6 +17,7 @@ import type { NodeCard } from './caller.ts';
 import { spellingHint, readTrackRule } from './change-text.ts';
 import { DecisionLog } from './decision-log.ts';
 import { readDocument } from '../../core/governance/log/exported-log.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 export class CharterDraft {
   readonly log: DecisionLog;
@@ -123,7 +124,7 @@ export function tracksWith(ballot: number | undefined, rules: readonly string[])
     const beyond = said.find(({ field, value }) => changeTrack(usual, field, value) === null);
     const fault =
       beyond === undefined ? findTrackFault(track) : `${beyond.track}.${beyond.word} is out of range`;
-    if (fault !== null) throw new RangeError(fault);
+    if (fault !== null) throw new RangeError(explain(fault));
     return track;
   });
 }

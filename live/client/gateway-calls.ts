@@ -1,11 +1,12 @@
 /** Sends a signed HTTP request to each gateway in turn, until one succeeds or refuses definitively. */
 import { randomUUID } from 'node:crypto';
-import { ALLOWS_NOTHING } from '../../core/schema/location-policy.ts';
 import { exchange, ExchangeError, type Answer, type ExchangeOptions } from '../base/http-client.ts';
 import { authorize, authorizeAt, nextExpiryMs } from '../base/signed-request.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import { memberIdIn } from '../base/relay-path.ts';
 import { fieldsOf } from '../base/json-shape.ts';
+import { codeOf, explain, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
+import { reasonOfJson } from '../../core/wording/released.ts';
 
 /** A gateway refused the request, or no gateway responded. */
 export class GatewayRefused extends Error {
@@ -15,6 +16,8 @@ export class GatewayRefused extends Error {
   readonly definite: boolean;
   readonly retryable: boolean;
   readonly retryAfterMs: number;
+  /** The reason code and its arguments, or null if the node gave none. */
+  readonly reason: CodedReason | null;
 
   constructor(said: {
     readonly code: string;
@@ -22,16 +25,19 @@ export class GatewayRefused extends Error {
     readonly retryable: boolean;
     readonly retryAfterMs: number;
     readonly detail: string;
+    readonly reason?: CodedReason | null;
   }) {
     super(said.detail === '' ? said.code : said.detail);
     this.code = said.code;
+    this.reason = said.reason ?? null;
     this.definite = said.definite;
     this.retryable = said.retryable;
     this.retryAfterMs = said.retryAfterMs;
   }
 
-  static definitely(code: string, detail: string): GatewayRefused {
-    return new GatewayRefused({ code, definite: true, retryable: false, retryAfterMs: 0, detail });
+  static definitely(code: string, reason: Reason): GatewayRefused {
+    const why = { detail: explain(reason), ...reasonField(reason) };
+    return new GatewayRefused({ code, definite: true, retryable: false, retryAfterMs: 0, ...why });
   }
 }
 
@@ -216,8 +222,13 @@ export class GatewayCalls {
 }
 
 /** Returns true if the refusal is specific to this gateway, so that another may succeed. */
-function isGatewaySpecific({ code, message }: GatewayRefused): boolean {
-  return code === 'ELSEWHERE' || code === NOT_A_NODE || message.includes(ALLOWS_NOTHING);
+function isGatewaySpecific({ code, reason }: GatewayRefused): boolean {
+  return code === 'ELSEWHERE' || code === NOT_A_NODE || isRegionRefusal(reason);
+}
+
+function isRegionRefusal(reason: CodedReason | null): boolean {
+  const codes = [reason, ...(reason?.args ?? [])].map(codeOf);
+  return codes.includes('gateway-region') || codes.includes('reader-region');
 }
 
 /** Picks the more informative refusal. Unreachable or ineligible gateways are reported only as a last resort. */
@@ -274,11 +285,13 @@ export function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): 
     // Report a non-JSON response verbatim.
     said = { code: 'NO_ANSWER', detail: Buffer.from(answer).toString('utf8').slice(0, 200) };
   }
+  const reason = reasonOfJson(String(said['detail']), said['reason']);
   return new GatewayRefused({
     code: String(said['code']),
     definite: said['definite'] === true,
     retryable: said['retryable'] !== false,
     retryAfterMs: Number(said['retryAfterMs'] ?? 0),
-    detail: said['detail'] === '' ? `${name}: ${String(said['code'])}` : String(said['detail']),
+    detail: said['detail'] === '' ? `${name}: ${String(said['code'])}` : explain(reason),
+    ...reasonField(reason),
   });
 }

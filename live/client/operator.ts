@@ -1,5 +1,5 @@
 /** Signs an operator's governance documents locally and submits them to a node, which distributes them. */
-import { documentOf, KNOWN } from '../../core/governance/log/archive.ts';
+import { documentOf } from '../../core/governance/log/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
 import { findChangeFault } from '../../core/governance/log/change-validation.ts';
 import type { Change } from '../../core/governance/documents/changes.ts';
@@ -14,8 +14,9 @@ import { doesDecide, type Track } from '../../core/governance/documents/tracks.t
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { signHash } from '../base/identity.ts';
-import { CallFailed, type Caller, type NodeCard } from './caller.ts';
+import { CallFailed, rejection, type Caller, type NodeCard } from './caller.ts';
 import type { DecisionLog } from './decision-log.ts';
+import { codeOf, explain } from '../../core/wording/reason.ts';
 
 export class Operator {
   readonly peer: Peer;
@@ -83,7 +84,7 @@ export class Operator {
     const decides = faults.find(({ track }) => changes.every(({ what }) => doesDecide(track, what)));
     throw new CallFailed(
       (decides?.fault ?? faults.length === 1)
-        ? (decides ?? faults[0]!).fault!
+        ? explain((decides ?? faults[0]!).fault!)
         : 'no single track covers all these changes: split them into several proposals',
     );
   }
@@ -164,7 +165,7 @@ export async function submitDocument(
     GOVERNANCE_SUBMITTED,
   );
   const fault = faults[0] ?? '';
-  if (fault !== '' && fault !== KNOWN)
-    throw new CallFailed(`${caller.card.name} rejected the document: ${fault}`);
-  return fault !== KNOWN;
+  const isNew = codeOf(fault) !== 'already-recorded';
+  if (fault !== '' && isNew) throw rejection(`${caller.card.name} rejected the document`, fault);
+  return isNew;
 }

@@ -13,8 +13,9 @@ import { LiveIds } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
 import { callAdmin } from '../folder/admin-socket.ts';
 import type { ListedModel } from '../http/models-http.ts';
-import { CallFailed } from './caller.ts';
+import { rejection } from './caller.ts';
 import type { NodeManifest } from './node-manifest.ts';
+import { reasonOfJson } from '../../core/wording/released.ts';
 
 /** Downloads, trials and handovers are slow, and admission waits for operators. */
 const ORDER_MS = 24 * 3_600_000;
@@ -91,7 +92,7 @@ export class OwnNode implements ClusterDiscovery, ModelSync {
     const reply = await this.order(kind, body);
     if (reply.kind !== REFUSED) return reply.body as T;
     const { code, detail } = reply.body as Refused;
-    throw new CallFailed(`${ERROR_CODES[code]}: ${detail}`);
+    throw rejection(ERROR_CODES[code], detail, ERROR_CODES[code]);
   }
 
   private async order(kind: number, body: unknown): Promise<{ kind: number; body: unknown }> {
@@ -111,15 +112,20 @@ export class OwnNode implements ClusterDiscovery, ModelSync {
   }
 
   private async discover<T>(method: keyof ClusterDiscovery, ...words: unknown[]): Promise<T> {
-    type Reply = { result: T; refusal?: [code: string, detail: string, canBeTriedAgain: boolean] };
-    const { result, refusal } = await callAdmin<Reply>(
+    type Reply = {
+      result: T;
+      refusal?: [code: string, detail: string, canBeTriedAgain: boolean];
+      reason?: unknown;
+    };
+    const { result, refusal, reason } = await callAdmin<Reply>(
       this.folder,
       'POST',
       `/discovery/${method}`,
       words,
       ORDER_MS,
     );
-    if (refusal !== undefined) throw new DiscoveryRefused(...refusal);
-    return result;
+    if (refusal === undefined) return result;
+    const [code, detail, canBeTriedAgain] = refusal;
+    throw new DiscoveryRefused(code, reasonOfJson(detail, reason), canBeTriedAgain);
   }
 }

@@ -9,6 +9,7 @@ import { readAgentRequest } from '../http/agent-request.ts';
 import { signPlan, type SignedPlan } from '../http/agent-documents.ts';
 import { GatewayCalls, GatewayRefused, type Call } from './gateway-calls.ts';
 import type { PodOwner } from './pod-owner.ts';
+import type { CodedReason } from '../../core/wording/reason.ts';
 
 /** An agent's status, as reported by a gateway. */
 export interface AgentStatus {
@@ -16,6 +17,7 @@ export interface AgentStatus {
   readonly state: string;
   readonly code?: string;
   readonly detail?: string;
+  readonly reason?: CodedReason;
   readonly step: number;
   readonly steps: number;
   readonly host: string;

@@ -27,6 +27,7 @@ import { MAX_INLINE_BYTES, isOutOfBand } from '../net/content-transfer.ts';
 import { hashBytes, signHash, type Identity } from '../base/identity.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import type { PackedModel } from '../models/model-files.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 /** How long to wait for a node to list an update, and the polling interval. */
 const LISTED_MS = 5_000;
@@ -83,7 +84,7 @@ export class Publisher {
       pages: pagesOf(hashes).map((page) => hashOfPage(ids, page)),
     };
     const fault = findEntryFault(terms);
-    if (fault !== null) throw new RangeError(`${described.name}: ${fault}`);
+    if (fault !== null) throw new RangeError(`${described.name}: ${explain(fault)}`);
     const id = idOfEntry(ids, terms);
     const entry: ModelEntry = { ...terms, signature: signHash(identity, id) };
     const chunks = hashes.map((hash, i) => refOfChunk(entry, Math.floor(i / MAX_PAGE), i % MAX_PAGE, hash));

@@ -6,7 +6,7 @@ import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { countSigners } from '../../core/trust/signatures.ts';
 import { signHash } from '../base/identity.ts';
-import { CallFailed, type Caller } from './caller.ts';
+import { CallFailed, rejection, type Caller } from './caller.ts';
 import type { DecisionLog } from './decision-log.ts';
 import { NO_LEDGER_DOCUMENT } from './ledger-client.ts';
 
@@ -69,7 +69,7 @@ export class Treasurer {
       LEDGER_SUBMITTED,
     );
     const [fault = ''] = faults;
-    if (fault !== '') throw new CallFailed(`${this.caller.card.name} rejected the document: ${fault}`);
+    if (fault !== '') throw rejection(`${this.caller.card.name} rejected the document`, fault);
   }
 }
 

@@ -19,6 +19,7 @@ import { readState, writeState, type ClusterState } from './state-file.ts';
 import { departedOf, displayNamesOf, suppliedDocumentsOf } from '../../core/board/supply.ts';
 import { Sync } from './sync.ts';
 import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-board.ts';
+import { explainReceived } from '../../core/wording/released.ts';
 
 const TICK_MS = 500;
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
@@ -221,5 +222,5 @@ export class BoardReplica {
 }
 
 function reasonOf(reply: { readonly body: unknown } | null): string {
-  return reply === null ? 'it timed out' : (reply.body as Refused).detail;
+  return reply === null ? 'it timed out' : explainReceived((reply.body as Refused).detail);
 }

@@ -13,6 +13,7 @@ import { cardShape, ClusterError, jsonOf, type Card } from '../../core/board/sha
 import { writeState } from './state-file.ts';
 import { hasAddress } from '../../core/board/supply.ts';
 import { type LiveBoard, liveBoard, signerOf, wallUs } from './live-board.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 export interface Founding {
   readonly name: string;
@@ -41,7 +42,7 @@ export function foundCluster(
   const { name: cluster, region = settings.region, threshold, parameters } = founding;
   const genesis = { cluster, region, operators, threshold };
   const fault = findGenesisFault(genesis);
-  if (fault !== null) throw new ClusterError(fault);
+  if (fault !== null) throw new ClusterError(explain(fault));
   const board = liveBoard(ids, () => genesis);
   const card = applicationOf(folder, identity, board.genesis, ids);
   if (!hasAddress(card))

@@ -18,6 +18,7 @@ import {
   payloadType,
 } from './payloads.ts';
 import type { Agreement } from './encryption.ts';
+import { because, type Reason } from '../../core/wording/reason.ts';
 
 /** The protocol's error field holds 256 bytes, including a prefix. */
 const MAX_ERROR_CHARACTERS = 200;
@@ -163,22 +164,27 @@ class PieceBatcher {
   }
 }
 
-/** The OpenAI routes read the error's code from the start of the text. */
+const INVALID_REASONS = {
+  context_length_exceeded: 'context-length-exceeded',
+  unsupported_parameter: 'unsupported-parameter',
+  invalid_value: 'invalid-value',
+} as const;
+
 function failureOfError(provider: string, error: unknown): Inferred {
   if (error instanceof MalformedPayload)
-    return failure(provider, `invalid_value: ${error.message}`, FAILURE_INVALID);
-  if (!(error instanceof InvalidRequest)) return failure(provider, error, null);
-  const kind = error.code === 'over_budget' ? FAILURE_OVER_BUDGET : FAILURE_INVALID;
-  return failure(provider, `${error.code}: ${error.message}`, kind);
+    return failure(provider, because('invalid-value', shortenError(error)), FAILURE_INVALID);
+  if (!(error instanceof InvalidRequest)) return failure(provider, shortenError(error), null);
+  if (error.code === 'over_budget') return failure(provider, because('over-budget'), FAILURE_OVER_BUDGET);
+  return failure(provider, because(INVALID_REASONS[error.code], shortenError(error)), FAILURE_INVALID);
 }
 
-function failure(provider: string, error: unknown, kind: number | null): Inferred {
+function failure(provider: string, error: Reason, kind: number | null): Inferred {
   return {
     answer: null,
     generatedTokens: 0,
     provider,
     computedUs: 0,
-    error: shortenError(error),
+    error,
     failure: kind,
   };
 }

@@ -57,8 +57,8 @@ export function routeOrders(app: Express, host: AdminHost): void {
         });
       } catch (error) {
         if (!(error instanceof OrderRefused)) throw error;
-        const { code, message, canBeTriedAgain } = error;
-        response.json({ refusal: [code, message.slice(code.length + 2), canBeTriedAgain] });
+        const { code, message, canBeTriedAgain, reason } = error;
+        response.json({ refusal: [code, message.slice(code.length + 2), canBeTriedAgain], reason });
       }
     });
 }

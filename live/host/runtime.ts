@@ -29,6 +29,7 @@ import { Operations } from './operations.ts';
 import { expiriesOfNode } from './expiry.ts';
 import { HealthLog } from './health-log.ts';
 import { routeVouches } from './vouching.ts';
+import { codeOf, explain } from '../../core/wording/reason.ts';
 
 const DRAIN_POLL_MS = 50;
 
@@ -190,8 +191,10 @@ export class NodeRuntime {
     if (liar !== null) log.warn({ liar }, 'a peer sent invalid model data and will not be asked again');
     if (noted.note === NOTE_EXPIRED && noted.chosen === envelope.from)
       log.error('the admission has expired; the node is outside its cluster until the operators renew it');
-    if (noted.note === NOTE_POD_ABSENCE) log.warn({ status: 'watershed pod hosts' }, noted.why);
-    if (noted.note === NOTE_POD_OVERRIDE) log.warn({ operator: live.ids.idOf(noted.chosen) }, noted.why);
+    if (noted.note === NOTE_POD_ABSENCE)
+      log.warn({ status: 'watershed pod hosts', reason: codeOf(noted.why) }, explain(noted.why));
+    if (noted.note === NOTE_POD_OVERRIDE)
+      log.warn({ operator: live.ids.idOf(noted.chosen), reason: codeOf(noted.why) }, explain(noted.why));
     this.operations.onNoted(envelope, wallUs);
     this.events.onNoted?.(envelope, wallUs);
   }

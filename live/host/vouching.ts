@@ -13,6 +13,7 @@ import { sendError } from '../http/http-replies.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { AdminError } from '../folder/admin-socket.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const BODY_LIMIT = 4_096;
 
@@ -76,7 +77,7 @@ export async function vouch({ live, console }: Voucher, json: unknown): Promise<
     vouch: { ...terms, signature: signHash(identity, hashVouch(ids, terms)) },
   });
   const fault = reply?.kind === TRUST_RESULT ? (reply.body as TrustResult).fault : 'the node did not reply';
-  if (fault !== '') throw new AdminError(fault);
+  if (fault !== '') throw new AdminError(explain(fault));
   const { risePeerUs, riseCommunityUs } = config.parameters;
   return {
     voucher: live.config.name,

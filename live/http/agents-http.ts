@@ -6,7 +6,7 @@ import { idOf, type AgentId, type FoundAgents, type AgentOutcome, type StepOutpu
 import type { AgentOwner } from './agent-owner.ts';
 import { readAgentRequest } from './agent-request.ts';
 import type { SignedAgents } from './signed-agents.ts';
-import { nameOf, readKey, sendError, sendKeyReused, sendRefused } from './http-replies.ts';
+import { describeReason, nameOf, readKey, sendError, sendKeyReused, sendRefused } from './http-replies.ts';
 import { isDirectlyLocal } from '../../formats/host-check.ts';
 import { decodeResult, payloadType } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
@@ -202,7 +202,7 @@ function describe(live: LiveNode, state: AgentState): Record<string, unknown> {
     agent: nameAgent(idOf(state)),
     state: AGENT_STATES[state.state],
     ...(state.code === OK ? {} : { code: ERROR_CODES[state.code] }),
-    ...(state.detail === '' ? {} : { detail: state.detail }),
+    ...(state.detail === '' ? {} : describeReason(state.detail)),
     step: state.step,
     steps: state.steps,
     host: nameOf(live, state.host),

@@ -19,6 +19,7 @@ import type { KeyRequests } from './api-key-access.ts';
 import { callerOf, isGuarded } from './guard.ts';
 import type { Client, RequestOutcome, GatewayUser, InferenceRequest } from './gateway-user.ts';
 import {
+  describeReason,
   describeRefusal,
   nameOf,
   readKey,
@@ -31,6 +32,7 @@ import type { Metrics } from './metrics.ts';
 import { beganMsOf } from './open-requests.ts';
 import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
 import { readQuestion } from './ask-request.ts';
+import { because } from '../../core/wording/reason.ts';
 
 const BODY_LIMIT = 512 * 1024;
 const NDJSON = 'application/x-ndjson';
@@ -130,8 +132,8 @@ function sendOutcome(live: LiveNode, response: Response, ending: RequestOutcome,
   if (answer === null || output === null) {
     const code = ending.code === OK ? UNKNOWN_OUTCOME : ending.code;
     const isBare = code === NO_ELIGIBLE_NODE && ending.refused?.detail === '';
-    const detail = `no node in the allowed regions can serve the request: ${ending.question.regions.join(', ')}`;
-    const more = { requestId, ...(isBare ? { detail } : {}) };
+    const detail = because('no-node-in-regions', ending.question.regions.join(', '));
+    const more = { requestId, ...(isBare ? describeReason(detail) : {}) };
     if (!response.headersSent) return sendRefused(live, response, code, ending.refused, more);
     writeLine(response, { ...describeRefusal(live, code, ending.refused), ...more });
     return void response.end();

@@ -2,6 +2,7 @@
 import type { Request, Response } from 'express';
 import type { Refused } from '../../core/schema/kinds.ts';
 import {
+  REJECTION_CODES,
   ERROR_CODES,
   isDefinite,
   isRetryable,
@@ -13,6 +14,9 @@ import {
 } from '../../core/schema/outcomes.ts';
 import { KeyReused } from './idempotency-keys.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { because, reasonField, type Reason, type CodedReason } from '../../core/wording/reason.ts';
+import { explainInReply } from '../../core/wording/reason-shape.ts';
+import { upgradeReason } from '../../core/wording/released.ts';
 
 export const STATUS: Readonly<Record<ErrorName, number>> = {
   OK: 200,
@@ -38,7 +42,7 @@ export function sendRefused(
   response: Response,
   code: ErrorCode,
   refused: Refused | null,
-  more: Readonly<Record<string, string>>,
+  more: Readonly<Record<string, unknown>>,
 ): void {
   const body = describeRefusal(live, code, refused);
   if (body.retryAfterMs > 0) response.setHeader('Retry-After', Math.ceil(body.retryAfterMs / 1_000));
@@ -56,30 +60,38 @@ export function describeRefusal(
     definite: isDefinite(code),
     retryable: isRetryable(code),
     retryAfterMs,
-    detail: detailOf(code, refused),
+    ...describeReason(detailOf(code, refused)),
     struck: (refused?.struck ?? []).map(({ peer, cluster, reason }) => ({
       node: nameOf(live, peer),
       cluster,
       reason: REJECTION_REASONS[reason],
+      code: REJECTION_CODES[reason],
     })),
   };
 }
 
+/** Returns the JSON fields of a reason: `detail` in English, and `reason` if it has a code. */
+export function describeReason(received: Reason): { readonly detail: string; readonly reason?: CodedReason } {
+  const reason = upgradeReason(received);
+  return { detail: explainInReply(reason), ...reasonField(reason) };
+}
+
 /** The core's detail comes from the last node that it asked, which may be a bridge that found no offer at all. */
-function detailOf(code: ErrorCode, refused: Refused | null): string {
+function detailOf(code: ErrorCode, refused: Refused | null): Reason {
   if (code === TRUST_TOO_LOW && refused?.struck.some(({ reason }) => reason === REJECTED_TRUST) === true)
-    return 'the nodes with this model are below the minimum trust level of the request; lower it, or ask an operator to promote one';
+    return because('nodes-below-trust');
   return refused?.detail ?? '';
 }
 
 /** Sends a definite, non-retryable error about the HTTP request itself. */
-export function sendError(response: Response, status: number, code: string, detail: string): void {
+export function sendError(response: Response, status: number, code: string, detail: Reason): void {
   response.status(status).json({
     code,
     definite: true,
     retryable: false,
     retryAfterMs: 0,
-    detail,
+    detail: explainInReply(detail),
+    ...reasonField(detail),
     struck: [],
   });
 }

@@ -20,6 +20,7 @@ import { readDocument, sendRequestError, type Authenticator } from './authentica
 import type { GatewayUser } from './gateway-user.ts';
 import { sendError, sendRefused } from './http-replies.ts';
 import { numbersOf } from './idempotency-keys.ts';
+import type { Reason } from '../../core/wording/reason.ts';
 
 const BODY_LIMIT = 16 * 1024;
 const REPLY_MS = 2_000;
@@ -99,7 +100,7 @@ async function passHorizon(node: Node): Promise<void> {
     await sleep(horizonMs - Date.now());
 }
 
-function refusal(code: ErrorCode, detail: string): Refused {
+function refusal(code: ErrorCode, detail: Reason): Refused {
   return { code, detail, retryAfterUs: 0, struck: [] };
 }
 

@@ -8,9 +8,17 @@ import {
   REJECTION_REASONS,
   type ErrorName,
 } from '../../core/schema/outcomes.ts';
-import { INVALID_REQUEST_CODES } from '../inference/task.ts';
 import type { RequestOutcome } from './gateway-user.ts';
 import { STATUS } from './http-replies.ts';
+import {
+  codeOf,
+  explain,
+  reasonField,
+  type Reason,
+  type CodedReason,
+  type ReasonCode,
+} from '../../core/wording/reason.ts';
+import { upgradeReason } from '../../core/wording/released.ts';
 
 export class ApiError extends Error {
   override readonly name = 'ApiError';
@@ -19,6 +27,8 @@ export class ApiError extends Error {
   readonly param: string | null;
   /** The delay before a client may retry, or null if it must not. */
   readonly retryAfterMs: number | null;
+  /** The reason that a node gave, which Watershed adds to OpenAI's fields. */
+  reason?: CodedReason;
 
   constructor(
     status: number,
@@ -34,8 +44,8 @@ export class ApiError extends Error {
   }
 
   toJSON(): object {
-    const { message, status, param, code } = this;
-    return { error: { message, type: typeOf(status), param, code } };
+    const { message, status, param, code, reason } = this;
+    return { error: { message, type: typeOf(status), param, code, ...reasonField(reason ?? '') } };
   }
 }
 
@@ -65,18 +75,25 @@ export function sendApiError(response: Response, error: ApiError): void {
 }
 
 /** Translates a request that ended without an answer. */
-export function errorOfEnding({ code, refused, question }: RequestOutcome, hasStreamed: boolean): ApiError {
+export function errorOfEnding(ending: RequestOutcome, hasStreamed: boolean): ApiError {
+  const reason = upgradeReason(ending.refused?.detail ?? '');
+  return Object.assign(errorOf(ending, reason, hasStreamed), reasonField(reason));
+}
+
+const OPENAI_CODES = new Map<ReasonCode | null, string>([
+  ['context-length-exceeded', 'context_length_exceeded'],
+  ['unsupported-parameter', 'unsupported_parameter'],
+]);
+
+function errorOf(
+  { code, refused, question }: RequestOutcome,
+  detail: Reason,
+  hasStreamed: boolean,
+): ApiError {
   const name = ERROR_CODES[code] ?? 'INTERNAL';
-  const detail = refused?.detail ?? '';
   if (name === 'UNKNOWN_MODEL') return unknownModel(question.model);
-  if (name === 'INVALID_REQUEST') {
-    const known = INVALID_REQUEST_CODES.find((one) => detail.startsWith(`${one}: `));
-    return new ApiError(
-      400,
-      known ?? 'invalid_value',
-      detail.slice(known === undefined ? 0 : known.length + 2),
-    );
-  }
+  if (name === 'INVALID_REQUEST')
+    return new ApiError(400, OPENAI_CODES.get(codeOf(detail)) ?? 'invalid_value', explain(detail));
   const reasons = new Set(refused?.struck.map(({ reason }) => reason));
   // Suggest other regions only if a node rejected the region, and not for a debt or a missing peering.
   if (name === 'NO_ELIGIBLE_NODE' && reasons.size > 0 && !reasons.has(REJECTED_REGION)) {
@@ -89,7 +106,7 @@ export function errorOfEnding({ code, refused, question }: RequestOutcome, hasSt
   // A retry after an unknown outcome could be billed twice, and a request that ran out of time would do so again.
   const mayRetry = isRetryable(code) && isDefinite(code) && name !== 'DEADLINE_EXCEEDED';
   const retryAfterMs = mayRetry ? Math.ceil((refused?.retryAfterUs ?? 1_000_000) / 1_000) : null;
-  const message = detail === '' ? cause : `${cause} (${detail})`;
+  const message = detail === '' ? cause : `${cause} (${explain(detail)})`;
   return new ApiError(name === 'OVERLOADED' ? 429 : STATUS[name], name.toLowerCase(), message, {
     retryAfterMs,
   });

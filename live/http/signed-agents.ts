@@ -12,7 +12,6 @@ import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { decideUse } from '../../core/consent/authorisation.ts';
 import { planShape, type Plan } from '../../core/schema/agent-plan.ts';
 import { podsOfStep } from '../../core/consent/agent-proposal.ts';
-import { SEALED_FROM_AGENTS } from '../../core/pods/access/exports.ts';
 import type { PodConsented } from '../../core/schema/pod-records.ts';
 import {
   CONSENT_REQUIRED,
@@ -35,6 +34,8 @@ import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { PodRequests } from './pod-requests.ts';
 import type { SignedCall } from './authenticator.ts';
+import { because, type Reason } from '../../core/wording/reason.ts';
+import { upgradeReason } from '../../core/wording/released.ts';
 
 /** Timeout for checking a pod's consent log before an agent starts. */
 const LOOK_MS = 2_000;
@@ -112,11 +113,14 @@ export class SignedAgents {
     const body = { owner, number, told: EMPTY_CONSENT_LOG, taken: [], ...time };
     const request = { person, ...numbersOf('', null), kind: POD_CONSENT, body, waitMs: LOOK_MS };
     const said = await this.visitors.ask(request);
-    const refuse = (code: ErrorCode, why: string, retryAfterUs = 0): Refused => ({
+    const refuse = (code: ErrorCode, why: Reason, retryAfterUs = 0): Refused => ({
       ...{ code, retryAfterUs, struck: [] },
-      detail: `pod ${number} of ${owner === person ? 'yours' : this.live.ids.idOf(owner)}: ${why}`,
+      detail:
+        owner === person
+          ? because('own-pod', number, why)
+          : because('pod-of-owner', number, this.live.ids.idOf(owner), why),
     });
-    if (said === null) return refuse(NOT_READY, 'no pod host has answered', 1_000_000);
+    if (said === null) return refuse(NOT_READY, because('pod-hosts-timed-out'), 1_000_000);
     if ('refused' in said) {
       const { code, detail, retryAfterUs } = said.refused;
       // Hosts do not show another person's consent log to a stranger, so check the permission on its own.
@@ -125,19 +129,19 @@ export class SignedAgents {
         return shut === null ? null : refuse(code, shut);
       }
       // Nothing has been started yet, so the outcome is definite.
-      return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, detail, retryAfterUs);
+      return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, upgradeReason(detail), retryAfterUs);
     }
     const { book, hasSealed } = said.body as PodConsented;
     const shut = this.findMissingConsent(person, pod, book);
     if (shut !== null) return refuse(CONSENT_REQUIRED, shut);
-    return hasSealed && !hasResultKey ? refuse(NO_ELIGIBLE_NODE, SEALED_FROM_AGENTS) : null;
+    return hasSealed && !hasResultKey ? refuse(NO_ELIGIBLE_NODE, because('result-key-required')) : null;
   }
 
   private findMissingConsent(
     reader: Peer,
     { owner, number, plan, permission }: PodOfRequest,
     book: ConsentLog,
-  ): string | null {
+  ): Reason | null {
     const { ids, driver } = this.live;
     // Use any permitted region here. The node that uses the pod checks its real region.
     const [region = ''] = permission?.proposal.terms.regions ?? [];
@@ -145,7 +149,10 @@ export class SignedAgents {
     const { emergencyUs } = driver.node.config.parameters;
     const verdict = decideUse(ids, { wallUs: Date.now() * 1_000, emergencyUs }, use, permission, book);
     if (verdict.shut === 0) return null;
-    return `the ${verdict.shut === FIRST_LOCK ? 'first' : 'second'} lock is shut: ${verdict.reason}`;
+    return because(
+      verdict.shut === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check',
+      verdict.reason,
+    );
   }
 }
 

@@ -96,13 +96,11 @@ export interface Backend {
   run(job: InferenceJob): Promise<InferenceResult>;
 }
 
-export const INVALID_REQUEST_CODES = [
-  'context_length_exceeded',
-  'unsupported_parameter',
-  'invalid_value',
-  'over_budget',
-] as const;
-export type InvalidRequestCode = (typeof INVALID_REQUEST_CODES)[number];
+export type InvalidRequestCode =
+  | 'context_length_exceeded'
+  | 'unsupported_parameter'
+  | 'invalid_value'
+  | 'over_budget';
 
 /** A client error (R5.3-7). Journals store the message, so it never quotes the request. Limit: 160 ASCII characters. */
 export class InvalidRequest extends Error {

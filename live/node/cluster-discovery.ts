@@ -17,6 +17,8 @@ import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
+import { explain, type Reason, type CodedReason } from '../../core/wording/reason.ts';
+import { upgradeReason } from '../../core/wording/released.ts';
 
 /** A discovered cluster. Discovery does not imply trust. */
 export interface Cluster {
@@ -52,9 +54,13 @@ export interface ClusterDiscovery {
 export class OrderRefused extends Error {
   readonly code: string;
   readonly canBeTriedAgain: boolean;
+  /** The reason code and its arguments, or null if the node gave none. */
+  readonly reason: CodedReason | null;
 
-  constructor(code: string, detail: string, canBeTriedAgain: boolean) {
-    super(`${code}: ${detail}`);
+  constructor(code: string, detail: Reason, canBeTriedAgain: boolean) {
+    const reason = upgradeReason(detail);
+    super(`${code}: ${explain(reason)}`);
+    this.reason = typeof reason === 'string' ? null : reason;
     this.code = code;
     this.canBeTriedAgain = canBeTriedAgain;
   }

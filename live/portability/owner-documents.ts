@@ -21,6 +21,7 @@ import { LiveIds } from '../base/identity.ts';
 import { fromJson, JsonError, toJson } from '../base/json-shape.ts';
 import { ArchiveError } from './archive-error.ts';
 import type { ConsentedReader } from './solid-access.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 /** Only the most recent receipts are archived. */
 export const MAX_RECEIPTS = 65_536;
@@ -75,7 +76,7 @@ function findDocumentFault(
   if (policy !== null) {
     const isOfPod = policy.terms.owner === owner && policy.terms.number === number;
     const fault = isOfPod ? findPodPolicyFault(ids, policy) : 'belongs to another pod';
-    if (fault !== null) return { field: 'policy', message: fault };
+    if (fault !== null) return { field: 'policy', message: explain(fault) };
   }
   if (deletion !== null) {
     if (deletion.owner !== owner || deletion.number !== number)

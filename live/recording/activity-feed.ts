@@ -64,7 +64,7 @@ const messageSchema = z.discriminatedUnion('type', [
       about: text.nullable(),
       refusal: text.nullable(),
       struck: z
-        .array(z.object({ node: text, cluster: text, reason: text }))
+        .array(z.object({ node: text, cluster: text, reason: text, code: text.exactOptional() }))
         .max(256)
         .readonly(),
     }),
@@ -82,6 +82,7 @@ const messageSchema = z.discriminatedUnion('type', [
       servedBy: stage.nullable(),
       server: text.nullable(),
       detail: text,
+      reason: z.unknown().exactOptional(),
     }),
     /** Release 0.2.0 accepts only null here, so the priority is in `billedAs`. */
     priority: z.null(),
@@ -159,8 +160,12 @@ export class ActivityFeed {
     if (this.timer === null) return;
     const { story, computedUs, priority } = this.reports.ended(ending);
     // A model's error message about an invalid request can quote the prompt.
-    const detail = ending.code === INVALID_REQUEST ? '' : story.detail.slice(0, 512);
-    const shown = { ...story, request: hideUser(story.request), detail };
+    const { reason, ...rest } = story;
+    const why =
+      ending.code === INVALID_REQUEST
+        ? { detail: '' }
+        : { detail: story.detail.slice(0, 512), ...(reason !== undefined && { reason }) };
+    const shown = { ...rest, request: hideUser(story.request), ...why };
     this.add({ type: 'ended', story: shown, priority: null, billedAs: priority, computedUs });
     this.hiddenIds.set(requestIdOf(this.live, ending), shown.request.slice(shown.request.indexOf('/') + 1));
     if (this.hiddenIds.size > MAX_MESSAGES) this.hiddenIds.delete(this.hiddenIds.keys().next().value!);

@@ -42,7 +42,12 @@ export class AnonymousStories {
         ...{ timeUs, what, stage, refusal },
         node: named(node),
         about: about === null ? null : named(about),
-        struck: struck.map((one) => ({ node: named(one.node), cluster: one.cluster, reason: one.reason })),
+        struck: struck.map((one) => ({
+          node: named(one.node),
+          cluster: one.cluster,
+          reason: one.reason,
+          ...(one.code !== undefined && { code: one.code }),
+        })),
       })),
     };
   }

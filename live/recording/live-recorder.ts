@@ -13,6 +13,8 @@ import type { NodeView } from '../node/node-view.ts';
 import { LiveDecisions } from './live-decisions.ts';
 import { LiveStandings } from './live-standings.ts';
 import type { EndedTrace, NodeReport, ReportMessage, TraceStep } from './report-messages.ts';
+import { isCodedReason } from '../../core/wording/reason.ts';
+import { upgradeStory } from '../../viz/data/released-runs.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
 const STORY_DELAY_MS = 500;
@@ -144,9 +146,10 @@ export class LiveRecorder {
     const { name, cluster } = this.source.header.nodes[node]!;
     const steps = this.steps.get(story.request) ?? [];
     this.steps.delete(story.request);
-    const { request, askedWallUs, endedWallUs, ...told } = story;
+    const { request, askedWallUs, endedWallUs, reason, ...told } = story;
     const finished: RequestStory = {
       ...told,
+      ...(isCodedReason(reason) && { reason }),
       id: `${name}/${request.split('/').slice(1).join('/')}`,
       askedUs: this.timeOf(askedWallUs),
       endedUs: this.timeOf(endedWallUs),
@@ -156,7 +159,7 @@ export class LiveRecorder {
         .toSorted((left, right) => left.wallUs - right.wallUs)
         .map(({ wallUs, ...step }) => ({ timeUs: this.timeOf(wallUs), ...step })),
     };
-    this.source.pushStory(finished);
+    this.source.pushStory(upgradeStory(finished));
   }
 
   private takeFrame(): void {

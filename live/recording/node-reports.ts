@@ -4,13 +4,15 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/schema/kinds.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
-import { ERROR_CODES, REJECTION_REASONS, STAGES } from '../../core/schema/outcomes.ts';
+import { REJECTION_CODES, ERROR_CODES, REJECTION_REASONS, STAGES } from '../../core/schema/outcomes.ts';
 import type { RequestOutcome } from '../http/gateway-user.ts';
 import { nameOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { viewOf } from '../node/node-view.ts';
 import type { NodeReport, RequestEnded, RequestNoted, TraceStep } from './report-messages.ts';
 import { standingOf, type StandingReport } from './standing-report.ts';
+import { explain, reasonField } from '../../core/wording/reason.ts';
+import { upgradeReason } from '../../core/wording/released.ts';
 
 export class NodeReports {
   private readonly live: LiveNode;
@@ -41,6 +43,7 @@ export class NodeReports {
           node: nameOf(live, peer),
           cluster,
           reason: REJECTION_REASONS[reason]!,
+          code: REJECTION_CODES[reason]!,
         })),
       },
     };
@@ -49,6 +52,7 @@ export class NodeReports {
   ended(ending: RequestOutcome): RequestEnded {
     const { live } = this;
     const { person, boot, n, question, askedWallUs, endedWallUs, answer, refused, priority } = ending;
+    const reason = upgradeReason(refused?.detail ?? '');
     const story = {
       request: `${live.ids.idOf(person)}/${boot}/${n}`,
       askedWallUs,
@@ -59,7 +63,8 @@ export class NodeReports {
       outcome: ERROR_CODES[ending.code]!,
       servedBy: answer === null ? null : STAGES[answer.stage]!,
       server: answer === null ? null : nameOf(live, answer.servedBy),
-      detail: refused?.detail ?? '',
+      detail: explain(reason),
+      ...reasonField(reason),
     };
     return { type: 'ended', story, priority, computedUs: answer?.computedUs ?? null };
   }

@@ -52,9 +52,9 @@ async function call<T>(
     signal,
     ...(body === '' ? {} : { body }),
   });
-  const answer = (await response.json().catch(() => null)) as { detail?: string } | null;
+  const answer = (await response.json().catch(() => null)) as { code?: string; detail?: string } | null;
   if (response.ok && answer !== null) return answer as T;
-  if (response.status === 403 && /operator/.test(answer?.detail ?? ''))
+  if (response.status === 403 && answer?.code === 'NOT_ADMITTED')
     throw new CallFailed(
       `this key is not an operator in office at ${url}; give an operator's key with --key`,
     );

@@ -67,4 +67,6 @@ export interface EndedTrace {
   readonly servedBy: 'local' | 'cluster' | 'federation' | null;
   readonly server: string | null;
   readonly detail: string;
+  /** The reason code and arguments of `detail`, unchecked because the node may run another release. */
+  readonly reason?: unknown;
 }

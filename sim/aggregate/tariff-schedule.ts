@@ -2,6 +2,7 @@ import { shareOf } from '../../core/economy/ledger/amounts.ts';
 import { findTariffFault, type TariffInForce, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ResolvedEconomy } from '../scenario/resolved-economy.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 export interface NamedTariff extends TariffTerms {
   readonly name: string;
@@ -49,7 +50,7 @@ export class TariffSchedule {
       { ...parameters, billingMonthUs: this.monthUs },
       true,
     );
-    if (fault !== null) return fault;
+    if (fault !== null) return explain(fault);
     this.adopted.push(next);
     this.terms.push(terms);
     return null;

@@ -2,6 +2,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { ReceivedMessage, Endpoint, Wire } from './wire.ts';
+import { explainReceived } from '../../core/wording/released.ts';
 
 /** Maximum number of stored messages. The oldest are dropped first. */
 const MAX_HEARD = 4_096;
@@ -102,7 +103,7 @@ export function describeAnswer(heard: ReceivedMessage | null): string {
   if (heard === null) return 'no answer';
   if (heard.kind !== REFUSED) return 'accepted';
   const { code, detail } = heard.body as Refused;
-  return `refused with ${ERROR_CODES[code]}${detail === '' ? '' : `: ${detail}`}`;
+  return `refused with ${ERROR_CODES[code]}${detail === '' ? '' : `: ${explainReceived(detail)}`}`;
 }
 
 /** Returns the error code of a rejection, or −1 for any other result. */

@@ -17,6 +17,7 @@ import type { Machine } from '../world/machine.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
+import { because, type Reason } from '../../core/wording/reason.ts';
 
 /** A prompt whose hash starts with this is too long for every model. */
 export const OVERLONG = 'overlong';
@@ -44,10 +45,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const error = failureOf(machine, n);
   if (error !== '') return answer(failed(error), FAILURE_US);
   if (prompt.hash.startsWith(OVERLONG))
-    return answer(
-      { ...failed('the prompt is longer than the context of the model'), failure: FAILURE_INVALID },
-      FAILURE_US,
-    );
+    return answer({ ...failed(because('prompt-too-long')), failure: FAILURE_INVALID }, FAILURE_US);
   const rates = world.scenario.models.find(({ name }) => name === model);
   assert(rates !== undefined, 'an accelerator runs models of the scenario');
   const version = world.library?.find(body.version);
@@ -55,7 +53,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
     version !== undefined &&
     drawKeyed(machine.key, machine.lives, n, version.version) * 1_000_000 < version.failsPpm * 4294967296
   )
-    return answer(failed('the model yields nothing'), FAILURE_US);
+    return answer(failed(because('no-output')), FAILURE_US);
   const secondsPpm = contextTokens / rates.readTokensPerSecond + maxTokens / rates.writeTokensPerSecond;
   const slowPpm = version?.slowPpm ?? 1_000_000;
   const neededUs = (rates.requestUs ?? 0) + secondsPpm * 1e6;
@@ -88,7 +86,7 @@ export function loadModel(machine: Machine, { chunks, id }: LoadModel): DeviceAn
   const [exhausted] = activeFaults(machine, 'outOfMemory');
   if (isUnread || exhausted !== undefined) {
     if (!isUnread) exhausted.affected++;
-    const error = isUnread ? 'a chunk cannot be read' : 'out of memory';
+    const error = isUnread ? because('chunk-unreadable') : because('out-of-memory');
     return { kind: MODEL_LOADED, body: { id, error, isUnread } satisfies ModelLoaded, delayUs: FAILURE_US };
   }
   let bytes = 0;
@@ -101,7 +99,7 @@ export function unloadModel(id: string): DeviceAnswer {
   return { kind: MODEL_UNLOADED, body: { id }, delayUs: UNLOAD_US };
 }
 
-function failed(error: string): Inferred {
+function failed(error: Reason): Inferred {
   return { answer: null, generatedTokens: 0, provider: 'simulated', computedUs: 0, error };
 }
 
@@ -109,14 +107,14 @@ function answer(body: Inferred, delayUs: number): DeviceAnswer {
   return { kind: INFERRED, body, delayUs };
 }
 
-function failureOf(machine: Machine, n: number): string {
+function failureOf(machine: Machine, n: number): Reason {
   const [exhausted] = activeFaults(machine, 'outOfMemory');
   if (exhausted !== undefined) {
     exhausted.affected++;
-    return 'out of memory';
+    return because('out-of-memory');
   }
   return activeFaults(machine, 'failingAccelerator').some((fault) => strikes(fault, machine, n))
-    ? 'device lost'
+    ? because('device-lost')
     : '';
 }
 

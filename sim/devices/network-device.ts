@@ -6,6 +6,7 @@ import { CUTS } from '../base/link-fault-state.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
+import { because } from '../../core/wording/reason.ts';
 
 const DIAL_TIMEOUT_US = 3_000_000;
 
@@ -14,16 +15,19 @@ export function dial(world: World, from: Machine, envelope: Envelope): DeviceAns
   const { peer, address } = envelope.body as Dial;
   const to = world.machines[world.identities.find(address) ?? NOBODY];
   if (to === undefined || to.spec.isUnreachable === true || isCut(world, from, to, envelope.kind))
-    return answer({ peer: null, isReached: false, detail: `nobody answers at ${address}` }, DIAL_TIMEOUT_US);
+    return answer(
+      { peer: null, isReached: false, detail: because('dial-timed-out', address) },
+      DIAL_TIMEOUT_US,
+    );
   assert(world.owns(to), 'a node dials inside its own cluster');
   const { network } = world;
   const word = network.wordOf(envelope, from.key, to.key, world.keyOf(envelope.origin), world.nowUs);
   const delayUs =
     network.delayUs(from.region, to.region, word) + network.delayUs(to.region, from.region, ~word);
   if (!to.isUp)
-    return answer({ peer: null, isReached: false, detail: `nobody listens at ${address}` }, delayUs);
+    return answer({ peer: null, isReached: false, detail: because('dial-refused', address) }, delayUs);
   const isReached = peer === null || peer === to.peer;
-  const detail = isReached ? '' : `another node answers at ${address}`;
+  const detail = isReached ? '' : because('dial-other-node', address);
   return answer({ peer: to.peer, isReached, detail }, delayUs);
 }
 

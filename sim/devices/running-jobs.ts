@@ -2,6 +2,7 @@ import type { Infer, Inferred, Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import type { ResolvedModel } from '../scenario/resolved.ts';
+import { because } from '../../core/wording/reason.ts';
 
 /** A stream that has begun sends an empty piece after this long without a token. */
 const KEEP_ALIVE_US = 5_000_000;
@@ -74,7 +75,12 @@ export class RunningJob {
       return { ...this.whole, computedUs, answer, generatedTokens: tokens };
     }
     if (nowUs < this.limitUs) return null;
-    const failure = { answer: null, generatedTokens: 0, error: 'timed out', failure: FAILURE_TIMED_OUT };
+    const failure = {
+      answer: null,
+      generatedTokens: 0,
+      error: because('model-timed-out'),
+      failure: FAILURE_TIMED_OUT,
+    };
     return { ...this.whole, computedUs, ...failure };
   }
 

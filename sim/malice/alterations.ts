@@ -99,6 +99,7 @@ export function inventValue(shape: Shape, words: readonly string[], choices: Cho
       return choices.draw(1) === 0;
     case 'peer':
       return pick(choices, choices.peers);
+    case 'coded':
     case 'text':
       return pick(choices, ['', 'noise', ...words]).slice(0, shape.maxBytes);
     case 'ref':

@@ -15,6 +15,7 @@ import type {
 } from '../../core/schema/pod-records.ts';
 import { NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
+import { because } from '../../core/wording/reason.ts';
 
 /**
  * A pod host that confirms a deletion but keeps the replica and its key. The adversary hides the deletion from its own
@@ -75,7 +76,7 @@ export class KeepingHolder implements MaliciousBehaviour {
 
   private admits(pod: string, envelope: Envelope, scene: AdversaryContext): boolean {
     if (!this.kept.has(pod)) return true;
-    const detail = 'the pod has been deleted';
+    const detail = because('pod-deleted');
     answer(scene, envelope, kinds.REFUSED, { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, struck: [] });
     return false;
   }

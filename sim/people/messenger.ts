@@ -1,4 +1,3 @@
-import { KNOWN } from '../../core/governance/log/archive.ts';
 import {
   GOVERNANCE_QUERY,
   GOVERNANCE_SUBMIT,
@@ -11,6 +10,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { DecisionReader } from './decision-reader.ts';
 import type { SignedDocument } from './signed-governance.ts';
+import { codeOf } from '../../core/wording/reason.ts';
 
 /** Timeout after which an operator tries another node. */
 const FAILOVER_US = 5 * SECOND_US;
@@ -101,7 +101,9 @@ export class Messenger {
       const [fault] = (body as GovernanceSubmitted).faults;
       // The node may lack a document that this one depends on, so try another node.
       const isRefused =
-        fault !== '' && fault !== KNOWN && this.deliveries.some((delivery) => delivery.n === n);
+        fault !== '' &&
+        codeOf(fault) !== 'already-recorded' &&
+        this.deliveries.some((delivery) => delivery.n === n);
       if (isRefused) this.turnToNext(nowUs);
       return false;
     }

@@ -2,6 +2,7 @@ import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import type { LedgerSubmitted } from '../../core/economy/ledger.ts';
 import { MAX_PER_MESSAGE } from '../../core/economy/ledger/state.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 /** Delay before trying another node after a timeout or rejection. */
 const FAILOVER_US = 5 * SECOND_US;
@@ -60,7 +61,7 @@ export class MoneyCourier {
     this.told = [];
     if (faults.some((fault) => fault !== '')) this.place++;
     return told.flatMap((delivery, i) => {
-      if (faults[i] !== '') this.refuse(delivery, faults[i], nowUs);
+      if (faults[i] !== '') this.refuse(delivery, explain(faults[i]), nowUs);
       else if (this.deliveries.delete(delivery)) return [delivery.document];
       return [];
     });

@@ -3,6 +3,7 @@ import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { Fact } from './frame.ts';
 import type { OwnedAgent } from '../people/owned-agent.ts';
 import type { World } from '../world/world.ts';
+import { explain, reasonField } from '../../core/wording/reason.ts';
 
 const CONSENTS = { open: 'has not answered', permitted: 'consents', refused: 'does not consent' } as const;
 
@@ -47,7 +48,8 @@ function factOf(world: World, agent: OwnedAgent): Fact {
       ...plain,
       what,
       about: names[host] ?? null,
-      why: detail === '' ? why : `${why}: ${detail}`,
+      why: detail === '' ? why : `${why}: ${explain(detail)}`,
+      ...reasonField(detail),
       others: [],
     };
   }

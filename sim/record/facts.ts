@@ -5,6 +5,7 @@ import { labelOfFault } from '../faults/faults.ts';
 import type { Fact } from './frame.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
+import { explain, reasonField } from '../../core/wording/reason.ts';
 
 /** Many members report the same event, so at most `MAX_SIMILAR` similar facts are emitted per `SIMILAR_WINDOW_US`. */
 const MAX_SIMILAR = 4;
@@ -59,7 +60,7 @@ export class Facts {
     if (event !== 'node.down' && event !== 'node.ready') return;
     // Read `offBy` only for a stopped node, because reading it allocates state.
     const machine = event === 'node.down' ? world.machines.find(({ spec }) => spec.name === subject) : null;
-    const causes = [...(machine?.offBy ?? [])].map(({ fault }) => labelOfFault(fault));
+    const faults = [...(machine?.offBy ?? [])].map(({ fault }) => fault);
     this.tell({
       timeUs: world.nowUs,
       node: subject,
@@ -68,7 +69,8 @@ export class Facts {
       subject,
       about: null,
       level: 0,
-      why: causes.join('; '),
+      why: faults.map(labelOfFault).join('; '),
+      ...(event === 'node.down' && { isWiped: faults.some(({ kind }) => kind === 'wipe') }),
       others: [],
     });
   }
@@ -116,8 +118,8 @@ function factOf(world: World, from: Peer, noted: kinds.Noted, sort: Fact['sort']
     subject: sort === 'node' ? nameOf(chosen) : sort === 'pod' ? nameOfPod(world, model) : model,
     about: sort === 'node' || chosen === from ? null : nameOf(chosen),
     level: note === kinds.NOTE_LEVEL || note === kinds.NOTE_DECIDED ? code : 0,
-    // These notes carry their reason in the `model` field.
-    why: note === kinds.NOTE_LEVEL || note === kinds.NOTE_ALONE ? model : why,
+    why: explain(why),
+    ...reasonField(why),
     others: struck.map(({ peer, cluster, reason }) => ({
       node: nameOf(peer),
       region: cluster,

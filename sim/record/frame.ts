@@ -1,3 +1,5 @@
+import type { CodedReason } from '../../core/wording/reason.ts';
+
 /**
  * The static description of a recording, which precedes its frames. Run files, live federations and the dashboard's
  * in-browser simulation all use this format.
@@ -235,6 +237,8 @@ export interface RequestStory {
   readonly server: string | null;
   /** Error detail, often empty. */
   readonly detail: string;
+  /** The reason code and arguments of `detail`. Absent if it has none. */
+  readonly reason?: CodedReason;
   /** The routing steps, in time order. */
   readonly steps: readonly StoryStep[];
 }
@@ -259,6 +263,8 @@ export interface PodStory {
   readonly outcome: string;
   /** Error detail, often empty. */
   readonly detail: string;
+  /** The reason code and arguments of `detail`. Absent if it has none. */
+  readonly reason?: CodedReason;
   /** The routing steps between gateways and hosts, in time order. */
   readonly steps: readonly StoryStep[];
 }
@@ -280,8 +286,8 @@ export interface StoryStep {
   readonly about: string | null;
   /** The error code that the called node returned. Null after a timeout or if no node was called. */
   readonly refusal: string | null;
-  /** The candidates rejected so far, with reasons. */
-  readonly struck: readonly { node: string; cluster: string; reason: string }[];
+  /** The candidates rejected so far, each with a reason and its reason code. */
+  readonly struck: readonly { node: string; cluster: string; reason: string; code?: string }[];
 }
 
 /** A notable event concerning a pod, model, node, agent, decision or setting. The `why` command uses facts to explain outcomes. */
@@ -302,6 +308,10 @@ export interface Fact {
   readonly level: number;
   /** The reason as text, or empty if none was given. */
   readonly why: string;
+  /** The reason code and arguments of `why`. Absent if it has none. */
+  readonly reason?: CodedReason;
+  /** For `down`: true if the node lost its disk. Otherwise absent. */
+  readonly isWiped?: boolean;
   /**
    * The other nodes considered, each with a reason. For `pod-placed`, `code` is `holder`, `region` (forbidden region),
    * `away`, `left`, `later`, `unfit` or `idle`. Runs from older versions lack `code`.

@@ -11,6 +11,7 @@ import type { PodDeleted, PodMetadata, PodMetadataKept } from '../../core/schema
 import { namePodRequest, nameRequest } from '../base/names.ts';
 import type { World } from '../world/world.ts';
 import { shortNameOf } from './rule-histories.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 export interface MessageTopics {
   readonly topics: readonly string[];
@@ -107,7 +108,7 @@ function podTopics({ podOwners }: World, { kind, body }: Envelope): string[] {
 function contentsOf({ identities }: World, { kind, body }: Envelope): string[] {
   if (kind === kinds.REFUSED) {
     const { code, detail } = body as kinds.Refused;
-    return [`${ERROR_CODES[code]}${detail === '' ? '' : `: ${detail}`}`];
+    return [`${ERROR_CODES[code]}${detail === '' ? '' : `: ${explain(detail)}`}`];
   }
   if (kind === kinds.POD_DELETED) {
     const { isCertified, missing } = body as PodDeleted;

@@ -6,6 +6,7 @@ import type { PodStory, StoryStep } from './frame.ts';
 import { namePodRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
+import { explain, reasonField, codeField, type Reason } from '../../core/wording/reason.ts';
 
 interface PartialTrace {
   readonly steps: StoryStep[];
@@ -15,7 +16,7 @@ interface PartialTrace {
   readonly asked: Map<Peer, Peer>;
   /** The gateway that the client tried last, or `NOBODY`. */
   told: Peer;
-  detail: string;
+  detail: Reason;
 }
 
 /** Reconstructs the trace of each pod request from the envelopes between client, gateways and hosts. */
@@ -41,7 +42,12 @@ export class PodTraces {
       return;
     }
     const { code, detail } = envelope.body as Refused;
-    telling.struck.push({ node: nameOf(world, from), cluster: clusterOf(world, from), reason: detail });
+    telling.struck.push({
+      node: nameOf(world, from),
+      cluster: clusterOf(world, from),
+      reason: explain(detail),
+      ...codeField(detail),
+    });
     this.add(world, telling, 'struck', to, from, ERROR_CODES[code]);
     telling.asked.set(to, NOBODY);
   }
@@ -88,7 +94,8 @@ export class PodTraces {
       endedUs: code < 0 ? world.nowUs : endedUs,
       gateway: steps.findLast(({ what }) => what === 'opened')?.node ?? nameOf(world, askedOf[0]),
       outcome: code < 0 ? 'OPEN' : endOf(request),
-      detail,
+      detail: explain(detail),
+      ...reasonField(detail),
       steps,
     });
   }

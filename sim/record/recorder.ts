@@ -6,7 +6,7 @@ import { OBSERVER } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
-import { ERROR_CODES, OK, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
+import { REJECTION_CODES, ERROR_CODES, OK, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
 import { AgentFacts } from './agent-facts.ts';
 import { DecisionWatch } from './decision-watch.ts';
 import type { Decisions } from './decisions.ts';
@@ -28,6 +28,7 @@ import { timeToFirstToken, type UserRequest } from '../people/users.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
+import { explain, reasonField } from '../../core/wording/reason.ts';
 
 export const FRAME_PERIOD_US = 1_000_000;
 
@@ -105,6 +106,7 @@ export class Recorder implements Watcher {
         node: nameOf(world, peer),
         cluster,
         reason: REJECTION_REASONS[reason],
+        code: REJECTION_CODES[reason],
       })),
     });
   }
@@ -246,7 +248,8 @@ function storyOf(world: World, request: UserRequest, steps: readonly StoryStep[]
     outcome: request.code < 0 ? OPEN : ERROR_CODES[request.code],
     servedBy: answer === null ? null : STAGES[answer.stage],
     server: answer === null ? null : nameOf(world, answer.servedBy),
-    detail: refused?.detail ?? '',
+    detail: explain(refused?.detail ?? ''),
+    ...reasonField(refused?.detail ?? ''),
     steps,
   };
 }

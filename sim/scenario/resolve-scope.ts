@@ -15,6 +15,7 @@ import { resolveProposals } from './resolve-proposals.ts';
 import type { ResolvedGovernance, ResolvedPeople, ResolvedProposal } from './resolved-governance.ts';
 import type { SourcePath } from '../../formats/source.ts';
 import { trackFrom, type WrittenTrack } from '../../formats/track-fields.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const LOOKS_A_BALLOT = 12;
 const SPAM_EVERY_US = 10 * SECOND_US;
@@ -132,7 +133,8 @@ function resolveTracks(
       );
     const track = trackFrom(usual, written);
     const fault = findTrackFault(track);
-    if (fault !== null) problems.add(own ?? place, fault, 'passes of at most half of passesUnheard and 50%');
+    if (fault !== null)
+      problems.add(own ?? place, explain(fault), 'passes of at most half of passesUnheard and 50%');
     return track;
   });
 }

@@ -63,14 +63,14 @@ function copiesOf({ facts }: RunRecord): Copy[] {
     [copy.untilUs, copy.whyEnded] = [timeUs, why];
     there.delete(key);
   };
-  for (const { what, subject, node, timeUs, about, why } of facts) {
+  for (const { what, subject, node, timeUs, about, why, isWiped } of facts) {
     const key = `${subject} ${node}`;
     if (what === 'pod-kept' && !there.has(key)) {
       const copy = { pod: subject, node, fromUs: timeUs, broughtBy: about, untilUs: null, whyEnded: null };
       copies.push(copy);
       there.set(key, copy);
     } else if (what === 'pod-gone') end(key, timeUs, why);
-    else if (what === 'down' && /\bwipe /.test(why))
+    else if (isWiped === true)
       for (const [other, copy] of [...there]) if (copy.node === node) end(other, timeUs, WIPED);
   }
   return copies;

@@ -189,6 +189,7 @@ export const PASSED_OVER: Table<PassedOver> = {
     text('node', 'The candidate', ({ struck }) => struck.node),
     text('cluster', "The candidate's cluster", ({ struck }) => struck.cluster),
     text('reason', 'Why the candidate was rejected', ({ struck }) => struck.reason),
+    text('reason_code', 'The stable code of that reason', ({ struck }) => struck.code!),
   ],
 };
 

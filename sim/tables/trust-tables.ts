@@ -3,6 +3,7 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Fact } from '../record/frame.ts';
 import type { RunRecord, VouchRecord } from './record.ts';
 import { count, flag, text, type Table } from './table.ts';
+import type { ReasonCode } from '../../core/wording/reason.ts';
 
 interface Vouch extends VouchRecord {
   /** When the voucher's next vouch for the same node replaced this one. */
@@ -52,27 +53,28 @@ function nameOf({ world }: RunRecord, peer: number): string {
   return world.identities.names[peer] ?? 'nobody';
 }
 
-type Codes = readonly (readonly [RegExp, string])[];
+type Grounds = Partial<Record<ReasonCode, string>>;
 
-/** Patterns in an index node's explanation: why a node reached its trust level, and why it is not higher. */
-const EARNED: Codes = [
-  [/^an attestor grants/, 'attestation'],
-  [/^vouched for/, 'vouches'],
-  [/^audited/, 'audit'],
-];
-const LACKING: Codes = [
-  [/^there is proof /, 'proof'],
-  [/^\d+ of \d+ vouches/, 'vouches'],
-  [/^its vouchers /, 'organisations'],
-  [/^observed for/, 'time'],
-  [/^(up|there) for/, 'uptime'],
-  [/^no audit/, 'audit'],
-];
+/** Why a node reached its trust level, and why it is not higher. */
+const EARNED: Grounds = {
+  attested: 'attestation',
+  'vouched-peer': 'vouches',
+  'vouched-community': 'vouches',
+  audited: 'audit',
+};
+const LACKING: Grounds = {
+  'proven-misbehaviour': 'proof',
+  'too-few-vouches': 'vouches',
+  'too-few-organisations': 'organisations',
+  'observed-too-briefly': 'time',
+  'uptime-too-low': 'uptime',
+  'no-audit': 'audit',
+};
 
-/** Returns the code of the last reason that matches a pattern. */
-function codeIn(codes: Codes, why: string): string | null {
-  const found = why.split('; ').map((one) => codes.find(([words]) => words.test(one))?.[1]);
-  return found.findLast((code) => code !== undefined) ?? null;
+/** Names the last of a `level` fact's reasons that is one of `grounds`. */
+function lastOf(grounds: Grounds, { reason }: Fact): string | null {
+  const found = reason?.args.map((one) => (typeof one === 'object' ? grounds[one.code] : undefined));
+  return found?.findLast((name) => name !== undefined) ?? null;
 }
 
 export const LEVELS: Table<Fact> = {
@@ -93,13 +95,13 @@ export const LEVELS: Table<Fact> = {
     text(
       'earned_by',
       'Basis of the level: attestation, vouches or audit',
-      ({ why }) => codeIn(EARNED, why),
+      (fact) => lastOf(EARNED, fact),
       'no basis was given',
     ),
     text(
       'held_back_by',
       'Obstacle to the next level: proof (of misbehaviour), or missing vouches, organisations, time, uptime or audit',
-      ({ why }) => codeIn(LACKING, why),
+      (fact) => lastOf(LACKING, fact),
       'no obstacle was given',
     ),
   ],

@@ -67,7 +67,7 @@ export function testModelSync(driver: string, setUp: () => Promise<ModelStage>):
       expect((await stage.settle(third.checkVersion(MODEL))).installedVersion).to.equal(2);
       await stage.release(3, false);
       expect(await stage.until(() => isKnown(3))).to.equal(true);
-      expect(await reasonOf(third.updateModel(MODEL))).to.match(/not proven itself/);
+      expect(await reasonOf(third.updateModel(MODEL))).to.match(/failed its canary trial/);
       const { installedVersion, latestVersion } = await stage.settle(third.checkVersion(MODEL));
       expect([installedVersion, latestVersion]).to.deep.equal([2, 3]);
     });
@@ -91,7 +91,7 @@ export function testModelSync(driver: string, setUp: () => Promise<ModelStage>):
       const isSettled = async (): Promise<boolean> =>
         !(refused = await remove('first')).startsWith('OVERLOADED');
       expect(await stage.until(isSettled)).to.equal(true);
-      expect(refused).to.match(/^NO_ELIGIBLE_NODE: eu\/fr is promised a copy/);
+      expect(refused).to.match(/^NO_ELIGIBLE_NODE: this node has the last copy of \S+ that eu\/fr must keep/);
       expect(stage.isWhole('first')).to.equal(true);
     });
   });

@@ -37,7 +37,7 @@ const [DIARY, LETTERS, UNKNOWN] = [1, 2, 99];
 const MANY = 30;
 const LOCKS = { understood: true, authorise: 'execute' };
 const PROPOSAL = 'Reads my diary, to find out what I think of rivers.';
-const WITHDRAWN = 'the second lock is shut: the owner has withdrawn it';
+const WITHDRAWN = 'the second consent check (authorisation) failed: the owner has withdrawn consent';
 
 describe('agents over HTTP that are given pods of whom they act for', function () {
   this.timeout(90_000);
@@ -210,8 +210,12 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     const [given] = plan.permissions;
     const unread = { ...given!, permission: { ...given!.permission, understood: null } };
     const cases: [() => Promise<unknown>, string, RegExp][] = [
-      [() => agents.begin(orderOf([UNKNOWN])), 'NO_CAPABLE_NODE', /^pod 99 of yours: nothing is known of/],
-      [() => bens.begin(orderOf([DIARY])), 'NO_CAPABLE_NODE', /^pod 1 of yours: nothing is known/],
+      [
+        () => agents.begin(orderOf([UNKNOWN])),
+        'NO_CAPABLE_NODE',
+        /^pod 99 of yours: this host does not know/,
+      ],
+      [() => bens.begin(orderOf([DIARY])), 'NO_CAPABLE_NODE', /^pod 1 of yours: this host does not know/],
       [
         async () => bens.send(await withPodOf(ben, bens)),
         'CONSENT_REQUIRED',
@@ -225,7 +229,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
       [
         () => agents.send({ ...signed, plan: { ...plan, permissions: [unread] } }),
         'CONSENT_REQUIRED',
-        /first lock/,
+        /first consent check/,
       ],
       [() => agents.send({ ...signed, plan: { ...plan, consent: null } }), 'CONSENT_REQUIRED', /the owner/],
       [

@@ -54,6 +54,7 @@ import { RecordLog } from '../../live/devices/record-log.ts';
 import { Transport } from '../../live/net/transport.ts';
 import { makeFolder, removeFolder, sleep, until } from './pilot.ts';
 import { createPeerServer } from '../../live/net/peer-tls.ts';
+import { inEnglish } from '../reasons.ts';
 
 /** Asks a device and resolves to what it answers. */
 function askDevice(device: Device, kind: number, body: unknown): Promise<{ kind: number; body: unknown }> {
@@ -380,14 +381,17 @@ describe('the devices of a live node', function () {
       const said = JSON.parse(Buffer.from(contents.get(answer!)!).toString()) as { model: string };
       expect(said.model).to.equal('near');
       const gone = await infer({ prompt: { ...prompt, hash: hashBytes('gone') } });
-      expect([gone.answer, gone.error]).to.deep.equal([null, 'the prompt or a pod is no longer in memory']);
+      expect(inEnglish([gone.answer, gone.error])).to.deep.equal([
+        null,
+        'the prompt or a pod is no longer in memory',
+      ]);
       const unknown = await infer({ model: 'ünknown'.repeat(60) });
       expect(unknown.answer).to.equal(null);
-      expect(Buffer.byteLength(`accelerator: ${unknown.error}`)).to.be.at.most(256);
+      expect(Buffer.byteLength(`accelerator: ${inEnglish(unknown.error)}`)).to.be.at.most(256);
     } finally {
       await accelerator.close();
     }
-    expect((await infer({})).error).to.contain('closed');
+    expect(inEnglish((await infer({})).error)).to.contain('closed');
   });
 });
 

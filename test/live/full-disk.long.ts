@@ -71,7 +71,7 @@ describe('live nodes on a full disk', function () {
     // Whoever asks would wait for 20 s, which brings no room.
     expect(performance.now() - askedMs).to.be.below(5_000);
     expect(refused).to.be.instanceOf(GatewayRefused).and.to.have.property('code', 'OVERLOADED');
-    expect((refused as GatewayRefused).message).to.match(/disk of its host is full.*until there is room/);
+    expect((refused as GatewayRefused).message).to.match(/disk is full, so it allows only reads/);
     expect(await read()).to.deep.equal(['what I wrote']);
     expect(limit(pid, 'unlimited')).to.equal(0);
     await ann.write(policy, Buffer.from('and more'), (await ann.look(1)).vector);

@@ -165,10 +165,8 @@ describe('operators of a live cluster', function () {
         operator: ids.peerOf(of.id),
         choice,
       });
-      expect(await faultOf('ballot', ballot(operators[0]!, [YES]), key)).to.match(
-        /not signed by whom it names/,
-      );
-      expect(await faultOf('ballot', ballot(key, [YES]), key)).to.match(/has no say/);
+      expect(await faultOf('ballot', ballot(operators[0]!, [YES]), key)).to.match(/signature is invalid/);
+      expect(await faultOf('ballot', ballot(key, [YES]), key)).to.match(/not authorised/);
       // Operator 1 says one thing here and another there.
       for (const choice of [[YES], [NO]])
         expect(await faultOf('ballot', ballot(operators[0]!, choice), operators[0]!)).to.equal('');
@@ -186,7 +184,7 @@ describe('operators of a live cluster', function () {
         .to.match(/passed .*2 yes, 0 no/)
         .and.to.match(/conflicting votes, not counted: operator 1/);
       expect(await faultOf('ballot', ballot(operators[0]!, [YES]), operators[0]!)).to.contain(
-        'has been decided',
+        'already decided',
       );
     } finally {
       caller.close();

@@ -26,6 +26,7 @@ import { connectNode } from '../../live/index.ts';
 import { certify } from '../../sim/base/configure.ts';
 import { must } from './hosts.ts';
 import { configIn } from './local-nodes.ts';
+import { inEnglish } from '../reasons.ts';
 
 const QUESTION = { model: 'near', text: 'Where does the water go?' };
 const ORDER = { application: null, certificate: null, seeds: [] };
@@ -69,7 +70,7 @@ describe('live nodes that join a cluster and leave it', function () {
 
   function detailOf(heard: { kind: number; body: unknown } | null): string {
     expect(heard?.kind).to.equal(REFUSED);
-    return (heard!.body as Refused).detail;
+    return inEnglish((heard!.body as Refused).detail);
   }
 
   it('R5.1-2: an applicant that is not reached where it says is turned down, whoever lends it a signature', async () => {
@@ -96,13 +97,15 @@ describe('live nodes that join a cluster and leave it', function () {
       const n = caller.say(JOIN, { application, certificate, seeds: [] });
       return detailOf(await caller.hear(n, PENDING));
     };
-    expect(await apply(taken)).to.match(/not reached at the address that it gives: another node/);
+    expect(await apply(taken)).to.match(/unreachable at its advertised address: another node/);
     expect(await apply(`https://127.0.0.1:${await freePort()}`)).to.match(/cannot connect/);
     expect(await apply('')).to.match(/no address/);
-    expect(await apply(taken, signHash(operator, 'x'))).to.match(/not signed by it/);
+    expect(await apply(taken, signHash(operator, 'x'))).to.match(/not signed its manifest/);
     const strange = await call(newcomer, outsider);
-    expect(detailOf(await strange.hear(strange.say(JOIN, ORDER), JOINED))).to.match(/whoever runs this node/);
-    expect(detailOf(await strange.hear(strange.say(LEAVE, {}), LEFT))).to.match(/whoever runs this node/);
+    expect(detailOf(await strange.hear(strange.say(JOIN, ORDER), JOINED))).to.match(
+      /only the node’s operator/,
+    );
+    expect(detailOf(await strange.hear(strange.say(LEAVE, {}), LEFT))).to.match(/only the node’s operator/);
     expect(await readMetric(front.url, 'members')).to.include({ alive: 2 });
     expect(await readMetric(front.url, 'turned_away_total'), 'each with its reason').to.include({
       'not reached': 3,

@@ -40,6 +40,7 @@ import { io } from 'socket.io-client';
 import { bareFrame } from '../../live/base/frames.ts';
 import { PeerAgent } from '../../live/net/peer-tls.ts';
 import { configIn } from './local-nodes.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const QUESTION = { model: 'near', text: 'Where does the water go?' };
 const LOAD = {
@@ -200,7 +201,7 @@ describe('a live cluster among misbehaving peers', function () {
       if (decodeEnvelope(frame[2] as Uint8Array, ids, answer) !== null || answer.kind !== REFUSED) return;
       const { code, detail } = answer.body as Refused;
       expect(code).to.equal(NOT_ADMITTED);
-      refusals.push(detail);
+      refusals.push(explain(detail));
     });
     const before = await readMetric(compute.url, 'turned_away_total');
     const prompt = Buffer.from('compute this for nothing');
@@ -221,7 +222,7 @@ describe('a live cluster among misbehaving peers', function () {
     expect(await until(() => refusals.length === 2, 5_000)).to.equal(true);
     // Which of them is answered first depends on what else waits.
     expect(refusals).to.have.members([
-      'only members of the cluster ask this',
+      'only cluster members may send this message',
       'only operators of the cluster admit nodes',
     ]);
     await expectCounted(compute, 'turned_away_total', before, { 'of no member': 1, 'not admitted': 1 });

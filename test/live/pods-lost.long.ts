@@ -270,7 +270,7 @@ describe('live pods whose hosts are lost', function () {
   it('R6.1-1: what may only lie elsewhere is refused, and the refusal says why', async () => {
     const policy = ann.signPolicy(4, 1, 'asia-pac/japan', AT_HOME);
     const begun = await refusalOf(ann.setPolicy(policy));
-    expect(begun.message).to.match(/no pod host of this cluster lies where the policy allows it/);
+    expect(begun.message).to.match(/no pod host of this cluster is in an allowed region/);
     const written = await refusalOf(ann.write(policy, Buffer.from('kept at home')));
     expect(written.message).to.match(/is in eu\/(fr|de), which the pod's policy does not allow/);
     expect(written.definite).to.equal(true);

@@ -163,7 +163,7 @@ describe('pods that people keep at live hosts', function () {
     expect(book.withdrawals.map((one) => one.target)).to.deep.equal([target]);
     const withdrawn = await refusalOf(ben.read(3, ann.id, permission));
     expect(withdrawn).to.include({ code: 'CONSENT_REQUIRED', definite: true, retryable: false });
-    expect(withdrawn.message).to.match(/second lock is shut: the owner has withdrawn it/);
+    expect(withdrawn.message).to.match(/second consent check .* failed: the owner has withdrawn consent/);
     const stranger = await refusalOf(
       ben.write(ben.fromJson(podPolicyShape, ann.toJson(podPolicyShape, policy), ''), bytes),
     );
@@ -259,7 +259,7 @@ describe('pods that people keep at live hosts', function () {
     expect(refused.message).to.match(/this gateway is in asia-pac\/japan/);
     await ann.write(policy, bytes);
     const read = await refusalOf(ownerCalled('ann', 'france/kyoto').read(4));
-    expect(read.message).to.match(/lies where the policy of the pod allows nothing/);
+    expect(read.message).to.match(/policy does not allow the \w+’s region/);
   });
 
   it('and the journals of every boot replay to equal outboxes', async () => {

@@ -104,6 +104,7 @@ function isTold({ members }: ts.TypeLiteralNode): boolean {
 
 function tell(type: ts.TypeNode, name: string, bound: Bound, named: Set<string> | null): string {
   const inner = (one: ts.TypeNode): string => tell(one, name, bound, named);
+  if (type.getText() === 'CodedReason') return '[reason](reasons.md)';
   switch (type.kind) {
     case ts.SyntaxKind.NumberKeyword:
       return UNITS.find(([ending]) => ending.test(name))?.[1] ?? 'number';

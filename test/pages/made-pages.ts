@@ -9,6 +9,7 @@ import { createInvariants } from '../../sim/invariants/all.ts';
 import { METRICS } from '../../sim/record/files.ts';
 import { TABLES } from '../../sim/tables/all.ts';
 import { describeApi } from './api-reference.ts';
+import { explain, countArgs, WORDINGS, type ReasonCode } from '../../core/wording/reason.ts';
 import { readFields, type Declared } from './declared-fields.ts';
 
 const ROOT = new URL('../../', import.meta.url);
@@ -19,13 +20,15 @@ export const MADE_PAGES: readonly string[] = [
   RUN_FILES_PAGE,
   pathOf('docs/reference/messages.md'),
   pathOf('docs/reference/invariants.md'),
+  pathOf('docs/reference/reasons.md'),
 ];
 
 /** Generating this page needs the type checker, so only a long test checks it. */
 export const API_PAGE = pathOf('docs/reference/api.md');
 
 /** Matches a generated section, from a marker such as `<!-- fields: NAME -->` to `<!-- end -->`. */
-const MADE = /(<!-- (api|fields|top|columns|messages|invariants|play): (\S+) -->\n)[^]*?(<!-- end -->)/g;
+const MADE =
+  /(<!-- (api|fields|top|columns|messages|invariants|play|reasons): (\S+) -->\n)[^]*?(<!-- end -->)/g;
 
 const MAKERS: Readonly<Record<string, (name: string) => string>> = {
   api: describeApi,
@@ -34,6 +37,7 @@ const MAKERS: Readonly<Record<string, (name: string) => string>> = {
   columns: describeColumns,
   messages: describeMessages,
   invariants: listInvariants,
+  reasons: listReasons,
   play: (name) => `\`\`\`\n${readFileSync(pathOf(`test/plays/${name}.txt`), 'utf8')}\`\`\`\n`,
 };
 
@@ -76,6 +80,25 @@ function listInvariants(tier: string): string {
   });
   return tableOf(['Name', 'Feature', 'Statement'], rows);
 }
+
+function listReasons(): string {
+  const rows = Object.entries(WORDINGS).map(([code, wording]) => {
+    const args = Array.from({ length: countArgs(code as ReasonCode) }, (_, i) => `{${i}}`);
+    const english = typeof wording === 'string' ? wording : explain({ code: code as ReasonCode, args });
+    return [`\`${code}\``, FORMATTED[code as ReasonCode] ?? english];
+  });
+  return tableOf(['Code', 'Wording'], rows);
+}
+
+/** Describes the reasons whose wording computes with its arguments, so that placeholders cannot stand for them. */
+const FORMATTED: Partial<Record<ReasonCode, string>> = {
+  'observed-too-briefly': 'observed for {0} µs of the required {1} µs',
+  'uptime-too-low': 'its uptime is {0} ppm, and {1} ppm is required',
+  'trust-grounds': '{0}; {1}; …',
+  amount: '{0} millionths of {1} {2}',
+  seconds: '{0} µs',
+  percent: '{0} ppm',
+};
 
 function describeTypes([first, ...others]: readonly Declared[]): string {
   const table = ({ fields }: Declared): string =>

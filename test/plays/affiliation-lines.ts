@@ -2,6 +2,7 @@ import type { Approve, Join, Joined, Pending } from '../../core/membership/affil
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { WALL_START_US } from '../genesis.ts';
+import { inEnglish } from '../reasons.ts';
 
 /** What is said when nodes come and go, as people would tell it; null: this is something else. */
 export function affiliationLine(
@@ -31,7 +32,7 @@ export function affiliationLine(
       return (body as kinds.Dial).address;
     case kinds.REFUSED: {
       const { code, detail } = body as kinds.Refused;
-      return code === NOT_ADMITTED ? `NOT_ADMITTED: ${detail}` : null;
+      return code === NOT_ADMITTED ? `NOT_ADMITTED: ${inEnglish(detail)}` : null;
     }
     case kinds.BEAT:
       return (body as kinds.Beat).load.draining ? 'draining' : 'working';

@@ -41,6 +41,7 @@ import {
 } from '../../core/schema/agent-plan.ts';
 import type { Rig } from '../rig.ts';
 import { affiliationLine } from './affiliation-lines.ts';
+import { inEnglish } from '../reasons.ts';
 
 /** What a rig has said since the last act, a line an envelope, as people would tell it. */
 export class Play {
@@ -136,7 +137,7 @@ export class Play {
       }
       case kinds.AGENT_STATE: {
         const { state, step, steps, detail } = body as AgentState;
-        const why = detail === '' ? '' : `: ${detail}`;
+        const why = detail === '' ? '' : `: ${inEnglish(detail)}`;
         return `${AGENT_STATES[state]}, ${step} of ${steps} steps${why}`;
       }
       case kinds.AGENT_STOP:

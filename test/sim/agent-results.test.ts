@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { SEALED_AT_HOST } from '../../core/pods/access/exports.ts';
 import { simulate } from '../../sim/index.ts';
 import { loadScenarioText } from '../../sim/explore/load.ts';
+import { codeOf } from '../../core/wording/reason.ts';
 
 const FILE = fileURLToPath(new URL('../../scenarios/own-data.yaml', import.meta.url));
 
@@ -16,7 +16,9 @@ describe('simulated agents that read encrypted pods', () => {
     );
     const simulation = simulate(loadScenarioText(text, FILE));
     expect(simulation.verdict().reasons).to.deep.equal([]);
-    return simulation.world.owners.agents.filter(({ state }) => state?.detail === SEALED_AT_HOST).length;
+    return simulation.world.owners.agents.filter(
+      ({ state }) => codeOf(state?.detail) === 'result-key-required',
+    ).length;
   }
 
   it('R6.1-4: are refused unless their plan encrypts its results', () => {

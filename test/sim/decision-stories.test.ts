@@ -12,6 +12,7 @@ import type { Frame } from '../../sim/record/frame.ts';
 import type { World } from '../../sim/world/world.ts';
 import { DECISIONS } from './deciding.ts';
 import { load } from './scenario-text.ts';
+import type { Reason } from '../../core/wording/reason.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -104,7 +105,7 @@ describe('what a run records of decisions', () => {
       now: { monoUs: 0, wallUs: WALL_EPOCH_US + 52 * SECOND_US },
     };
     const [decision] = other!.archive.decisions;
-    const take = (document: object): string | null => acceptDocument(keeper, documentOf(document));
+    const take = (document: object): Reason | null => acceptDocument(keeper, documentOf(document));
     expect(take({ decision })).to.equal(null);
     expect(look(52, archive).map(({ stands }) => stands)).to.deep.equal([false, false]);
     expect(stories.told.rules.at(-1)!.settings).to.deep.equal([]);

@@ -36,6 +36,7 @@ import {
   withFaults,
 } from './harmed-world.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
+import { codeOf } from '../../core/wording/reason.ts';
 
 describe('disks', () => {
   it('write in the order in which they are asked: what is large and comes first does not undo what is small', () => {
@@ -290,7 +291,7 @@ describe('harm to accelerators', () => {
     const { world, inferred } = inferredOf(
       withFaults({ kind: 'failingAccelerator', ppm: 500_000, ...at(10) }),
     );
-    const failed = inferred.filter(({ error }) => error === 'device lost');
+    const failed = inferred.filter(({ error }) => codeOf(error) === 'device-lost');
     expect(world.faults.counts[0].affected).to.equal(failed.length);
     expect(failed.length / inferred.length).to.be.within(0.15, 0.85);
   });

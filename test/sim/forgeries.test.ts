@@ -9,6 +9,7 @@ import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { alterSigned } from '../../sim/malice/alterations.ts';
 import { DECISIONS } from './deciding.ts';
 import { load } from './scenario-text.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const BRIEF = DECISIONS.replace('4min', '50s');
 
@@ -55,10 +56,13 @@ describe('forged documents', function () {
     const faults = new Set<string>();
     const onSent = (_: unknown, { kind, to, body }: Envelope) => {
       if (to === 0 && (kind === GOVERNANCE_SUBMITTED || kind === LEDGER_SUBMITTED))
-        faults.add((body as GovernanceSubmitted).faults[0]);
+        faults.add(explain((body as GovernanceSubmitted).faults[0]));
     };
     const simulation = simulate(scenario, { watchers: [{ onSent }] });
-    expect([...faults]).to.include.members(['it is no operator', 'a document states one thing']);
+    expect([...faults]).to.include.members([
+      'the key does not belong to an operator',
+      'a document must contain exactly one entry',
+    ]);
     expect(faults.size).to.be.greaterThan(20);
     expect(faults.has(''), 'a document was accepted').to.equal(false);
     expect(simulation.verdict().reasons).to.deep.equal([]);

@@ -6,6 +6,7 @@ import { World } from '../../sim/world/world.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { envelopeOf } from '../rig.ts';
 import { tinyScenario } from './tiny-scenario.ts';
+import { inEnglish } from '../reasons.ts';
 
 /** What france/front hears when it dials, at 1 s: the words and the time. */
 function dialled(address: string, wanted: string | null, changes: Partial<ResolvedScenario> = {}) {
@@ -32,7 +33,7 @@ describe('the simulated NETWORK', () => {
   });
 
   it('says that another node is there, and that nobody is', () => {
-    expect(dialled('france/compute', 'us-east/compute')).to.deep.include({
+    expect(inEnglish(dialled('france/compute', 'us-east/compute'))).to.deep.include({
       name: 'france/compute',
       isReached: false,
       detail: 'another node answers at france/compute',

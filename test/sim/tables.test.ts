@@ -13,6 +13,7 @@ import { timelineOf } from '../../sim/tables/timeline.ts';
 import { LEVELS } from '../../sim/tables/trust-tables.ts';
 import { at, SECOND_US, withFaults } from './harmed-world.ts';
 import { podScenario } from './pod-scenario.ts';
+import { because } from '../../core/wording/reason.ts';
 
 const HOST = 'france/host-2';
 
@@ -114,9 +115,9 @@ governance:
     const wordsFor = (more: Partial<TrustEvidence>): unknown[] => {
       const none = { attested: 1, attestedUntilWallUs: 9, vouches: [], audits: [], isGuilty: false };
       const grounds = { ...none, observedUs: 1e15, uptimePpm: 1_000_000, ...more };
-      const why = standingOf(grounds, 1, DEFAULT_PARAMETERS).why.join('; ');
+      const reason = because('trust-grounds', ...standingOf(grounds, 1, DEFAULT_PARAMETERS).why);
       const columns = LEVELS.columns.filter(({ name }) => ['earned_by', 'held_back_by'].includes(name));
-      return columns.map((column) => column.of({ why } as Fact, record));
+      return columns.map((column) => column.of({ reason } as Fact, record));
     };
     expect(wordsFor({})).to.deep.equal([null, 'vouches']);
     expect(wordsFor({ isGuilty: true })).to.deep.equal([null, 'proof']);

@@ -17,6 +17,7 @@ import {
   type NodeSpec,
   countRefusals,
 } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 /** France of one front and one compute node that claims and has been attested such trust. */
 function withTrust(claimedTrust: number, attestedTrust: number, region = 'eu/fr'): Rig {
@@ -86,8 +87,8 @@ describe('§4 Nodes', () => {
     it('R4-2: pod host ⇒ podStorage, compute ⇒ compute', () => {
       const manifest = manifestOf(rig.cast, { ...FEDERATION[1], types: ['compute', 'pod-host'] });
       expect(findFault(manifest)).to.equal(null);
-      expect(findFault({ ...manifest, podStorage: null })).to.match(/podStorage/);
-      expect(findFault({ ...manifest, compute: null })).to.match(/compute/);
+      expect(inEnglish(findFault({ ...manifest, podStorage: null }))).to.match(/podStorage/);
+      expect(inEnglish(findFault({ ...manifest, compute: null }))).to.match(/compute/);
     });
 
     it('R4-2: an unknown node type is kept, passed on, and not routed to', () => {

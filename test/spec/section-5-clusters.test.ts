@@ -9,6 +9,7 @@ import { law } from '../laws/law.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
 import { genesisOf, WALL_START_US } from '../genesis.ts';
 import { inARow } from '../sim/row-of-clusters.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const [front, , , brazilFront, brazilCompute] = FEDERATION;
 
@@ -134,15 +135,18 @@ describe('§3 A cluster as it starts', () => {
         .filter(
           ({ from, body }) => from === rig.peer(name) && (body as kinds.Noted).note === kinds.NOTE_ALONE,
         )
-        .map(({ body }) => `${rig.cast.nameOf((body as kinds.Noted).chosen)}: ${(body as kinds.Noted).model}`)
+        .map(
+          ({ body }) =>
+            `${rig.cast.nameOf((body as kinds.Noted).chosen)}: ${explain((body as kinds.Noted).why)}`,
+        )
         .sort();
     expect(told('front')).to.deep.equal([
-      'front: bridge',
+      'front: bridge node',
       'front: bridge of france',
-      'front: gateway',
-      'front: index',
+      'front: gateway node',
+      'front: index node',
     ]);
-    expect(told('brazil-front')).to.deep.equal(['brazil-compute: compute', 'front: bridge of france']);
+    expect(told('brazil-front')).to.deep.equal(['brazil-compute: compute node', 'front: bridge of france']);
   });
 });
 

@@ -13,6 +13,7 @@ import { consoleOf } from '../../sim/conform/node-console.ts';
 import { Simulation } from '../../sim/explore/simulate.ts';
 import { tinyNode, tinyScenario } from '../sim/tiny-scenario.ts';
 import { certifyFor, countRefusals, envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 const OPERATOR = 'operator 1 of france';
 const NEWCOMER: NodeSpec = { ...FEDERATION[1], name: 'newcomer', isAdmitted: false };
@@ -46,7 +47,7 @@ function namesOf(envelopes: readonly Envelope[]): string[] {
 
 function refusalIn([envelope]: Envelope[]): string {
   const { code, detail } = envelope.body as kinds.Refused;
-  return `${ERROR_CODES[code]}: ${detail}`;
+  return `${ERROR_CODES[code]}: ${inEnglish(detail)}`;
 }
 
 function membersOf(rig: Rig, name: string): string[] {
@@ -135,9 +136,11 @@ describe('joining a cluster', () => {
     const rig = france();
     const { ticket } = order(rig)[0].body as Pending;
     expect(refusalIn(approve(rig, ticket, 'mallory'))).to.match(/NOT_ADMITTED: only operators/);
-    expect(refusalIn(approve(rig, 'another'))).to.match(/no such ticket/);
+    expect(refusalIn(approve(rig, 'another'))).to.match(/ticket has expired/);
     const signature = rig.cast.sign(rig.peer('mallory'), ticket);
-    expect(refusalIn(tell(rig, 'front', kinds.APPROVE, { ticket, signature }))).to.match(/signature is not/);
+    expect(refusalIn(tell(rig, 'front', kinds.APPROVE, { ticket, signature }))).to.match(
+      /signature does not match/,
+    );
     expect(rig.node('newcomer').membership).to.equal(null);
     for (const why of ['not admitted', 'too late', 'forged'] as const)
       expect(countRefusals(rig.node('front'), why), why).to.equal(1);
@@ -147,22 +150,22 @@ describe('joining a cluster', () => {
     const rig = france({}, 1, { ticketUs: 20 * SECOND_US, pollTicketUs: 600 * SECOND_US });
     const { ticket } = order(rig)[0].body as Pending;
     rig.advance(21 * SECOND_US);
-    expect(refusalIn(approve(rig, ticket))).to.match(/no such ticket/);
+    expect(refusalIn(approve(rig, ticket))).to.match(/ticket has expired/);
   });
 
   it('R5.1-2: fails with the reason: not reached, another’s manifest, certificate or cluster, forged', () => {
     const attempts: [RegExp, (rig: Rig) => Partial<Join>][] = [
       [
-        /signatures of operators that are needed/,
+        /required operator signatures/,
         (rig) => ({ certificate: { ...certificateFor(rig, 'newcomer'), untilWallUs: 2 ** 50 } }),
       ],
-      [/certificate is of another node/, (rig) => ({ certificate: certificateFor(rig, 'compute-1') })],
+      [/certificate belongs to another node/, (rig) => ({ certificate: certificateFor(rig, 'compute-1') })],
       [
-        /certificate has run out/,
+        /certificate has expired/,
         (rig) => ({ certificate: certificateFor(rig, 'newcomer', { untilWallUs: 1 }) }),
       ],
       [
-        /certificate is of another cluster/,
+        /certificate belongs to another cluster/,
         (rig) => ({ certificate: certificateFor(rig, 'newcomer', { genesis: 'x' }) }),
       ],
     ];
@@ -176,7 +179,7 @@ describe('joining a cluster', () => {
     }
     const rig = france();
     rig.unreachable.add('newcomer');
-    expect(refusalIn(order(rig))).to.match(/NOT_ADMITTED: not reached at the address that it gives/);
+    expect(refusalIn(order(rig))).to.match(/NOT_ADMITTED: the node is unreachable at its advertised address/);
   });
 
   it('R5.1-2: admits an outbound-only compute node without dialling it, and no other role', () => {
@@ -210,9 +213,9 @@ describe('joining a cluster', () => {
     };
     expect(apply({})).to.match(/another node answers/);
     expect(apply({ address: '' })).to.match(/no address/);
-    expect(apply({ signature: 'x' })).to.match(/not signed by it/);
+    expect(apply({ signature: 'x' })).to.match(/not signed its manifest/);
     expect(apply({ manifest: rig.node('compute-1').config.manifest })).to.match(
-      /manifest is of another node/,
+      /manifest belongs to another node/,
     );
     expect(apply({ manifest: { ...application.manifest, cluster: 'brazil' } })).to.match(
       /this is cluster france/,
@@ -276,16 +279,19 @@ describe('joining a cluster', () => {
 
   it('is told to join and to leave by whoever runs it, and by nobody else', () => {
     const rig = france();
-    expect(refusalIn(order(rig, 'newcomer', {}, 'mallory'))).to.match(/only whoever runs/);
-    expect(refusalIn(tell(rig, 'compute-1', kinds.LEAVE, {}, 'mallory'))).to.match(/only whoever runs/);
+    expect(refusalIn(order(rig, 'newcomer', {}, 'mallory'))).to.match(/only the node’s operator/);
+    expect(refusalIn(tell(rig, 'compute-1', kinds.LEAVE, {}, 'mallory'))).to.match(
+      /only the node’s operator/,
+    );
     expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);
   });
 
   it('keeps applications within a bound', () => {
     const rig = france({}, 1, { maxTickets: 0, joinRounds: 1 });
-    expect(refusalIn(order(rig)), 'too many others apply: it goes on to the next').to.match(
-      /CLUSTER_UNREACHABLE/,
-    );
+    expect(
+      refusalIn(order(rig)),
+      'the sponsor has too many open applications: it goes on to the next',
+    ).to.match(/CLUSTER_UNREACHABLE/);
   });
 });
 
@@ -443,7 +449,7 @@ describe('strangers', () => {
       allowedRegions: [],
     });
     const [refused] = rig.deliver(find);
-    expect(refusalIn([refused])).to.match(/NOT_ADMITTED: only members/);
+    expect(refusalIn([refused])).to.match(/NOT_ADMITTED: only cluster members/);
     rig.deliver(envelopeOf(kinds.RUN, mallory, rig.peer('compute-1'), rig.want()));
     const manifest = { ...rig.node('compute-1').config.manifest, id: mallory };
     const body = { manifest, version: { epoch: 9, version: 9 }, signature: 'x', attestations: [] };

@@ -11,6 +11,7 @@ import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
 import { certifyFor, countRefusals, envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
 import { WALL_START_US } from '../genesis.ts';
+import { inEnglish } from '../reasons.ts';
 
 const OPERATOR = 'operator 1 of france';
 const MINUTE_US = 60 * SECOND_US;
@@ -57,7 +58,7 @@ function notesOf(rig: Rig, note: number): string[] {
 
 function refusalIn(envelopes: readonly Envelope[]): string {
   const { code, detail } = envelopes.find(({ kind }) => kind === kinds.REFUSED)!.body as kinds.Refused;
-  return `${ERROR_CODES[code]}: ${detail}`;
+  return `${ERROR_CODES[code]}: ${inEnglish(detail)}`;
 }
 
 function kindsOf(envelopes: readonly Envelope[]): string[] {
@@ -92,9 +93,9 @@ describe('an admission that runs out', () => {
     rig.nowUs = SECOND_US + MINUTE_US;
     const find = { model: 'a', withBridges: true, minTrust: 1, allowedRegions: [] };
     const asked = rig.deliver(envelopeOf(kinds.FIND, rig.peer('thinker'), rig.peer('front'), find));
-    expect(refusalIn(asked)).to.equal('NOT_ADMITTED: only members of the cluster ask this');
+    expect(refusalIn(asked)).to.equal('NOT_ADMITTED: only cluster members may send this message');
     const run = rig.deliver(envelopeOf(kinds.RUN, rig.peer('front'), rig.peer('thinker'), rig.want()));
-    expect(refusalIn(run)).to.equal('NOT_READY: its admission has run out');
+    expect(refusalIn(run)).to.equal('NOT_READY: the node’s admission certificate has expired');
   });
 
   it('R5.1-2: a node that starts with one that has run out starts as no member, and says so', () => {
@@ -141,7 +142,7 @@ describe('an admission that runs out', () => {
     const early = certifyFor(rig.cast, rig.node('front').config.genesis, rig.peer('thinker'), {
       fromWallUs: WALL_START_US + MINUTE_US,
     });
-    expect(refusalIn(order(rig, early))).to.equal('NOT_ADMITTED: the certificate does not hold yet');
+    expect(refusalIn(order(rig, early))).to.equal('NOT_ADMITTED: the certificate is not valid yet');
     const late = france();
     late.advance(MINUTE_US);
     expect(kindsOf(tell(late, 'thinker', kinds.LEAVE, {}))).to.deep.equal(['RESPONSE/left']);
@@ -206,10 +207,10 @@ describe('an admission that is renewed', () => {
     ]);
     const long = certificateFor(rig, 'thinker', 10 * MINUTE_US);
     const forged = { ...long, untilWallUs: long.untilWallUs + 1 };
-    expect(refusalIn(order(rig, forged))).to.match(/NOT_ADMITTED.*signatures of operators/);
-    expect(refusalIn(order(rig, certificateFor(rig, 'compute-2', 1e12)))).to.match(/of another node/);
+    expect(refusalIn(order(rig, forged))).to.match(/NOT_ADMITTED.*operator signatures/);
+    expect(refusalIn(order(rig, certificateFor(rig, 'compute-2', 1e12)))).to.match(/to another node/);
     expect(refusalIn(order(rig, certificateFor(rig, 'thinker', 1)))).to.equal(
-      'NOT_ADMITTED: the certificate has run out',
+      'NOT_ADMITTED: the admission certificate has expired',
     );
     expect(certificateOf(rig.node('thinker'))).to.deep.equal(known);
     expect(membersOf(rig, 'thinker')).to.deep.equal(ALL);

@@ -7,6 +7,7 @@ import { foldNode } from '../../core/node/node-state.ts';
 import { refusal } from '../../core/base/request-outcome.ts';
 import * as outcomes from '../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 const [front, compute1, compute2, brazilFront, brazilCompute] = FEDERATION;
 
@@ -184,7 +185,7 @@ describe('§5.3 Requests', () => {
       const rig = new Rig().start();
       const told = settle(rig, { model: 'c' });
       expect(refusalOf(rig, told)).to.deep.equal({ code: 'NO_CAPABLE_NODE', struck: [] });
-      expect((told.body as kinds.Refused).detail).to.equal('nobody in reach offers c now');
+      expect(inEnglish((told.body as kinds.Refused).detail)).to.equal('no reachable node can serve c now');
     });
 
     it('R5.3-1: NO_CAPABLE_NODE when those who offer it fail, and who failed how', () => {
@@ -258,7 +259,7 @@ describe('§5.3 Requests', () => {
       rig.advance(5 * SECOND_US);
       expect(refusalOf(rig, settle(rig, { model: 'b' }))).to.deep.equal({
         code: 'CLUSTER_UNREACHABLE',
-        struck: ['brazil-front: cluster out of reach'],
+        struck: ['brazil-front: cluster unreachable'],
       });
     });
 

@@ -6,6 +6,7 @@ import type { PodDeleted, PodFound, PodWritten } from '../../core/schema/pod-rec
 import { holdersOf, podCluster, PodOwner, propose, signOpening, signPolicy } from '../pods.ts';
 import { WALL_START_US } from '../genesis.ts';
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 const DAY_US = 86_400 * SECOND_US;
 const TEN_DAYS = { retention: { maxDays: 10, legalHold: false } };
@@ -60,7 +61,7 @@ function expectDiary(answer: { body: unknown } | null): void {
 
 function expectRefusal(answer: { body: unknown } | null, reason: RegExp): void {
   expect(bodyOf<kinds.Refused>(answer).code).to.equal(NOT_READY);
-  expect(bodyOf<kinds.Refused>(answer).detail).to.match(reason);
+  expect(inEnglish(bodyOf<kinds.Refused>(answer).detail)).to.match(reason);
 }
 
 describe('pod hosts after a long absence', () => {
@@ -149,7 +150,7 @@ describe('pod hosts after a long absence', () => {
     start(['host-1']);
     expect(override(rig, 'host-1', { release: true }, ann.peer).answer).to.include({ code: NOT_ADMITTED });
     expectRefusal(read(), /in quarantine/);
-    expect(override(rig, 'host-1', { release: true })).to.deep.equal({
+    expect(inEnglish(override(rig, 'host-1', { release: true }))).to.deep.equal({
       answer: { release: true, confirmClock: false },
       logged: ['an operator released the quarantine: pods whose deletion was never certified may reappear'],
     });

@@ -45,6 +45,7 @@ import {
 } from '../pods.ts';
 import { Rig, SECOND_US } from '../rig.ts';
 import { WALL_START_US } from '../genesis.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const HOUR_US = 3_600 * SECOND_US;
 
@@ -74,7 +75,7 @@ function bodyOf<T>(envelope: Envelope | null): T {
 }
 
 const codeOf = (envelope: Envelope | null): number => bodyOf<kinds.Refused>(envelope).code;
-const detailOf = (envelope: Envelope | null): string => bodyOf<kinds.Refused>(envelope).detail;
+const detailOf = (envelope: Envelope | null): string => explain(bodyOf<kinds.Refused>(envelope).detail);
 const bookOf = (envelope: Envelope | null) => bodyOf<PodConsented>(envelope).book;
 const receiptsOf = (envelope: Envelope | null): Receipt[] => bodyOf<PodConsented>(envelope).receipts;
 
@@ -98,14 +99,16 @@ describe('§6.2 consent to uses of pods', () => {
     const read = (proposal: Proposal, known: ConsentRequest): Envelope | null =>
       ben.read(ann.peer, { ...known, pattern: null, proposal } as Permission);
     expect(ben.consent({ matters: [matter(first)] }, ann.peer)?.kind).to.equal(kinds.POD_CONSENTED);
-    expect(detailOf(read(first, matter(first)))).to.match(/^the first lock is shut/);
+    expect(detailOf(read(first, matter(first)))).to.match(/^the first consent check .* failed/);
     expect(bookOf(ann.consent()).matters.map(({ proposal }) => proposal)).to.deep.equal([first]);
     ann.consent({
       matters: [matter(first, { understood: say(FIRST_LOCK, first, 1, 1, { detail: 'Whose care?' }) })],
     });
     const asked = bookOf(ben.consent({}, ann.peer)).matters[0]!;
     expect(asked.understood).to.include({ said: 1, detail: 'Whose care?' });
-    expect(detailOf(read(first, asked))).to.match(/first lock is shut: the owner has asked a question/);
+    expect(detailOf(read(first, asked))).to.match(
+      /first consent check .* failed: the owner has asked a question/,
+    );
 
     const second = propose(rig.cast, ben.peer, pods, { round: 2, answer: 'Ours.' });
     ben.consent({ matters: [matter(second)] }, ann.peer);
@@ -114,7 +117,9 @@ describe('§6.2 consent to uses of pods', () => {
     ann.consent({ matters: [matter(second, { understood, decided: deferred })] });
     const later = bookOf(ben.consent({}, ann.peer)).matters;
     expect(later, 'the round before is over').to.have.length(1);
-    expect(detailOf(read(second, later[0]!))).to.match(/second lock is shut: the owner has deferred it/);
+    expect(detailOf(read(second, later[0]!))).to.match(
+      /second consent check .* failed: the owner has deferred it/,
+    );
 
     const modified = say(SECOND_LOCK, second, 2, 2, { detail: 'For a day only.' });
     ann.consent({ matters: [matter(second, { decided: modified })] });
@@ -125,7 +130,9 @@ describe('§6.2 consent to uses of pods', () => {
     const third = propose(rig.cast, ben.peer, pods, { round: 3, untilWallUs });
     ben.consent({ matters: [matter(third)] }, ann.peer);
     const carried = matter(third, { understood, decided: say(SECOND_LOCK, third, 0) });
-    expect(detailOf(read(third, carried)), 'to be understood anew').to.match(/^the first lock is shut/);
+    expect(detailOf(read(third, carried)), 'to be understood anew').to.match(
+      /^the first consent check .* failed/,
+    );
     const granted = matter(third, {
       understood: say(FIRST_LOCK, third, 0),
       decided: say(SECOND_LOCK, third, 0),
@@ -133,7 +140,7 @@ describe('§6.2 consent to uses of pods', () => {
     ann.consent({ matters: [granted] });
     const known = bookOf(ben.consent({}, ann.peer)).matters[0]!;
     expect(read(third, known)?.kind).to.equal(kinds.POD_FOUND);
-    expect(detailOf(read(second, forced))).to.match(/something else has been proposed since/);
+    expect(detailOf(read(second, forced))).to.match(/a newer consent proposal/);
   });
 
   it('R6.2-4: nobody speaks for others, strangers see nothing, and what is proposed is bounded', () => {
@@ -225,7 +232,9 @@ describe('§6.2 consent to uses of pods', () => {
     expect(codeOf(direct())).to.equal(NOT_READY);
     rig.drops = () => false;
     rig.advance(8 * SECOND_US);
-    expect(detailOf(direct())).to.equal('the second lock is shut: the owner has withdrawn it');
+    expect(detailOf(direct())).to.equal(
+      'the second consent check (authorisation) failed: the owner has withdrawn consent',
+    );
     expect(codeOf(ben.read(ann.peer, consent))).to.equal(CONSENT_REQUIRED);
   });
 
@@ -505,7 +514,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(given()).to.equal(uses);
     expect(receiptsOf(ann.consent())).to.have.length(uses);
     rig.advance(10 * SECOND_US);
-    expect(detailOf(ben.read(ann.peer, permission))).to.match(/as often as was authorised/);
+    expect(detailOf(ben.read(ann.peer, permission))).to.match(/use limit is reached/);
   });
 
   it('R6.2-4: what is counted is forgotten when it has run out, and makes room', () => {
@@ -525,7 +534,7 @@ describe('§6.2 consent to uses of pods', () => {
     rig.boot('host-1');
     rig.pump();
     rig.advance(8 * SECOND_US);
-    expect(detailOf(read(101, laterWallUs)), 'after a crash, too').to.match(/as often as was authorised/);
+    expect(detailOf(read(101, laterWallUs)), 'after a crash, too').to.match(/use limit is reached/);
     expect(read(102, laterWallUs)?.kind).to.equal(kinds.POD_FOUND);
   });
 
@@ -574,7 +583,7 @@ describe('§6.2 consent to uses of pods', () => {
     ]);
     expect([second!.authorisation, second!.permission]).to.deep.equal([DELEGATED, null]);
     rig.advance(HOUR_US);
-    expect(detailOf(ben.read(ann.peer, permission))).to.match(/has run out/);
+    expect(detailOf(ben.read(ann.peer, permission))).to.match(/has expired/);
   });
 
   it('R6.2-4: versions that were written later are not touched', () => {

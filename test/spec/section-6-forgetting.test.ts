@@ -11,6 +11,7 @@ import type {
 } from '../../core/schema/pod-records.ts';
 import { holdersOf, podCluster, PodOwner, signConsent, signPolicy } from '../pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 /** Nobody asks for the gateway: people speak with a host that is one, too. */
 function trio(): Rig {
@@ -46,7 +47,7 @@ describe('pod hosts that have lost their disks', () => {
     rig.pump();
     rig.advance(15 * SECOND_US);
     const refused = ann.write(policy, 'diary', [], 5 * SECOND_US);
-    expect((refused?.body as kinds.Refused).detail, 'who knows it tells them').to.match(/deleted/);
+    expect(inEnglish((refused?.body as kinds.Refused).detail), 'who knows it tells them').to.match(/deleted/);
   });
 
   it('R6.2-2: certify no deletion before they have heard of every host that they were told to join', () => {

@@ -8,6 +8,7 @@ import type { Vector } from '../../core/schema/pod-version.ts';
 import { UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { contentOf, holdersOf, podCluster, PodOwner, signPolicy } from '../pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 const MINUTE_US = 60 * SECOND_US;
 
@@ -106,7 +107,7 @@ describe('pods that move', () => {
     expect(leftOf(rig, 'front')).to.equal(null);
     rig.deliver(asked);
     expect(ann.answerTo(asked.n), 'it may have been written').to.equal(null);
-    expect((ann.read()?.body as kinds.Refused).detail).to.match(/is leaving/);
+    expect(inEnglish((ann.read()?.body as kinds.Refused).detail)).to.match(/is leaving/);
     rig.advance(10 * SECOND_US);
     expect((ann.answerTo(asked.n)?.body as kinds.Refused).code).to.equal(UNKNOWN_OUTCOME);
     expect(leftOf(rig, 'front')).not.to.equal(null);
@@ -122,7 +123,7 @@ describe('pods that move', () => {
     expect(write(1, 'diary')?.kind).to.equal(kinds.POD_WRITTEN);
     expect(ann.rule(signPolicy(rig.cast, ann.peer, 1, 2), 8 * SECOND_US)?.kind).to.equal(kinds.POD_RULED);
     const from = rig.sent.length;
-    expect((write(1, 'letter')?.body as kinds.Refused).detail).to.match(/a newer policy/);
+    expect(inEnglish((write(1, 'letter')?.body as kinds.Refused).detail)).to.match(/a newer policy/);
     expect(rig.sent.slice(from).filter(({ kind }) => kind === kinds.POD_WRITE)).to.deep.equal([]);
   });
 

@@ -15,6 +15,7 @@ import {
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { contentOf, holdersOf, podCluster, PodOwner, signConsent, signOpening, signPolicy } from '../pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 const FRANCE = ['eu/fr', 'eu/fr', 'eu/fr'];
 
@@ -113,11 +114,11 @@ describe('§6.1 Encryption', () => {
     expect(ben.write(home, 'mine')?.kind).to.equal(kinds.REFUSED);
     const first = bodyOf<PodWritten>(ann.write(home, 'one'));
     const strict = signPolicy(rig.cast, ann.peer, 1, 2, { encryptionRequired: true });
-    expect(bodyOf<kinds.Refused>(ann.rule(strict)).detail).to.match(/open contents/);
-    expect(bodyOf<kinds.Refused>(ann.write(strict, 'two')).detail).to.match(/open contents/);
+    expect(inEnglish(bodyOf<kinds.Refused>(ann.rule(strict)).detail)).to.match(/plaintext versions/);
+    expect(inEnglish(bodyOf<kinds.Refused>(ann.write(strict, 'two')).detail)).to.match(/plaintext versions/);
     expect(ann.write(strict, 'two', first.vector)?.kind).to.equal(kinds.POD_WRITTEN);
     expect(ann.rule(strict, 8 * SECOND_US)?.kind).to.equal(kinds.POD_RULED);
-    expect(bodyOf<kinds.Refused>(ann.write(home, 'three')).detail).to.match(/newer policy/);
+    expect(inEnglish(bodyOf<kinds.Refused>(ann.write(home, 'three')).detail)).to.match(/newer policy/);
     // Not by way of a gateway that does not seal, either.
     const time = { timeLeftUs: SECOND_US, notAfterWallUs: rig.nowUs + rig.wallOffsetUs + SECOND_US };
     const open = { policy: strict, content: contentOf('open'), context: [], opening: null, ...time };
@@ -130,7 +131,7 @@ describe('§6.1 Encryption', () => {
     rig.deliver({ ...envelope, to: primary.node.self });
     rig.pump();
     const refused = rig.sent.find(({ kind, n }) => kind === kinds.REFUSED && n === 999)!;
-    expect(bodyOf<kinds.Refused>(refused).detail).to.match(/asks for sealed contents/);
+    expect(inEnglish(bodyOf<kinds.Refused>(refused).detail)).to.match(/requires encrypted content/);
     expect(hashesOf(ann.read())).to.deep.equal(['two']);
   });
 
@@ -218,7 +219,7 @@ describe('§6.1 Encryption', () => {
     const { vector } = bodyOf<PodWritten>(ann.write(under(1, false, true), 'one'));
     const held = under(2, true, true);
     for (const answer of [ann.rule(held), ann.write(held, 'two', vector)])
-      expect(bodyOf<kinds.Refused>(answer).detail).to.match(/legal hold/);
+      expect(inEnglish(bodyOf<kinds.Refused>(answer).detail)).to.match(/legal hold/);
     // What is refused changes nothing: it is written as before.
     expect(ann.write(under(1, false, true), 'one more', vector)?.kind).to.equal(kinds.POD_WRITTEN);
     const free = under(3, true, false);
@@ -337,7 +338,7 @@ describe('§6.1 Encryption', () => {
       11 * SECOND_US,
     );
     expect(bodyOf<kinds.Refused>(refused).code).to.equal(NO_ELIGIBLE_NODE);
-    expect(bodyOf<kinds.Refused>(refused).detail).to.match(/does not open/);
+    expect(inEnglish(bodyOf<kinds.Refused>(refused).detail)).to.match(/does not decrypt/);
   });
 
   it('R6.2-2: what says so is on disk before keys go, and keys before copies; a crash in between changes nothing', () => {

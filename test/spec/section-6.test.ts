@@ -31,6 +31,7 @@ import {
 import { AT_HOME, contentOf, holdersOf, podCluster, PodOwner, signConsent, signPolicy } from '../pods.ts';
 import { WALL_START_US } from '../genesis.ts';
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 function stage(regions: readonly string[]) {
   const rig = new Rig(podCluster(regions)).start();
@@ -253,7 +254,7 @@ describe('§6 Data sovereignty', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr']);
     const held = signPolicy(rig.cast, ann.peer, 1, 1, { retention: { maxDays: 1, legalHold: true } });
     ann.write(held, 'one');
-    expect(bodyOf<kinds.Refused>(ann.delete()).detail).to.match(/legal hold/);
+    expect(inEnglish(bodyOf<kinds.Refused>(ann.delete()).detail)).to.match(/legal hold/);
     rig.wallOffsetUs += 2 * 86_400 * SECOND_US;
     rig.advance(20 * SECOND_US);
     expect(holdersOf(rig, ann.podId())).to.have.length(2);
@@ -367,7 +368,7 @@ describe('§6 Data sovereignty', () => {
       [null, unsigned].map((permission) => ask(permission)),
       'it is deleted',
     ).to.deep.equal(there);
-    expect(ask(consent).detail).to.equal('the pod has been deleted');
+    expect(inEnglish(ask(consent).detail)).to.equal('the pod has been deleted');
   });
 
   it('R6.2-2: a deletion that its owner has not signed is refused once, for good', () => {
@@ -377,7 +378,7 @@ describe('§6 Data sovereignty', () => {
     const sent = rig.sent.length;
     const forged = { ...ann.deletion(), signature: ann.deletion(2).signature };
     const refused = bodyOf<kinds.Refused>(ann.say(kinds.POD_DELETE, { deletion: forged, circle: [] }));
-    expect([refused.code, refused.detail]).to.deep.equal([
+    expect(inEnglish([refused.code, refused.detail])).to.deep.equal([
       NOT_ADMITTED,
       'the owner has not signed the deletion',
     ]);
@@ -432,9 +433,9 @@ describe('§6 Data sovereignty', () => {
     rig.failsToStore = () => DISK_FULL;
     // Within a second: nobody waits for room as long as the request may take.
     const { code, detail, retryAfterUs } = bodyOf<kinds.Refused>(ann.write(home, 'two', vector));
-    expect([code, detail]).to.deep.equal([
+    expect(inEnglish([code, detail])).to.deep.equal([
       OVERLOADED,
-      'the disk of its host is full: what is there can be read, and writes are refused until there is room',
+      'the pod host’s disk is full, so it allows only reads',
     ]);
     expect(retryAfterUs).to.be.above(10 * SECOND_US);
     expect(bodyOf<PodFound>(ann.read()).copy.versions.map(({ content }) => content.hash)).to.deep.equal([
@@ -503,16 +504,16 @@ describe('§6 Data sovereignty', () => {
     rig.advance(20 * SECOND_US);
     const refused = ann.write(policy, 'two', written.vector, 11 * SECOND_US);
     expect(refused?.kind).to.equal(kinds.REFUSED);
-    expect(bodyOf<kinds.Refused>(refused).detail).to.match(/wants two copies in eu\/fr/);
+    expect(inEnglish(bodyOf<kinds.Refused>(refused).detail)).to.match(/requires two replicas in eu\/fr/);
   });
 
   it('R6.1-1: where no pod host lies where data may be, that is said, and nobody is shown them', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/de']);
     const home = signPolicy(rig.cast, ann.peer, 1, 1, {}, 'asia-pac/japan');
     const refused = ann.write(home, 'one', [], 11 * SECOND_US);
-    expect(bodyOf<kinds.Refused>(refused)).to.deep.include({
+    expect(inEnglish(bodyOf<kinds.Refused>(refused))).to.deep.include({
       code: NO_ELIGIBLE_NODE,
-      detail: 'no pod host of this cluster lies where its policy wants its primary',
+      detail: 'no pod host of this cluster is in the required region',
     });
     expect(rig.mail.some(({ kind }) => kind === kinds.POD_COPY)).to.equal(false);
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
@@ -529,9 +530,9 @@ describe('§6 Data sovereignty', () => {
       () => ann.write(home, 'one', [], 11 * SECOND_US),
       () => ann.rule(home, 11 * SECOND_US),
     ])
-      expect(bodyOf<kinds.Refused>(act())).to.deep.include({
+      expect(inEnglish(bodyOf<kinds.Refused>(act()))).to.deep.include({
         code: NOT_READY,
-        detail: 'not every pod host of this cluster has said yet where it lies',
+        detail: 'some pod hosts have not reported their region yet',
       });
     const n = ann.send(kinds.POD_RULE, { policy: home });
     rig.advance(2 * SECOND_US);
@@ -540,15 +541,15 @@ describe('§6 Data sovereignty', () => {
     expect(ann.answerTo(n)?.kind).to.equal(kinds.POD_RULED);
     rig.crash('host-1');
     rig.advance(20 * SECOND_US);
-    expect(bodyOf<kinds.Refused>(ann.write(home, 'one', [], 11 * SECOND_US))).to.deep.include({
+    expect(inEnglish(bodyOf<kinds.Refused>(ann.write(home, 'one', [], 11 * SECOND_US)))).to.deep.include({
       code: NOT_READY,
-      detail: 'no pod host answers that may be its primary',
+      detail: 'no host that can be the pod’s primary responds',
     });
     rig.crash('host-2');
     rig.advance(20 * SECOND_US);
     ann.read();
     rig.advance(10 * SECOND_US);
-    expect(bodyOf<kinds.Refused>(rig.mail.at(-1)!)).to.deep.include({
+    expect(inEnglish(bodyOf<kinds.Refused>(rig.mail.at(-1)!))).to.deep.include({
       code: NOT_READY,
       detail: 'no pod host of this cluster answers',
     });
@@ -557,7 +558,9 @@ describe('§6 Data sovereignty', () => {
   it('R6.1-1: a policy that contradicts itself is refused with the reason', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr']);
     const refused = ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { requiredRegion: 'asia' }), 'one');
-    expect(bodyOf<kinds.Refused>(refused).detail).to.match(/must be in asia and may not leave eu\/fr/);
+    expect(inEnglish(bodyOf<kinds.Refused>(refused).detail)).to.match(
+      /must be in asia and may not leave eu\/fr/,
+    );
   });
 
   it('R6.1-3: a policy is in force when no lease on an old one is left, and then nothing is sent where it forbids', () => {

@@ -5,6 +5,7 @@ import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../pods.ts';
 import { createCluster, putOnDisk, release, versionAt } from '../publisher.ts';
 import { Rig, SECOND_US } from '../rig.ts';
+import { inEnglish } from '../reasons.ts';
 
 /** A cluster whose pod hosts are of these levels, all of them in France. */
 function stage(...levels: readonly number[]): { rig: Rig; ann: PodOwner } {
@@ -47,7 +48,9 @@ describe('§8 Trust, and what is entrusted', () => {
     const { rig, ann } = stage(3, 3, 3);
     const refused = ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'one', [], 11 * SECOND_US);
     expect(refusalOf(refused)).to.equal('TRUST_TOO_LOW');
-    expect((refused!.body as kinds.Refused).detail).to.match(/^of 3 pod hosts .* none is verified$/);
+    expect(inEnglish((refused!.body as kinds.Refused).detail)).to.match(
+      /^no pod host .* has trust level verified$/,
+    );
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 

@@ -11,6 +11,7 @@ import { type Audit } from '../../core/schema/standing-documents.ts';
 import { hashAudit } from '../../core/trust/standing-hashes.ts';
 import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, type NodeSpec } from '../rig.ts';
 import { WALL_START_US } from '../genesis.ts';
+import { inEnglish } from '../reasons.ts';
 
 const DAY_US = 86_400 * SECOND_US;
 const WALL_US = 1_000_000;
@@ -101,7 +102,10 @@ describe('§8.1 Earned trust', () => {
 
   it('R8.1-3: it says what is missing', () => {
     const { why } = standingOf({ ...all, vouches: [backed(1)] }, WALL_US, DEFAULT_PARAMETERS);
-    expect(why).to.deep.equal(['vouched for as a peer', '1 of 3 vouches for level 3']);
+    expect(inEnglish(why)).to.deep.equal([
+      'vouched for as a peer',
+      'it has 1 of the 3 vouches needed for community',
+    ]);
   });
 
   describe('in a cluster', () => {

@@ -14,6 +14,7 @@ import { serveView, type ServedView } from '../../viz/server.ts';
 import { HOME, podScenario } from '../sim/pod-scenario.ts';
 import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
+import { upgradeFact } from '../../viz/data/released-runs.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -85,9 +86,9 @@ describe('pods, models and trust, as they are shown @browser', function () {
       region: 'eu/fr',
       reason: 'is to have a copy',
     } as (typeof others)[0];
-    histories.take({ ...fact, timeUs: 1, node: 'france/host-1', what: 'pod-placed', others });
+    histories.take(upgradeFact({ ...fact, timeUs: 1, node: 'france/host-1', what: 'pod-placed', others }));
     for (const node of ['france/host-1', 'france/host-2', 'france/host-4'])
-      histories.take({ ...fact, timeUs: 2, node, what: 'pod-kept', others: [] });
+      histories.take(upgradeFact({ ...fact, timeUs: 2, node, what: 'pod-kept', others: [] }));
     const [row] = viewStatus(histories, header).pods;
     expect([row.state, row.copies]).to.deep.equal(['short', [2, 3]]);
   });
@@ -97,8 +98,12 @@ describe('pods, models and trust, as they are shown @browser', function () {
     const header = headerOf(podScenario({ people: 1, policies: [HOME] }));
     const [{ name }, node] = [header.pods![0], 'france/host-1'];
     const fact = { node, about: null, level: 0, others: [] };
-    histories.take({ ...fact, timeUs: 1, sort: 'pod', subject: name, what: 'pod-kept', why: '' });
-    histories.take({ ...fact, timeUs: 2, sort: 'node', subject: node, what: 'down', why: `wipe ${node}` });
+    histories.take(
+      upgradeFact({ ...fact, timeUs: 1, sort: 'pod', subject: name, what: 'pod-kept', why: '' }),
+    );
+    histories.take(
+      upgradeFact({ ...fact, timeUs: 2, sort: 'node', subject: node, what: 'down', why: `wipe ${node}` }),
+    );
     const status = viewStatus(histories, header);
     expect(status.pods[0].state).to.equal('lost');
     const lines: string[] = [];
@@ -110,7 +115,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
     const histories = new Histories();
     const take = (what: string, why: string): string | null => {
       const fact = { sort: 'model', subject: 'm', node: 'france/first', about: null, level: 0 } as const;
-      histories.take({ ...fact, timeUs: 1, what, why, others: [] });
+      histories.take(upgradeFact({ ...fact, timeUs: 1, what, why, others: [] }));
       return histories.models.get('m')!.get('france/first')!.version;
     };
     expect(take('model-runs', 'version 2 after version 1: it passed its canary trial')).to.equal('2');

@@ -19,7 +19,7 @@ function step(timeUs: number, node: string, what: StoryStep['what'], rest: Parti
 }
 
 const busy = { node: 'france/compute-1', cluster: 'france', reason: 'queue full' };
-const silent = { node: 'korea/bridge-1', cluster: 'korea', reason: 'cluster out of reach' };
+const silent = { node: 'korea/bridge-1', cluster: 'korea', reason: 'cluster unreachable' };
 
 const answered: RequestStory = {
   id: 'r1',

@@ -7,7 +7,6 @@ import type { Fact, PodStory, RequestStory } from '../../sim/record/frame.ts';
 import { traceBack } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, type Reasons, type Subject } from '../../viz/why/why.ts';
-import { reword } from '../../viz/words/reword.ts';
 
 describe('why people got what they got', function () {
   this.timeout(60_000);
@@ -48,9 +47,7 @@ describe('why people got what they got', function () {
     expect(told).to.include(`The owner asked ${written.gateway} to write pod ${written.pod} at `);
     expect(told).to.include(`${written.gateway} asks ${host === 'itself' ? host : `host ${host}`} (`);
     const refused = stories.find(({ outcome, detail }) => outcome === 'NO_ELIGIBLE_NODE' && detail !== '')!;
-    expect(await why('request', refused.id)).to.include(
-      `s with NO_ELIGIBLE_NODE: ${reword(refused.detail)}.`,
-    );
+    expect(await why('request', refused.id)).to.include(`s with NO_ELIGIBLE_NODE: ${refused.detail}.`);
     const ofPod = await explain({ run, subject: 'pod', name: written.pod, atUs: written.endedUs });
     const { asked } = ofPod as Extract<Reasons, { lines: unknown }>;
     expect(asked!.at(-1)!.id).to.equal(written.id);

@@ -1,14 +1,18 @@
 import type { PodStory, RequestStory } from '../../sim/record/frame.ts';
+import { codeOf, codeField, type ReasonCode } from '../../core/wording/reason.ts';
 import { labelOf, OPEN } from '../words/outcomes.ts';
 import { parseLine, readLines } from './line-file.ts';
 import { pathOf } from './run-files.ts';
 import type { RunView } from './run-view.ts';
+import { upgradeStory } from './released-runs.ts';
 
 /** Failed requests with the same error code and reason. */
 export interface FailureGroup {
   readonly outcome: string;
   /** The reason for rejecting the last candidate, or the error detail of a pod request. Empty if there is none. */
   readonly reason: string;
+  /** The code of that reason, if it has one. */
+  readonly code?: string;
   count: number;
   /** The id of the first request in the group. */
   readonly example: string;
@@ -19,6 +23,8 @@ export interface FailureGroup {
   readonly clusters: string[];
   readonly models: string[];
 }
+
+type Cause = Pick<FailureGroup, 'reason' | 'code'>;
 
 /** The groups of a run, largest first. */
 export interface Failures {
@@ -35,12 +41,13 @@ export async function groupFailures(view: RunView): Promise<Failures> {
     if (line.text.includes('"outcome":"OK"')) continue;
     const story = parseLine(path, line) as RequestStory | null;
     if (story === null || story.outcome === OPEN) continue;
-    const { clusters, models } = count(requests, story, lastRejection(story));
+    const { clusters, models } = count(requests, story, lastRejection(upgradeStory(story)));
     if (!clusters.includes(story.cluster)) clusters.push(story.cluster);
     if (!models.includes(story.model)) models.push(story.model);
   }
   for (const story of await view.podStories())
-    if (story.outcome !== OPEN && /^[A-Z_]+$/.test(story.outcome)) count(pods, story, story.detail);
+    if (story.outcome !== OPEN && /^[A-Z_]+$/.test(story.outcome))
+      count(pods, story, { reason: story.detail, ...codeField(story.reason ?? '') });
   const sorted = (groups: Map<string, FailureGroup>): FailureGroup[] =>
     [...groups.values()].sort((left, right) => right.count - left.count);
   return { requests: sorted(requests), pods: sorted(pods) };
@@ -51,33 +58,40 @@ export function findDebtRefusals({ requests }: Failures): FailureGroup | undefin
   return requests.find(isDebtRefusal);
 }
 
-export function isDebtRefusal({ reason }: Pick<FailureGroup, 'reason'>): boolean {
-  return reason.includes('unpaid bills');
+export function isDebtRefusal({ code }: Cause): boolean {
+  return code === 'rejected-debt';
 }
 
 /** Names a request's outcome. Refusals for debt get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
-export function labelOfRequest({ outcome, detail }: RequestStory): string {
-  return isDebtRefusal({ reason: detail }) ? 'refused for debt' : labelOf(outcome);
+export function labelOfRequest({ outcome, reason }: RequestStory): string {
+  const isDebt = reason?.code === 'unpaid-bills' || codeOf(reason?.args[0]) === 'rejected-debt';
+  return isDebt ? 'refused for debt' : labelOf(outcome);
 }
 
 /** The error codes whose cause is only clear from the reasons for rejecting candidates. */
 const REFINED_CODES = ['NO_ELIGIBLE_NODE'];
 
-function lastRejection({ outcome, steps }: RequestStory): string {
-  if (!REFINED_CODES.includes(outcome)) return '';
-  const reasons = steps.flatMap(({ struck }) => struck.map(({ reason }) => reason));
-  // A node without the model was never a real candidate, so its rejection does not explain the error.
-  return reasons.findLast((reason) => !/^(does not offer|too little memory|refused$)/.test(reason)) ?? '';
+/** A node without the model was never a real candidate, so its rejection does not explain the error. */
+const UNINFORMATIVE: readonly string[] = [
+  'rejected-model',
+  'rejected-memory',
+  'rejected-refused',
+] satisfies ReasonCode[];
+
+function lastRejection({ outcome, steps }: RequestStory): Cause {
+  const rejected = REFINED_CODES.includes(outcome) ? steps.flatMap(({ struck }) => struck) : [];
+  return rejected.findLast(({ code = '' }) => !UNINFORMATIVE.includes(code)) ?? { reason: '' };
 }
 
 function count(
   groups: Map<string, FailureGroup>,
   { id, outcome, endedUs }: RequestStory | PodStory,
-  reason: string,
+  { reason, code }: Cause,
 ): FailureGroup {
   const key = `${outcome} ${reason}`;
   const group = groups.get(key) ?? {
     ...{ outcome, reason, count: 0, example: id, firstUs: endedUs, lastUs: endedUs },
+    ...(code !== undefined && { code }),
     ...{ clusters: [], models: [] },
   };
   groups.set(key, group);

@@ -104,14 +104,14 @@ export class Histories {
     if (byNode === undefined) this.models.set(fact.subject, (byNode = new Map()));
     let model = byNode.get(fact.node);
     if (model === undefined) byNode.set(fact.node, (model = { version: null, facts: [] }));
-    const isUnfit = fact.what === 'model-refused' && /^version \w+ does not fit /.test(fact.why);
-    const isOver = (isUnfit || fact.what === 'model-gone') && versionIn(fact.why) === model.version;
+    const isUnfit = fact.reason?.code === 'version-exceeds-memory';
+    const isOver = (isUnfit || fact.what === 'model-gone') && versionIn(fact, 0) === model.version;
     // A starting node reports a stored model as running before it checks that the model fits. If it does not, drop the
     // report.
     if (isOver && isUnfit && model.facts.at(-1)?.what === 'model-runs') model.facts.pop();
     model.facts.push(fact);
-    if (fact.what === 'model-runs') model.version = versionIn(fact.why);
-    if (fact.what === 'model-back') model.version = versionIn(fact.why.replace(/^from .* to /, ''));
+    if (fact.what === 'model-runs') model.version = versionIn(fact, 0);
+    if (fact.what === 'model-back') model.version = versionIn(fact, 1);
     if (isOver) model.version = null;
   }
 
@@ -127,7 +127,7 @@ export class Histories {
     if (fact.what === 'level') node.level = fact;
     // An index node loses its directory when it stops.
     if (fact.what === 'down') for (const { listings } of this.nodes.values()) listings.delete(fact.node);
-    if (fact.what !== 'down' || !/\bwipe /.test(fact.why)) return;
+    if (fact.isWiped !== true) return;
     for (const pod of this.pods.values()) this.lose(pod, fact.node, fact.timeUs, 'its disk was wiped');
   }
 }
@@ -138,9 +138,10 @@ function add(facts: Map<string, Fact[]>, key: string, fact: Fact): void {
   else known.push(fact);
 }
 
-/** Extracts `3` from a reason that starts with `version 3`. */
-function versionIn(text: string): string | null {
-  return /^version (\w+)/.exec(text)?.[1] ?? null;
+/** Returns the model version that an argument of the fact's reason names, or null. */
+function versionIn({ reason }: Fact, position: number): string | null {
+  const named = reason?.args[position];
+  return typeof named === 'object' && named.code === 'version' ? `${named.args[0] as number | string}` : null;
 }
 
 /** Returns a pod's assigned hosts, those still lacking a replica, and whether the pod is under-replicated. */
@@ -155,16 +156,5 @@ export function replicationOf(
 }
 
 function holdersIn(placed: Fact | null): string[] {
-  return (placed?.others ?? []).filter((other) => placementOf(other) === 'holder').map(({ node }) => node);
-}
-
-/** Older runs recorded only the reason text, without a code. */
-const EARLIER_CODES: Readonly<Record<string, string>> = {
-  'is to have a copy': 'holder',
-  'its region is not allowed': 'region',
-};
-
-/** Returns a host's placement code from a `pod-placed` fact, e.g. `holder`. */
-export function placementOf({ code, reason }: Fact['others'][number]): string | undefined {
-  return code ?? EARLIER_CODES[reason];
+  return (placed?.others ?? []).filter((other) => other.code === 'holder').map(({ node }) => node);
 }

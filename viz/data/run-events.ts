@@ -6,7 +6,7 @@ import { formatMoney } from '../words/money.ts';
 import type { FailureGroup } from './failures.ts';
 import { Histories } from './histories.ts';
 import { labelOfCluster } from '../words/sentences.ts';
-import { describeViolation, reword } from '../words/reword.ts';
+import { describeViolation } from '../words/violations.ts';
 import { TRUST_LEVELS } from '../words/trust.ts';
 
 export type EventKind =
@@ -98,7 +98,7 @@ export function findDebts(
 }
 
 export function trustEvent(atUs: number, name: string, level: number, why: string): RunEvent {
-  const text = `${name} now has trust level ${TRUST_LEVELS[level]}${why === '' ? '' : `: ${reword(why)}`}`;
+  const text = `${name} now has trust level ${TRUST_LEVELS[level]}${why === '' ? '' : `: ${why}`}`;
   return { atUs, kind: 'trust', text, subject: { kind: 'node', name }, level };
 }
 
@@ -129,7 +129,7 @@ class EventFinder {
         ? tell('certificate', `pod ${name} was deleted, and the deletion is certified`)
         : null;
     if (what === 'pod-pending' && !isAsked)
-      return tell('deletion', `pod ${name} is pending deletion: ${reword(why)}`);
+      return tell('deletion', `pod ${name} is pending deletion: ${why}`);
     return null;
   }
 

@@ -11,6 +11,7 @@ import { parseLine, readBytes, readLines } from './line-file.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
 import { TraceFile } from './trace-file.ts';
 import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
+import { upgradeFact, upgradeStory } from './released-runs.ts';
 
 /** Answers dashboard queries from a run's files. Frames and request traces are indexed, and read on demand. */
 export class RunView implements View {
@@ -100,7 +101,7 @@ export class RunView implements View {
 
   /** Returns pod request traces, sorted by end time. Older runs have none. */
   podStories(): Promise<readonly PodStory[]> {
-    this.ofPods ??= this.readIfThere<PodStory>('pod-requests.jsonl');
+    this.ofPods ??= this.readIfThere<PodStory>('pod-requests.jsonl').then((all) => all.map(upgradeStory));
     return this.ofPods;
   }
 
@@ -159,7 +160,10 @@ export class RunView implements View {
       throw new ViewError(
         `${this.files.label}: facts.jsonl is missing (older versions did not write it); run the scenario again`,
       );
-    this.facts ??= readAll<Fact>(this.files, 'facts.jsonl');
+    this.facts ??= readAll<Fact>(this.files, 'facts.jsonl').then(({ items, isTorn }) => ({
+      items: items.map(upgradeFact),
+      isTorn,
+    }));
     return this.facts;
   }
 

@@ -39,8 +39,10 @@ export function viewStandings(header: FrameHeader, standings: Standings | null):
     .map((row) => ({ ...row, ...noteOf(row.model, row.version) }));
   const trust = viewStatus(new Histories(), header).trust.flatMap((row, i) => {
     if (header.nodes[i].isTrustUnknown === true) return [];
-    const { level, claimed, why } = standings?.nodes[i] ?? row;
-    return { ...row, level, claimed, why };
+    const standing = standings?.nodes[i] ?? null;
+    if (standing === null) return row;
+    const { level, claimed, why } = standing;
+    return { node: row.node, cluster: row.cluster, level, claimed, why };
   });
   return { pods: [], models, trust };
 }

@@ -1,5 +1,5 @@
 import type { FrameHeader } from '../../sim/record/frame.ts';
-import { placementOf, replicationOf, type Histories, type PodHistory } from './histories.ts';
+import { replicationOf, type Histories, type PodHistory } from './histories.ts';
 
 /** The status of pods, models and trust at one time, for the dashboard and run summaries. */
 export interface StatusView {
@@ -51,6 +51,8 @@ export interface TrustRow {
   readonly level: number;
   readonly claimed: number;
   readonly why: string;
+  /** True if `why` only says that the node claims more than is attested. */
+  readonly isUnearned?: boolean;
 }
 
 export function viewStatus(histories: Histories, header: FrameHeader): StatusView {
@@ -71,7 +73,7 @@ function podRow(name: string, pod: PodHistory | undefined, { copiesOfPods = 3, n
     has: pod.copies.has(other.node),
     // A pod that is being deleted has no assigned hosts.
     isWanted: pod.deletionSinceUs === null && wanted.includes(other.node),
-    isAllowed: placementOf(other) !== 'region',
+    isAllowed: other.code !== 'region',
   }));
   // Hosts that have a replica but are missing from the latest placement.
   const others = [...pod.copies.keys()].filter((node) => !placed.some((host) => host.node === node));
@@ -143,6 +145,7 @@ function trustRows(histories: Histories, { nodes }: FrameHeader): TrustRow[] {
       level: earned?.level ?? trust,
       claimed: claimedTrust,
       why: earned?.why ?? (isPretended ? 'claims more than is attested' : ''),
+      ...(earned === null && isPretended && { isUnearned: true }),
     };
   });
 }

@@ -1,7 +1,6 @@
 import type { Frame, FrameHeader, NodeState, MembershipView, Standings } from '../../sim/record/frame.ts';
 import { modelsOfNode } from '../data/standings.ts';
 import { countOf, shortOf } from '../words/sentences.ts';
-import { reword } from '../words/reword.ts';
 import { TRUST_LEVELS } from '../words/trust.ts';
 import type { Subject } from './store.ts';
 
@@ -60,7 +59,7 @@ export function describeNode(
   const lines = [shortOf(name), types.join(', ').replaceAll('-', ' ')];
   const why = standings?.nodes[node]?.why ?? '';
   lines.push(isTrustUnknown === true ? 'trust unknown' : `trust level ${TRUST_LEVELS[trust] ?? 'unknown'}`);
-  if (why !== '') lines.push(reword(why));
+  if (why !== '') lines.push(why);
   if (frame !== null) {
     const load = frame.loads[node];
     const jobs = load === 0 ? '' : `, ${countOf(load, 'job')}`;

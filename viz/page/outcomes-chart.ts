@@ -116,7 +116,7 @@ export function describeBin(store: Store, bin: Bin): string[] {
 /** Requests for a deleted pod get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
 export function labelOfPodOutcome({ failures }: Pick<Store, 'failures'>, outcome: string): string {
   const groups = failures?.pods.filter((group) => group.outcome === outcome) ?? [];
-  const isDeleted = ({ reason }: FailureGroup): boolean => reason === 'the pod has been deleted';
+  const isDeleted = ({ code }: FailureGroup): boolean => code === 'pod-deleted';
   if (!groups.some(isDeleted)) return labelOf(outcome);
   return groups.every(isDeleted) ? 'refused, pod deleted' : 'refused, deleted or by policy';
 }

@@ -1,5 +1,4 @@
 import type { Fact } from '../../sim/record/frame.ts';
-import { reword } from '../words/reword.ts';
 import { at } from './format.ts';
 
 export function explainAgent(facts: readonly Fact[]): string[] {
@@ -7,9 +6,8 @@ export function explainAgent(facts: readonly Fact[]): string[] {
   return facts.flatMap((fact) => [`${at(fact.timeUs)}  ${describeStep(fact)}`, ...describeOwners(fact)]);
 }
 
-function describeStep({ what, about, why: reason }: Fact): string {
+function describeStep({ what, about, why }: Fact): string {
   const host = about ?? 'nobody';
-  const why = reword(reason);
   switch (what) {
     case 'agent-asking':
       return 'It is waiting for consent from the owners of its input pods.';

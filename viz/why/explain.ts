@@ -3,7 +3,7 @@ import type { Summary } from '../../sim/record/summary.ts';
 import type { Histories } from '../data/histories.ts';
 import type { RunView } from '../data/run-view.ts';
 import { ViewError, type Explanation } from '../data/view.ts';
-import { describeViolation } from '../words/reword.ts';
+import { describeViolation } from '../words/violations.ts';
 import { explainModel } from './model.ts';
 import { explainAgent } from './agent.ts';
 import { Rejections, explainNode } from './node.ts';

@@ -1,6 +1,6 @@
+import { because, explain, type Reason } from '../../core/wording/reason.ts';
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { Histories, ModelHistory } from '../data/histories.ts';
-import { reword } from '../words/reword.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
 export function explainModel(model: string, histories: Histories, { nodes }: FrameHeader): string[] {
@@ -25,7 +25,7 @@ export function explainModel(model: string, histories: Histories, { nodes }: Fra
   return lines;
 }
 
-function describeStep({ what, why, about, others }: Fact): string {
+function describeStep({ what, why, reason, about, others }: Fact): string {
   switch (what) {
     case 'model-runs':
       return `Started ${why}${about === null ? '' : ` (${about})`}.`;
@@ -34,13 +34,14 @@ function describeStep({ what, why, about, others }: Fact): string {
     case 'model-proven':
       return `Canary trial passed for ${why}. Other nodes may now upgrade.`;
     case 'model-pulled': {
-      const [version, ...rest] = why.split('; ');
       const from = others.length === 0 ? '' : `, from ${listOf(others.map(({ node }) => node))}`;
-      return `Downloaded ${version}${from}${rest.map((one) => `; ${one}`).join('')}.`;
+      if (reason?.code !== 'sources-skipped') return `Downloaded ${why}${from}.`;
+      const [version, count] = reason.args as [Reason, number];
+      return `Downloaded ${explain(because('sources-skipped', explain(version) + from, count))}.`;
     }
     case 'model-gone':
       return `Deleted ${why}.`;
     default:
-      return `Deployment refused: ${reword(why)}.`;
+      return `Deployment refused: ${why}.`;
   }
 }

@@ -1,7 +1,6 @@
 import type { Fact, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
 import { describeBehaviour } from '../words/byzantine.ts';
-import { reword } from '../words/reword.ts';
 import { TRUST_LEVELS } from '../words/trust.ts';
 import { explainListing } from './listing.ts';
 import { at, groupByReason, listOf } from './format.ts';
@@ -34,7 +33,7 @@ export function explainNode(
   const level = history?.level ?? null;
   if (level !== null)
     lines.push(
-      `Based on vouches and observations, its trust level has been ${TRUST_LEVELS[level.level]} since ${at(level.timeUs)}, according to ${level.node}${level.why === '' ? '' : `: ${reword(level.why)}`}.`,
+      `Based on vouches and observations, its trust level has been ${TRUST_LEVELS[level.level]} since ${at(level.timeUs)}, according to ${level.node}${level.why === '' ? '' : `: ${level.why}`}.`,
     );
   lines.push(...describeRejections(rejections));
   const steps = (history?.facts ?? []).filter(({ what }) => what !== 'level');
@@ -71,10 +70,10 @@ function describeAvailability(facts: readonly Fact[]): string[] {
   return lines;
 }
 
-function reasonOf({ node, why, others, timeUs }: Fact): string {
+function reasonOf({ node, why, reason, others, timeUs }: Fact): string {
   const accusers = others.map((other) => other.node).filter((name) => name !== node);
   const on = accusers.length === 0 ? '' : ` (also suspected by ${listOf(accusers)})`;
-  return `reported by ${node} at ${at(timeUs)}${on}${why === '' ? '' : `, because ${why.startsWith('suspected') ? 'it was ' : ''}${reword(why)}`}`;
+  return `reported by ${node} at ${at(timeUs)}${on}${why === '' ? '' : `, because ${reason?.code === 'suspicion-unrefuted' ? 'it was ' : ''}${why}`}`;
 }
 
 function describeStep(fact: Fact): string {
@@ -99,7 +98,7 @@ function describeStep(fact: Fact): string {
     case 'lied':
       return `${node} received model data from it that no publisher signed, and stopped using it as a source.`;
     case 'alone':
-      return `${node} reports it as a single point of failure: it is the only ${why.includes(' of ') ? why : `${why.replace('-', ' ')} node`}.`;
+      return `${node} reports it as a single point of failure: it is the only ${why}.`;
     case 'expired':
       return `${node} removed it because its admission expired.`;
     case 'corrupt':
@@ -136,7 +135,7 @@ function describeRejections({ counts, asked }: Rejections): string[] {
     rows,
     () => '',
     ([reason, { count, example }]) =>
-      `${reword(reason)} (${count === 1 ? 'once' : `${count} times`}, e.g. ${example})`,
+      `${reason} (${count === 1 ? 'once' : `${count} times`}, e.g. ${example})`,
   ))
     lines.push(`Reasons it was skipped: ${listOf(names)}.`);
   return lines;

@@ -1,7 +1,6 @@
 import type { PodStory } from '../../sim/record/frame.ts';
 import { formatSpan } from '../words/clock.ts';
 import { labelOf, labelOfPodFailure, OPEN, reasonOf } from '../words/outcomes.ts';
-import { reword } from '../words/reword.ts';
 import { describeSteps } from './request.ts';
 import { at } from './format.ts';
 
@@ -26,7 +25,7 @@ export function explainPodRequest(story: PodStory): string[] {
   const who = isOwner ? 'The owner' : 'A user other than the owner';
   // Omit the last host's error for an unknown outcome, because an earlier host may have applied the request.
   const isDoubtful = outcome === 'UNKNOWN_OUTCOME';
-  const why = detail === '' || isDoubtful ? reasonOf(outcome) : reword(detail);
+  const why = detail === '' || isDoubtful ? reasonOf(outcome) : detail;
   return [
     `${who} asked ${gateway} ${WHAT[what]} pod ${pod} at ${at(askedUs)}.`,
     outcome === OPEN
@@ -39,9 +38,9 @@ export function explainPodRequest(story: PodStory): string[] {
 }
 
 export function summarisePodRequest(story: PodStory): string {
-  const { askedUs, isOwner, outcome, detail } = story;
+  const { askedUs, isOwner, outcome, reason } = story;
   const what = NOUNS[story.what];
-  const failure = `${what} failed (${labelOfPodFailure(outcome, detail)})`;
+  const failure = `${what} failed (${labelOfPodFailure(outcome, reason?.code)})`;
   const end = outcome === OPEN ? `${what}, still open` : isDone(story) ? labelOf(outcome) : failure;
   return `${at(askedUs)}  ${end}${isOwner ? '' : ', by another user'}, after ${spanOf(story)}`;
 }

@@ -1,6 +1,5 @@
 import type { Fact } from '../../sim/record/frame.ts';
-import { placementOf, replicationOf, type Histories, type PodHistory } from '../data/histories.ts';
-import { reword } from '../words/reword.ts';
+import { replicationOf, type Histories, type PodHistory } from '../data/histories.ts';
 import { nameHosts } from '../words/sentences.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
@@ -25,9 +24,9 @@ function describeDeletion(pod: PodHistory, histories: Histories): string[] {
     `Its owner requested deletion at ${at(deletionSinceUs)}. The deletion is not certified yet.`,
   ];
   if (pending === null) return lines;
-  lines.push(`As of ${at(pending.timeUs)}, host ${pending.node} is waiting: ${reword(pending.why)}.`);
+  lines.push(`As of ${at(pending.timeUs)}, host ${pending.node} is waiting: ${pending.why}.`);
   for (const { node, reason } of pending.others)
-    lines.push(`  Host ${node} ${reword(reason)}${stateOf(node, histories)}.`);
+    lines.push(`  Host ${node} ${reason}${stateOf(node, histories)}.`);
   return lines;
 }
 
@@ -45,9 +44,9 @@ function describeReplicas({ copies, deletedUs }: PodHistory): string[] {
 function describePlacement({ placed, copies }: PodHistory, histories: Histories): string[] {
   if (placed === null) return copies.size === 0 ? [] : ['No host has computed its placement yet.'];
   const lines = [
-    `Its placement follows ${reword(placed.why)}. As of ${at(placed.timeUs)}, host ${placed.node} places it as follows:`,
+    `Its placement follows ${placed.why}. As of ${at(placed.timeUs)}, host ${placed.node} places it as follows:`,
   ];
-  const holders = placed.others.filter((other) => placementOf(other) === 'holder');
+  const holders = placed.others.filter((other) => other.code === 'holder');
   if (holders.length > 0)
     lines.push(
       `  ${listOf(holders.map(({ node }) => node))}: ranked highest for this pod among the allowed, available hosts.`,
@@ -63,9 +62,7 @@ function describePlacement({ placed, copies }: PodHistory, histories: Histories)
 }
 
 function sentenceOf(other: Fact['others'][number]): string {
-  return placementOf(other) === 'region'
-    ? `in ${other.region}, which the policy does not allow`
-    : reword(other.reason);
+  return other.code === 'region' ? `in ${other.region}, which the policy does not allow` : other.reason;
 }
 
 function describeShortage(pod: PodHistory, histories: Histories, most: number): string[] {
@@ -83,7 +80,7 @@ function describeShortage(pod: PodHistory, histories: Histories, most: number): 
     const why =
       declined === undefined
         ? 'has not stored it yet'
-        : `declined it at ${at(declined.timeUs)}: ${reword(declined.why)}`;
+        : `declined it at ${at(declined.timeUs)}: ${declined.why}`;
     lines.push(`  Host ${node} is assigned a replica, but ${why}${stateOf(node, histories)}.`);
   }
   return lines;
@@ -97,7 +94,7 @@ function describeRemoved({ gone }: PodHistory): string[] {
   const told = gone.slice(-MAX_REMOVED);
   const left = gone.length - told.length;
   return [
-    ...told.map(({ node, atUs, why }) => `Host ${node} had a replica until ${at(atUs)}: ${reword(why)}.`),
+    ...told.map(({ node, atUs, why }) => `Host ${node} had a replica until ${at(atUs)}: ${why}.`),
     ...(left > 0 ? [`${left} other ${left === 1 ? 'replica was' : 'replicas were'} removed earlier.`] : []),
   ];
 }

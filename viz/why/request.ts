@@ -1,6 +1,5 @@
 import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
-import { reword } from '../words/reword.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
 /** Where a request was served. */
@@ -20,7 +19,7 @@ export function explainRequest(story: RequestStory): string[] {
       ? `It was still open when the run ended, ${seconds} s later.`
       : outcome === 'OK'
         ? `It was answered after ${seconds} s by ${server ?? 'nobody'}${servedBy === null ? '' : `, ${PLACES[servedBy]}`}.`
-        : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${reword(detail)})`}.`,
+        : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${detail})`}.`,
     ...describeSteps(story.steps, outcome === 'OK'),
   ];
 }
@@ -43,7 +42,7 @@ export function describeSteps(steps: readonly StoryStep[], isAnswered: boolean, 
       (one) => one.reason,
       (one) => one.node,
     ))
-      lines.push(`    Skipped ${listOf(names)}: ${reword(reason)}.`);
+      lines.push(`    Skipped ${listOf(names)}: ${reason}.`);
   }
   return lines;
 }

@@ -43,8 +43,8 @@ export function labelOf(outcome: string): string {
 }
 
 /** Requests for a deleted pod get the code NO_ELIGIBLE_NODE, whose usual label would mislead. */
-export function labelOfPodFailure(outcome: string, detail: string): string {
-  return detail === 'the pod has been deleted' ? 'pod deleted' : labelOf(outcome);
+export function labelOfPodFailure(outcome: string, reasonCode: string | undefined): string {
+  return reasonCode === 'pod-deleted' ? 'pod deleted' : labelOf(outcome);
 }
 
 const POD = 'pod:';

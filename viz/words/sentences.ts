@@ -1,7 +1,6 @@
 import type { FrameHeader, RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { formatSpan } from './clock.ts';
 import { OPEN, reasonOf } from './outcomes.ts';
-import { reword } from './reword.ts';
 
 /** One step of a request trace, as displayed. */
 export interface Sentence {
@@ -71,7 +70,7 @@ function gatherRejected(rejected: StoryStep['struck'], naming: Naming): Sentence
   }
   return [...lines.values()].map(({ cluster, reason, nodes }) => {
     const label = naming.labelOf(cluster);
-    return { who: nodes.length === 0 ? label : `${nodes.join(', ')} in ${label}`, reason: reword(reason) };
+    return { who: nodes.length === 0 ? label : `${nodes.join(', ')} in ${label}`, reason: reason };
   });
 }
 

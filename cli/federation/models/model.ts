@@ -17,7 +17,6 @@ import { ProgressBar } from './progress.ts';
 import { publishModel, type PublishOptions } from './publish.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './wait.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
-import { reword } from '../../../viz/words/reword.ts';
 
 const REFUSED = 1;
 const MB = 1_000_000;
@@ -54,7 +53,7 @@ export async function runModelVerb(
     if (!isMisuse && ![CallFailed, AdminError, HubFault, RangeError].some((kind) => error instanceof kind))
       throw error;
     const { message } = error as Error;
-    printError(isMisuse ? message : reword(message));
+    printError(message);
     return isMisuse ? USAGE : error instanceof HubUnavailable ? TRY_AGAIN : REFUSED;
   }
 }
@@ -246,7 +245,7 @@ class ModelCommands {
       return describeWait(model, lists.filter((list) => list.node.url !== url && hasAll(list)).length);
     } catch (error) {
       if (!(error instanceof CallFailed)) throw error;
-      return { what: reword(error.message), progress: '' };
+      return { what: error.message, progress: '' };
     }
   }
 

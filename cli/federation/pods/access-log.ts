@@ -5,7 +5,6 @@ import type { Receipt } from '../../../core/schema/pod-records.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from '../../../live/client/pod-owner.ts';
 import { counted, escapeControls } from '../../terminal/lines.ts';
-import { reword } from '../../../viz/words/reword.ts';
 
 export async function showLog(owner: PodOwner, log: PodLog, number: number): Promise<number> {
   let told: PodDescription;
@@ -15,7 +14,7 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number): Pro
     const kept = log.read(number);
     if (!(error instanceof GatewayRefused) || kept.length === 0) throw error;
     printReads(owner, kept);
-    console.error(`${escapeControls(reword(error.message))}; showing only the reads recorded on this device`);
+    console.error(`${escapeControls(error.message)}; showing only the reads recorded on this device`);
     return 0;
   }
   const uses = log.keep(number, told.receipts);
@@ -41,7 +40,7 @@ async function takeOver(owner: PodOwner, number: number, told: PodDescription): 
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     console.error(
-      `The hosts could not clear these records: ${escapeControls(reword(error.message))}. The next \`pod log\` tries again.`,
+      `The hosts could not clear these records: ${escapeControls(error.message)}. The next \`pod log\` tries again.`,
     );
   }
 }

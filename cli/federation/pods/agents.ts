@@ -6,7 +6,8 @@ import { escapeControls } from '../../terminal/lines.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { readJsonInput } from '../../terminal/files.ts';
 import { TRY_AGAIN, UsageError } from '../../terminal/usage.ts';
-import { reword } from '../../../viz/words/reword.ts';
+import { explain } from '../../../core/wording/reason.ts';
+import { reasonOfJson } from '../../../core/wording/released.ts';
 
 /** Starts the agent described in a file, which refers to pods by the owner's names for them. */
 export async function startAgentFromFile(
@@ -61,8 +62,8 @@ function showAgent(records: PodRecords, look: AgentDetails): void {
   for (const result of look.results) console.log(JSON.stringify(result));
 }
 
-function lineOf({ agent, state, detail, step, steps, host }: AgentStatus): string {
-  const why = detail === undefined ? '' : `: ${escapeControls(reword(detail))}`;
+function lineOf({ agent, state, detail, reason, step, steps, host }: AgentStatus): string {
+  const why = detail === undefined ? '' : `: ${escapeControls(explain(reasonOfJson(detail, reason)))}`;
   return `${agent}  ${state}, ${step} of ${steps} steps, at ${host}${why}`;
 }
 

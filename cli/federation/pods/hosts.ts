@@ -1,6 +1,5 @@
 /** `watershed pod hosts`, `release` and `confirm-clock`: pod hosts after a long absence or a clock jump (R6.2-2). */
 import { join } from 'node:path';
-import { RELEASE_WARNING } from '../../../core/pods/metadata/absence.ts';
 import { POD_OVERRIDDEN, POD_OVERRIDE } from '../../../core/schema/kinds.ts';
 import type { PodOverride } from '../../../core/schema/pod-records.ts';
 import { KeyError, readIdentity, type Identity } from '../../../live/base/identity.ts';
@@ -14,7 +13,7 @@ import { printError, counted, printLine } from '../../terminal/lines.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
 import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../../connection/places.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
-import { reword } from '../../../viz/words/reword.ts';
+import { because, explain } from '../../../core/wording/reason.ts';
 
 export interface HostOptions {
   readonly at?: string;
@@ -48,7 +47,7 @@ export function showHosts({ at, key }: HostOptions): Promise<number> {
     if (quarantined.length > 0)
       advise(
         'A host in quarantine keeps its replicas but does not serve them. Start the hosts that it is waiting for. ' +
-          `If they are gone permanently, an operator can release it, but ${RELEASE_WARNING}:`,
+          `If they are gone permanently, an operator can release it, but ${explain(because('pods-may-reappear'))}:`,
         'release',
         quarantined,
       );
@@ -125,7 +124,7 @@ export function overrideHosts(
           : await orderAt(url, readIdentity(key ?? (await findOperatorKey(at, url))), order);
       if (done.release) {
         printLine(`${name}: quarantine released`);
-        printError(`Warning: ${RELEASE_WARNING}.`);
+        printError(`Warning: ${explain(because('pods-may-reappear'))}.`);
       } else if (done.confirmClock) printLine(`${name}: clock confirmed; expired pods will be erased`);
       else
         printLine(
@@ -182,7 +181,7 @@ async function reportingErrors(run: () => Promise<number>): Promise<number> {
     if (![UsageError, KeyError, CallFailed, AdminError].some((kind) => error instanceof kind)) throw error;
     const { message } = error as Error;
     const isRefusal = error instanceof CallFailed || error instanceof AdminError;
-    printError(isRefusal ? reword(message) : message);
+    printError(message);
     return isRefusal ? REFUSED : USAGE;
   }
 }

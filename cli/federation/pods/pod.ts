@@ -32,7 +32,6 @@ import { checkOutput, describeFileFault, readInput, writeOutput } from '../../te
 import { dateOf, showLog } from './access-log.ts';
 import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../../connection/owner.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
-import { reword } from '../../../viz/words/reword.ts';
 
 interface ExportOptions {
   readonly form: RdfFormatName;
@@ -77,7 +76,7 @@ export async function runPodVerb(
     });
   } catch (error) {
     if (error instanceof GatewayRefused) {
-      console.error(escapeControls(`${error.code}: ${reword(error.message)}`));
+      console.error(escapeControls(`${error.code}: ${error.message}`));
       if (!error.definite) console.error('The outcome is unknown. It is safe to repeat the command.');
       else if (error.retryable) console.error('Nothing was changed. Try again later.');
       return error.retryable ? TRY_AGAIN : error.code === 'NOT_A_NODE' ? USAGE : REFUSED;
@@ -210,7 +209,7 @@ class PodCommands {
       return this.records.heed(await this.owner.pods());
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
-      console.error(`${escapeControls(reword(error.message))}; showing only the pods known on this device`);
+      console.error(`${escapeControls(error.message)}; showing only the pods known on this device`);
       return null;
     }
   }

@@ -9,7 +9,7 @@
  */
 import type { Feature } from '../../feature/feature.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
-import { integer, record, text, type Of } from '../../kernel/shape.ts';
+import { integer, record, type Of } from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REQUESTS } from '../../schema/message-classes.ts';
@@ -38,6 +38,8 @@ import {
   type KeysStep,
   type Saved,
 } from './state.ts';
+import { because, type Reason } from '../../wording/reason.ts';
+import { reasonShape } from '../../wording/reason-shape.ts';
 
 /** Submits a grant or a revocation. The owner repeats it until the reply says that a majority has stored it. */
 export const KEY_SUBMIT = kindOf('REQUEST', 30);
@@ -51,7 +53,7 @@ const MAX_KEYS_PER_OWNER = 200;
 const MAX_KEYS = 20_000;
 
 /** `fault` is '' if the document was accepted. `stored` of the `needed` hosts have it on disk. */
-const submittedShape = record({ fault: text(256), stored: integer, needed: integer });
+const submittedShape = record({ fault: reasonShape(256), stored: integer, needed: integer });
 export type KeySubmitted = Readonly<Of<typeof submittedShape>>;
 const spendShape = record({ id: keyId, tokens: integer });
 export type KeySpend = Readonly<Of<typeof spendShape>>;
@@ -109,9 +111,7 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
   const id = idOfGrant(node.pure, key.grant);
   const known = step.state?.entries.get(id);
   const fault =
-    (node.gateway === null || node.membership === null
-      ? 'API keys need a gateway with the swim detector'
-      : null) ??
+    (node.gateway === null || node.membership === null ? because('keys-need-swim') : null) ??
     findSignedKeyFault(node.pure, node.config.genesis, key) ??
     (known === undefined ? findNewKeyFault(step, key) : null);
   if (fault !== null) return { fault, stored: 0, needed: 0 };
@@ -129,19 +129,19 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
 }
 
 /** Checks a newly submitted key. The checks depend on the clock and the node, so replication does not repeat them. */
-function findNewKeyFault({ node, now, state }: KeysStep, { grant, revocation }: SignedKey): string | null {
-  if (!mayOwnKeys(node, grant.owner, now.wallUs)) return 'you have no account; ask an operator to open one';
-  if (grant.issuedWallUs > now.wallUs) return "the key is dated after the gateway's time; check the clocks";
-  if (grant.untilWallUs <= now.wallUs) return 'the key has expired';
-  if (grant.untilWallUs - grant.issuedWallUs > MAX_KEY_LIFETIME_US) return 'a key can last at most 366 days';
+function findNewKeyFault({ node, now, state }: KeysStep, { grant, revocation }: SignedKey): Reason | null {
+  if (!mayOwnKeys(node, grant.owner, now.wallUs)) return because('no-account');
+  if (grant.issuedWallUs > now.wallUs) return because('key-in-future');
+  if (grant.untilWallUs <= now.wallUs) return because('key-expired');
+  if (grant.untilWallUs - grant.issuedWallUs > MAX_KEY_LIFETIME_US) return because('key-too-long');
   if (revocation === null && grant.issuedWallUs < (state?.horizonWallUs ?? horizonOfEpoch(node.epoch)))
-    return "the key is older than the gateway's data, which is new or restored; check the clocks and create it again";
+    return because('key-predates-data');
   const all = [...(state?.entries.values() ?? [])]
     .map((entry) => entry.grant)
     .filter(({ untilWallUs }) => untilWallUs > now.wallUs);
   if (all.filter(({ owner }) => owner === grant.owner).length >= MAX_KEYS_PER_OWNER)
-    return `an account can have ${MAX_KEYS_PER_OWNER} keys, and each counts until it expires, even if it is revoked`;
-  return all.length >= MAX_KEYS ? `the cluster has reached its limit of ${MAX_KEYS} keys` : null;
+    return because('account-key-limit', MAX_KEYS_PER_OWNER);
+  return all.length >= MAX_KEYS ? because('cluster-key-limit', MAX_KEYS) : null;
 }
 
 function onSpend(step: KeysStep, { id, tokens }: KeySpend, { from }: Envelope): void {

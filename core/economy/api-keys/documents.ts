@@ -5,6 +5,7 @@ import { integer, list, optional, peer, record, shared, text, upTo, type Of } fr
 import type { Genesis } from '../../schema/admission-documents.ts';
 import { name } from '../../schema/manifest.ts';
 import { genesisHash } from '../../trust/genesis.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 export const MAX_LABEL_BYTES = 64;
 const MAX_KEY_REGIONS = 32;
@@ -59,14 +60,13 @@ export function findSignedKeyFault(
   pure: Pure,
   genesis: Genesis,
   { grant, revocation }: SignedKey,
-): string | null {
-  if (grant.genesis !== genesisHash(pure, genesis)) return 'the key is for another cluster';
+): Reason | null {
+  if (grant.genesis !== genesisHash(pure, genesis)) return because('key-other-cluster');
   const id = idOfGrant(pure, grant);
-  if (grant.owner < 0 || !pure.verify(grant.owner, id, grant.signature))
-    return 'the key is not signed by its owner';
+  if (grant.owner < 0 || !pure.verify(grant.owner, id, grant.signature)) return because('key-unsigned');
   if (revocation !== null && !pure.verify(grant.owner, revocationHash(pure, id), revocation))
-    return 'the revocation is not signed by the owner of the key';
+    return because('revocation-unsigned');
   if (grant.regions.length === 0 || grant.minTrust === 0 || grant.requestsPerMinute === 0)
-    return 'a key needs a region, a trust level and a rate';
+    return because('key-incomplete');
   return null;
 }

@@ -6,6 +6,7 @@ import { addNews, gossipListShape } from '../../kernel/gossip-queue.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../../kernel/shape.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import { withEntry, type RecordCache } from './record-cache.ts';
+import { reasonShape } from '../../wording/reason-shape.ts';
 
 export const MAX_PER_MESSAGE = 32;
 /** Maximum submissions waiting for a disk write. */
@@ -13,7 +14,7 @@ export const MAX_WAITING = 64;
 
 const waitingShape = record({
   to: replyAddressShape,
-  faults: list(text(256), MAX_PER_MESSAGE),
+  faults: list(reasonShape(256), MAX_PER_MESSAGE),
   /** For each submitted document, its hash while the write is pending, otherwise ''. */
   names: list(text(128), MAX_PER_MESSAGE),
 });

@@ -1,7 +1,8 @@
 import { HOUR_US } from '../../kernel/time.ts';
 import type { Parameters } from '../../schema/parameters.ts';
 import { addCost, shareOf, type Cost } from './amounts.ts';
-import type { Tariff } from './documents.ts';
+import type { Tariff } from '../ledger/documents.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** The fields of a tariff that determine a month's bill and how it is booked. */
 export type TariffTerms = Pick<
@@ -51,24 +52,24 @@ export function findTariffFault(
   before: readonly TariffInForce[],
   limits: Limits,
   mayFall = false,
-): string | null {
+): Reason | null {
   const { blocks, renewalPpm, jobsPpm, levyPpm, lifelineRequests, fromWallUs, noticeUs, currency } = tariff;
   if (lifelineRequests < limits.lifelineRequests)
-    return `a tariff leaves at least ${limits.lifelineRequests} requests a day free`;
+    return because('lifeline-too-small', limits.lifelineRequests);
   const isRising = blocks.every(({ upToTokens, microsPerThousand }, i) => {
     if (i === 0) return true;
     const last = blocks[i - 1];
     const isLonger = i === blocks.length - 1 || upToTokens > last.upToTokens;
     return isLonger && (mayFall || microsPerThousand >= last.microsPerThousand);
   });
-  if (!isRising) return 'each block must end later than the one before, and cost no less';
-  if (renewalPpm + jobsPpm + levyPpm > 1_000_000) return 'more would be set aside than comes in';
+  if (!isRising) return because('tariff-block-order');
+  if (renewalPpm + jobsPpm + levyPpm > 1_000_000) return because('reserves-exceed-income');
   const last = before.at(-1);
   if (last === undefined) return null;
-  if (currency !== last.tariff.currency) return `the cluster counts in ${last.tariff.currency}`;
-  if (fromWallUs <= last.fromWallUs) return 'another is in force from then on, or later';
+  if (currency !== last.tariff.currency) return because('other-currency', last.tariff.currency);
+  if (fromWallUs <= last.fromWallUs) return because('later-tariff');
   if (noticeUs < limits.tariffNoticeUs)
-    return `it must be announced ${limits.tariffNoticeUs / HOUR_US} h before it is in force`;
+    return because('tariff-notice-hours', limits.tariffNoticeUs / HOUR_US);
   const yearUs = limits.billingMonthUs === 0 ? 365 * 24 * HOUR_US : 12 * limits.billingMonthUs;
   const yearAgo = before.findLastIndex((one) => one.fromWallUs <= fromWallUs - yearUs);
   for (const one of before.slice(Math.max(0, yearAgo))) {
@@ -79,22 +80,22 @@ export function findTariffFault(
 }
 
 /** Returns an error if a price rises by more than `risePpm` over an earlier tariff, or the lifeline shrinks. */
-function findRise(tariff: Tariff, before: Tariff, risePpm: number): string | null {
+function findRise(tariff: Tariff, before: Tariff, risePpm: number): Reason | null {
   const mostAfter = (micros: number): number => micros + shareOf(micros, risePpm);
   const mostFixed = mostAfter(before.fixedMicros);
-  if (tariff.fixedMicros > mostFixed) return `the fixed charge can be ${mostFixed} micros at most`;
+  if (tariff.fixedMicros > mostFixed) return because('fixed-charge-limit', because('micros', mostFixed));
   if (tariff.lifelineRequests < before.lifelineRequests)
-    return `${before.lifelineRequests} requests a day have been free, and stay so`;
+    return because('lifeline-reduced', before.lifelineRequests);
   const { storageMicros } = before;
   if (storageMicros !== null && (tariff.storageMicros ?? 0) > mostAfter(storageMicros))
-    return `a thousand MiB-hours can cost ${mostAfter(storageMicros)} micros at most`;
+    return because('storage-price-limit', because('micros', mostAfter(storageMicros)));
   const ends = [tariff, before].flatMap(({ blocks }) =>
     blocks.slice(0, -1).map(({ upToTokens }) => upToTokens),
   );
   for (const tokens of [0, ...ends]) {
     const most = mostAfter(priceAfter(before, tokens));
     if (priceAfter(tariff, tokens) > most)
-      return `after ${tokens} tokens a thousand can cost ${most} micros at most`;
+      return because('token-price-limit', tokens, because('micros', most));
   }
   return null;
 }

@@ -24,6 +24,7 @@ import {
   type Records,
 } from './records.ts';
 import { findTariffFault } from './tariffs.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /**
  * Validates a document from any source, and returns the error or null. The result does not depend on the clock: by
@@ -35,15 +36,15 @@ export function findDocumentFault(
   decided: DecidedTariffs | null,
   document: LedgerDocument,
   terms: readonly Pick<Genesis, 'operators' | 'threshold'>[] = termsOf(genesis),
-): string | null {
+): Reason | null {
   const { tariff, subscription, payment, spending, reversal } = document;
-  if (!hasOneField(document)) return 'a document states one thing';
+  if (!hasOneField(document)) return because('not-one-entry');
   const { genesis: cluster, signatures } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
-  if (cluster !== genesisHash(pure, genesis)) return 'it is of another cluster';
+  if (cluster !== genesisHash(pure, genesis)) return because('document-other-cluster');
   const account = subscriberOf(document);
-  if (account !== null && account < 0) return 'no device has an account';
+  if (account !== null && account < 0) return because('invalid-subscriber');
   if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
-    return 'it ends before it begins';
+    return because('ends-before-start');
   const fault = spending === null ? null : findSpendingFault(spending);
   if (fault !== null) return fault;
   // One operator's signature is enough for a tariff that goes to a vote.
@@ -53,7 +54,7 @@ export function findDocumentFault(
   const isSigned = terms.some(
     (term) => countSigners(pure, term, name, signatures) >= (isEntry ? 1 : term.threshold),
   );
-  return isSigned ? null : 'too few operators have signed it';
+  return isSigned ? null : because('too-few-signers');
 }
 
 /** Any one operator may enter a subscription or a payment, or reverse one. */
@@ -71,34 +72,30 @@ export function findReversalFault(
   { tariffs, subscriptions, reversed }: Pick<Records, 'tariffs' | 'subscriptions' | 'reversed'>,
   decided: DecidedTariffs | null,
   wallUs: number,
-): string | null {
+): Reason | null {
   if (ENTRY_KINDS[sort] !== 'tariff' || reversed?.has(entry) === true) return null;
   const last = tariffs.at(-1);
-  if (last?.name !== entry) return 'only the latest tariff can be reversed';
-  if (decided !== null && needsVote(last.tariff, decided))
-    return 'operators voted for this tariff; propose a later one to replace it';
+  if (last?.name !== entry) return because('tariff-not-latest');
+  if (decided !== null && needsVote(last.tariff, decided)) return because('tariff-voted');
   const hasAccounts =
     subscriptions.size > 0 ||
     [...(reversed?.values() ?? [])].some(({ document }) => document.subscription !== null);
-  return hasAccounts && last.fromWallUs <= wallUs
-    ? 'this tariff is in force and accounts have been opened; enter a later tariff to replace it'
-    : null;
+  return hasAccounts && last.fromWallUs <= wallUs ? because('tariff-in-use') : null;
 }
 
 /** Checks that only rebates go to subscribers, and that reserved funds stay in the region (R2-3, R2-4). */
-export function findSpendingFault({ purpose, subscriber, isImport }: Spending): string | null {
+export function findSpendingFault({ purpose, subscriber, isImport }: Spending): Reason | null {
   const name = PURPOSES[purpose];
-  if ((name === 'rebate') !== (subscriber !== null))
-    return 'a rebate goes to a subscriber, and nothing else does';
+  if ((name === 'rebate') !== (subscriber !== null)) return because('rebate-subscriber');
   const mayLeave = name === 'operations' || name === 'infrastructure';
-  return isImport && !mayLeave ? `what is spent on ${name} stays in the region` : null;
+  return isImport && !mayLeave ? because('spending-region', name) : null;
 }
 
 /**
  * Validates a newly submitted document. Checks that depend on the clock or on parameters run only here, so a document
  * that one node has accepted stays valid for replication.
  */
-export function findEntryFault(node: Node, wallUs: number, document: LedgerDocument): string | null {
+export function findEntryFault(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
   const { pure } = node;
   const { genesis, parameters, decided } = node.config;
   const now = [termAt(genesis, wallUs)];
@@ -109,12 +106,12 @@ export function findEntryFault(node: Node, wallUs: number, document: LedgerDocum
   if (tariff !== null) {
     const tariffs = tariffsOf(node);
     const isLate = wallUs > announcedUntil(tariff, tariffs.length === 0);
-    return isLate ? 'it should have been announced before' : findTariffFault(tariff, tariffs, parameters);
+    return isLate ? because('tariff-notice') : findTariffFault(tariff, tariffs, parameters);
   }
   const entry = payment ?? spending;
   if (entry === null) return null;
   const sum = totalOf(node, payment !== null ? 'paidMicros' : 'spentMicros') + entry.micros;
-  return isExact(sum) ? null : 'the sum would be more than can be counted exactly';
+  return isExact(sum) ? null : because('total-overflow');
 }
 
 /** Returns the submission deadline. The first tariff gets an extra hour for signing, since it replaces no price. */

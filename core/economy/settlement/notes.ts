@@ -1,15 +1,16 @@
 import { noteWhy } from '../../base/send.ts';
 import { nameOfOther } from './parties.ts';
 import type { AccountState, SettlementStep } from './state.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 export function noteMoney(
   step: SettlementStep,
   held: AccountState,
   what: number,
   micros: number,
-  why: string,
+  why: Reason,
 ): void {
   const { node, out } = step;
-  const amount = `${micros / 1_000_000} ${held.account.currency}`;
-  noteWhy(node, out, what, nameOfOther(node, held.account), node.self, `${amount} ${why}`);
+  const amount = because('amount', micros, held.account.currency, why);
+  noteWhy(node, out, what, nameOfOther(node, held.account), node.self, amount);
 }

@@ -6,6 +6,7 @@ import { nameOf } from '../ledger/names.ts';
 import type { Account, Remittance, Statement } from '../ledger/settlement-documents.ts';
 import type { SettlementStep } from './state.ts';
 import { isOperatorInOffice } from '../../trust/authority.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Access control and signature checks for accounts between clusters. */
 
@@ -73,19 +74,18 @@ export function findRemittanceFault(
   { node }: SettlementStep,
   statements: readonly Statement[],
   remittance: Remittance,
-): string | null {
+): Reason | null {
   const { left, right, number, micros, operator, signature } = remittance;
   const statement = statements[number - 1];
-  if (statement === undefined) return 'there is no such statement';
+  if (statement === undefined) return because('unknown-statement');
   const { leftMicros, rightMicros } = statement;
   const owed = Math.abs(leftMicros - rightMicros);
-  if (owed === 0) return 'nobody owes anything by that statement';
+  if (owed === 0) return because('nothing-owed');
   const least = (remittance.revision ?? 0) > 0 ? 0 : 1;
-  if (micros < least || micros > owed) return `${owed} micros are owed by that statement, and not ${micros}`;
-  if (!isOperatorOf(node, leftMicros > rightMicros ? left : right, operator))
-    return 'only an operator of the cluster that was owed the money can say that it has it';
+  if (micros < least || micros > owed) return because('amount-mismatch', owed, micros);
+  if (!isOperatorOf(node, leftMicros > rightMicros ? left : right, operator)) return because('creditor-only');
   const isSigned = node.pure.verify(operator, nameOf(node.pure, 'remittance', remittance), signature);
-  return isSigned ? null : 'the operator has not signed it';
+  return isSigned ? null : because('operator-unsigned');
 }
 
 export function nameOfOther(node: Node, { left, right }: Account): string {

@@ -66,6 +66,7 @@ import {
   type SettlementStep,
 } from './state.ts';
 import { dropIncomplete } from './statements.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Polling interval while work is pending. ROUND_US is the anti-entropy interval. */
 const STEP_US = SECOND_US;
@@ -197,8 +198,7 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
   findExportFault({ state }, cluster, priority) {
     if (state === null || priority === LIFELINE) return null;
     for (const { account, isLimited } of state.accounts.values())
-      if (isLimited && [account.left, account.right].includes(cluster))
-        return 'the other cluster has not paid for what it was served';
+      if (isLimited && [account.left, account.right].includes(cluster)) return because('unpaid-bills');
     return null;
   },
 };

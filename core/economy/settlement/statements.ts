@@ -4,6 +4,7 @@ import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Item, Statement, StatementTerms } from '../ledger/settlement-documents.ts';
 import { hashItems, PERIODS, type AccountState, type SettlementStep } from './state.ts';
+import { because } from '../../wording/reason.ts';
 
 /**
  * An account's statements form a hash chain. A signer that lost its disk may sign a second statement with the same
@@ -51,13 +52,7 @@ export function adopt(step: SettlementStep, held: AccountState, statement: State
   held.offer = null;
   dropBatches(step, held);
   const { leftMicros, rightMicros, count } = statement;
-  noteMoney(
-    step,
-    held,
-    NOTE_SETTLED,
-    leftMicros + rightMicros,
-    `for ${count} answers of statement ${number}`,
-  );
+  noteMoney(step, held, NOTE_SETTLED, leftMicros + rightMicros, because('for-answers', count, number));
   // The statement is announced when this write completes.
   held.writing = storeRecord(step, account, keyOfStatement(number), { statement });
 }

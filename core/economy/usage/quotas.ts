@@ -20,6 +20,7 @@ import {
   type Account,
   type UsageStep,
 } from './state.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Assigns a request's priority, or rejects it (R2-5). Returns null if no tariff is in force. */
 export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking | null {
@@ -29,7 +30,7 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   if (tariff === null) return null;
   if (subscriptionOf(node, origin, now.wallUs) === null) return rankAnonymous(step);
   if (want.notAfterWallUs > now.wallUs + MAX_DEADLINE_US + WALL_SKEW_BOUND_US)
-    return { priority: PAID, refused: refusal(DEADLINE_EXCEEDED, 'no request holds for so long', []) };
+    return { priority: PAID, refused: refusal(DEADLINE_EXCEEDED, because('deadline-too-far'), []) };
   const account = accountOf(usageOf(step), origin);
   const { parameters } = node.config;
   const day = dayOf(parameters, now.wallUs);
@@ -66,7 +67,7 @@ function rankAnonymous(step: UsageStep): Ranking {
   const day = dayOf(parameters, step.now.wallUs);
   if (day !== strangers.day) Object.assign(strangers, { day, requests: 0 });
   if (strangers.requests >= parameters.strangerRequests) {
-    const detail = 'who has no account shares some requests a day with others, and they are used up';
+    const detail = because('guest-quota');
     const againUs = startOfDay(parameters, day + 1) - step.now.wallUs;
     return { priority: NO_ACCOUNT, refused: refusal(OVERLOADED, detail, [], againUs) };
   }

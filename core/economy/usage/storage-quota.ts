@@ -3,6 +3,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { bytesOf } from '../../pods/base/state.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /**
  * Returns why an owner may not add this many bytes and pods on this host, or null. Identities are free to create, so
@@ -14,7 +15,7 @@ export function findAccountFault(
   owner: Peer,
   bytes: number,
   pods: number,
-): string | null {
+): Reason | null {
   const hasAccount = (peer: Peer): boolean => subscriptionOf(node, peer, now.wallUs) !== null;
   if ((bytes <= 0 && pods === 0) || tariffAt(node, now.wallUs) === null || hasAccount(owner)) return null;
   let [usedBytes, usedPods] = [bytes, pods];
@@ -29,7 +30,5 @@ export function findAccountFault(
   const isFull =
     (bytes > 0 && usedBytes > shareOf(manifest.podStorage!.availableBytes)) ||
     (pods > 0 && usedPods > shareOf(parameters.maxPods));
-  return isFull
-    ? 'the storage that users without an account share is full; ask an operator for an account'
-    : null;
+  return isFull ? because('guest-storage-full') : null;
 }

@@ -6,6 +6,7 @@ import { PASSED, REJECTED, type Count, type Proposal } from '../documents/docume
 import { nameOf } from '../documents/hashes.ts';
 import { inOrder, type Effect, type Rules } from '../rules/rules.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /**
  * Protocol changes (R8.2-1). A council's sign-off starts a final comment period, which an objection suspends.
@@ -49,37 +50,37 @@ export function isDeclaration({ charter }: Pick<Chain, 'charter'>, { changes }: 
   return isOfCouncil(charter) && changes.some(({ what }) => DECLARED.includes(CHANGES[what]));
 }
 
-export function findRfcFault(pure: Pure, chain: Chain, proposal: Proposal): string | null {
+export function findRfcFault(pure: Pure, chain: Chain, proposal: Proposal): Reason | null {
   if (isDeclaration(chain, proposal)) return findDeclarationFault(pure, chain, proposal, chain.wallUs);
   const isForCouncil = proposal.changes.some(({ what }) => OF_COUNCIL.includes(CHANGES[what]));
-  return isForCouncil && !isOfCouncil(chain.charter) ? 'only a council changes the protocol' : null;
+  return isForCouncil && !isOfCouncil(chain.charter) ? because('council-only') : null;
 }
 
-function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): string | null {
+function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): Reason | null {
   const { author, changes } = proposal;
   const [change] = changes;
   const [name, who, signature] = change.name.split(' ');
   const rfc = chain.rfcs.get(name);
-  if (changes.length > 1) return 'this is declared by itself';
-  if (rfc === undefined) return `${name} has not been signed off`;
+  if (changes.length > 1) return because('needs-own-proposal');
+  if (rfc === undefined) return because('not-signed-off', name);
   if (CHANGES[change.what] === 'ready') {
-    if (who === undefined || clusterOf(chain.rules, author) !== who) return 'its node does not say so';
-    return rfc.ready.includes(who) === (change.value === 1) ? 'that is known' : null;
+    if (who === undefined || clusterOf(chain.rules, author) !== who) return because('readiness-signer');
+    return rfc.ready.includes(who) === (change.value === 1) ? because('already-declared') : null;
   }
   if (CHANGES[change.what] === 'objection') {
     const standing = rfc.objections.get(author);
-    if (change.value === 0) return standing === true ? null : 'it does not object';
-    if (standing !== undefined) return 'it has objected before';
-    return wallUs < rfc.commentEndsWallUs ? null : 'the time for a final comment is over';
+    if (change.value === 0) return standing === true ? null : because('no-objection');
+    if (standing !== undefined) return because('already-objected');
+    return wallUs < rfc.commentEndsWallUs ? null : because('final-comment-over');
   }
   const maker = change.subject!;
   const isSame = (one: Implementation): boolean =>
     one.maker === maker || one.program === who || one.namedBy === author;
-  if (rfc.implementations.some(isSame)) return 'another program, maker and operator are needed';
+  if (rfc.implementations.some(isSame)) return because('implementation-not-independent');
   const terms = { chain: chain.id, protocol: name, program: who, maker };
   return pure.verify(maker, nameOf(pure, 'implementation', terms), signature)
     ? null
-    : 'its maker has not signed that';
+    : because('implementation-unsigned');
 }
 
 /** Returns the cluster that a node represents in the council, if any. */

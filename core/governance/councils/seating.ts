@@ -4,6 +4,7 @@ import { PASSED, type Entry, type Proposal } from '../documents/documents.ts';
 import { followedOf } from './following.ts';
 import type { Governance, Scopes } from '../state.ts';
 import { isOfCouncil, isOfRegion, placeOfSeat } from '../rules/scopes.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Regions elect council members (R8.2-9). The council's validators verify each result in the region's log. */
 
@@ -14,13 +15,13 @@ export function isSeating({ charter }: Chain, { changes }: Proposal): boolean {
 }
 
 /** Rejects a proposal that mixes an election, seating or review with other changes, which would bypass a normal vote. */
-export function findSeatsFault({ charter }: Chain, { changes }: Proposal): string | null {
+export function findSeatsFault({ charter }: Chain, { changes }: Proposal): Reason | null {
   const kinds = changes.map(({ what }) => {
     if (CHANGES[what] === 'stand' || CHANGES[what] === 'release') return CHANGES[what];
     return ['seat', 'recall'].includes(CHANGES[what]) ? 'seats' : 'other';
   });
-  if (!kinds.every((kind) => kind === kinds[0])) return 'this is decided on by itself';
-  return kinds[0] === 'stand' && !isOfRegion(charter) ? 'only regions elect to a council' : null;
+  if (!kinds.every((kind) => kind === kinds[0])) return because('needs-own-proposal');
+  return kinds[0] === 'stand' && !isOfRegion(charter) ? because('regions-only') : null;
 }
 
 export function makeSeating(chain: Chain, proposal: Proposal): Entry {

@@ -1,6 +1,7 @@
 import { flag, integer, list, record, text, upTo, type Of } from '../../kernel/shape.ts';
 import { HOUR_US, NEVER_US } from '../../kernel/time.ts';
 import { CHANGES, numberOfChange, type ChangeName } from './changes.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 const DAY_US = 24 * HOUR_US;
 
@@ -157,12 +158,12 @@ export const COUNCIL_TRACKS: readonly Track[] = [
   },
 ];
 
-export function findTrackFault({ name, ballotUs, passPpm, passUnheardPpm }: Track): string | null {
-  if (name === '') return 'a track must have a name';
-  if (ballotUs === 0) return `a ballot of the track ${name} must last for a while`;
+export function findTrackFault({ name, ballotUs, passPpm, passUnheardPpm }: Track): Reason | null {
+  if (name === '') return because('track-unnamed');
+  if (ballotUs === 0) return because('voting-period-zero', name);
   // Without this bound, one more yes vote could raise the turnout-based threshold enough to make the proposal fail.
   const isFair = 2 * passPpm <= 1_000_000 + passUnheardPpm;
-  return isFair ? null : `with these shares one more yes could fail a proposal on the track ${name}`;
+  return isFair ? null : because('thresholds-not-monotonic', name);
 }
 
 /** Returns the track with one field changed, or null if the field or the value is invalid. */

@@ -13,6 +13,7 @@ import {
   type GovernanceDocument,
 } from '../documents/documents.ts';
 import { nameOf, type DocumentKind } from '../documents/hashes.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Maximum entries per log, enough for years of decisions. */
 const MAX_HEIGHT = 1 << 16;
@@ -69,7 +70,7 @@ export interface ArchiveContext {
   keep(key: string, document: GovernanceDocument | null): void;
 }
 
-export const KNOWN = 'it is known';
+export const KNOWN = because('already-recorded');
 
 export function openArchive(pure: Pure, genesis: Genesis, charter: Charter): Archive {
   return {

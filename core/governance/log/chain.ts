@@ -31,6 +31,7 @@ import {
 import { findScopeFault, isOfCluster, isOfCouncil, SEATS_OF_REGION } from '../rules/scopes.ts';
 import { isSeating } from '../councils/seating.ts';
 import { findTrackFault, type Track } from '../documents/tracks.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** The immutable state derived from one scope's decision log (R8.2-5). */
 export interface Chain extends Founding {
@@ -56,26 +57,24 @@ export interface Chain extends Founding {
 }
 
 /** Validates a charter, and returns the error or null. Outside a cluster, the charter itself names the operators. */
-export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter): string | null {
+export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter): Reason | null {
   const { scope, tellers, tracks, signatures } = charter;
   const isOwn = isOfCluster(charter);
   const operators = isOwn ? genesis.operators : [...new Set(tellers.map(({ operator }) => operator))];
   const scopeFault = isOwn ? null : findScopeFault(scope, operators.length);
   if (scopeFault !== null) return scopeFault;
-  if (charter.genesis !== (isOwn ? genesisHash(pure, genesis) : ''))
-    return 'the charter is of another cluster';
+  if (charter.genesis !== (isOwn ? genesisHash(pure, genesis) : '')) return because('charter-other-cluster');
   const isComplete = tellers.length === operators.length && operators.every((one) => hasTeller(charter, one));
   const isShared = new Set(tellers.map(({ teller }) => teller)).size < tellers.length;
-  if (operators.length === 0 || !isComplete || isShared)
-    return 'each operator must have a node of its own that counts for it';
-  if (tracks.length === 0) return 'there must be a track';
+  if (operators.length === 0 || !isComplete || isShared) return because('validator-shared');
+  if (tracks.length === 0) return because('no-tracks');
   for (const track of tracks) {
     const fault = findTrackFault(track);
     if (fault !== null) return fault;
   }
-  if (new Set(tracks.map(({ name }) => name)).size < tracks.length) return 'two tracks have one name';
+  if (new Set(tracks.map(({ name }) => name)).size < tracks.length) return because('duplicate-track');
   const signers = countSigners(pure, { ...genesis, operators }, nameOf(pure, 'charter', charter), signatures);
-  return signers === operators.length ? null : `${signers} of ${operators.length} operators have signed it`;
+  return signers === operators.length ? null : because('charter-signatures', signers, operators.length);
 }
 
 function hasTeller({ tellers }: Charter, one: Peer): boolean {

@@ -13,10 +13,11 @@ import {
   MEMBERSHIP_TRACK,
   type Track,
 } from '../documents/tracks.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
-export function findChangeFault(change: Change, track: Track, rules: Rules): string | null {
+export function findChangeFault(change: Change, track: Track, rules: Rules): Reason | null {
   const name = CHANGES[change.what];
-  if (!doesDecide(track, change.what)) return `the track ${track.name} does not decide: ${name}`;
+  if (!doesDecide(track, change.what)) return because('wrong-track', track.name, name);
   return FAULTS[name](change, rules, track.name);
 }
 
@@ -28,12 +29,12 @@ function limitOf(name: string): { readonly least: number; readonly most: number 
 }
 
 /** Rejects a seat change that is older than the last one applied. Within one decision, a recall precedes a seating. */
-function findStaleSeatFault(change: Change, { effects }: Rules): string | null {
+function findStaleSeatFault(change: Change, { effects }: Rules): Reason | null {
   const orderOf = ({ what, name }: Change): number =>
     2 * decisionOfSeat(name) + (CHANGES[what] === 'seat' ? 1 : 0);
   const last = effects.get(`seat ${placeOfSeat(change.name)}`);
   const isLater = orderOf(change) > (last === undefined ? 0 : orderOf(last.change));
-  return isLater ? null : 'the region has decided on that seat since';
+  return isLater ? null : because('seat-decided-since');
 }
 
 /** Maximum seats per controlling organisation across the whole council (R8.2-9). */
@@ -50,115 +51,110 @@ function isControllerFull({ name }: Change, { effects }: Rules): boolean {
   return controller !== '' && others.length >= SEATS_OF_CONTROLLER;
 }
 
-const isSwitch = ({ name, value }: Change): string | null =>
-  name !== '' && (value === 0 || value === 1) ? null : 'a name and 1 or 0 are needed';
+const isSwitch = ({ name, value }: Change): Reason | null =>
+  name !== '' && (value === 0 || value === 1) ? null : because('expected-name-and-flag');
 
-function findRoleFault({ subject, value }: Change, { seats }: Rules): string | null {
-  if (subject === null || (value !== 0 && value !== 1)) return 'a key and 1 or 0 are needed';
-  return seats.some(({ operator }) => operator === subject)
-    ? 'an operator has this role while in office'
-    : null;
+function findRoleFault({ subject, value }: Change, { seats }: Rules): Reason | null {
+  if (subject === null || (value !== 0 && value !== 1)) return because('expected-key-and-flag');
+  return seats.some(({ operator }) => operator === subject) ? because('role-of-office') : null;
 }
 
 const PROTOCOL = /^[a-z][a-z0-9-]{0,31}$/;
 const IMPLEMENTATION = /^[a-z][a-z0-9-]{0,31} [^ ]{1,64} [^ ]+$/;
 
 /** The validation for each kind of change. `deciding` is the name of the proposal's track. */
-const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string) => string | null> = {
+const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string) => Reason | null> = {
   'admit-operator'({ subject, teller, value }, { seats }) {
-    if (subject === null || teller === null || value === null)
-      return 'an operator and the node that counts for it are needed';
-    if (seats.some((seat) => seat.teller === teller)) return 'that node counts for another operator';
-    return seats.some(({ operator }) => operator === subject) ? 'it is an operator already' : null;
+    if (subject === null || teller === null || value === null) return because('expected-operator');
+    if (seats.some((seat) => seat.teller === teller)) return because('validator-taken');
+    return seats.some(({ operator }) => operator === subject) ? because('already-operator') : null;
   },
   'remove-operator'({ subject }, { seats }) {
-    return seats.some(({ operator }) => operator === subject) ? null : 'it is no operator';
+    return seats.some(({ operator }) => operator === subject) ? null : because('not-an-operator');
   },
   node: ({ subject, value }) =>
-    subject !== null && (value === 0 || value === 1) ? null : 'a node and 1 or 0 are needed',
+    subject !== null && (value === 0 || value === 1) ? null : because('expected-node-and-flag'),
   attestor: findRoleFault,
   publisher: findRoleFault,
   threshold({ value }, { seats }) {
     const isPossible = value !== null && value >= 1 && value <= seats.length;
-    return isPossible ? null : `1 … ${seats.length} operators can admit a node`;
+    return isPossible ? null : because('admission-threshold-range', seats.length);
   },
   parameter({ name, value }) {
-    if (!Object.hasOwn(PARAMETERS, name)) return `there is no parameter ${name}`;
+    if (!Object.hasOwn(PARAMETERS, name)) return because('unknown-parameter', name);
     const { least, most } = PARAMETERS[name as ParameterName];
-    return value === null || (value >= least && value <= most) ? null : `${name} is ${least} … ${most}`;
+    return value === null || (value >= least && value <= most)
+      ? null
+      : because('out-of-range', name, least, most);
   },
   track({ name, value }, { tracks }, deciding) {
     const [ofTrack, field] = name.split('.');
     const track = tracks.find((one) => one.name === ofTrack);
-    if (track === undefined) return `there is no track ${ofTrack}`;
+    if (track === undefined) return because('unknown-track', ofTrack);
     // Otherwise a track with a lower threshold could lower the threshold of a stricter one.
     if (deciding !== ofTrack && deciding !== MEMBERSHIP_TRACK)
-      return `the track ${ofTrack} is changed by itself or by ${MEMBERSHIP_TRACK}`;
+      return because('track-protected', ofTrack, MEMBERSHIP_TRACK);
     const changed = value === null ? null : changeTrack(track, field, value);
-    return changed === null ? `a track has no ${field} of ${value}` : findTrackFault(changed);
+    return changed === null ? because('invalid-track-value', field, String(value)) : findTrackFault(changed);
   },
   export: isSwitch,
   peering: isSwitch,
   model: isSwitch,
   confirm({ name }, { effects }) {
     const isInForce = [...effects.values()].some(({ decision }) => decision === name);
-    return isInForce ? null : 'no such decision is in force';
+    return isInForce ? null : because('decision-not-in-force');
   },
   limit({ name, value }) {
     const range = limitOf(name);
-    if (range === null) return 'a parameter and its end are needed, as retries.most';
+    if (range === null) return because('expected-bound');
     const isPossible = value === null || (value >= range.least && value <= range.most);
-    return isPossible ? null : `${name} is ${range.least} … ${range.most}`;
+    return isPossible ? null : because('out-of-range', name, range.least, range.most);
   },
   stand({ subject, teller }, { seats }) {
-    if (subject === null || teller === null) return 'a candidate and the node that counts for it are needed';
-    return seats.some(({ operator }) => operator === subject) ? null : 'it is no operator of the region';
+    if (subject === null || teller === null) return because('expected-candidate');
+    return seats.some(({ operator }) => operator === subject) ? null : because('candidate-outside-region');
   },
   seat(change, rules) {
-    if (change.subject === null || change.teller === null)
-      return 'whoever is elected and the node that counts for it are needed';
-    if (isControllerFull(change, rules)) return `whoever runs it has ${SEATS_OF_CONTROLLER} seats already`;
+    if (change.subject === null || change.teller === null) return because('expected-elected');
+    if (isControllerFull(change, rules)) return because('seat-limit', SEATS_OF_CONTROLLER);
     return findStaleSeatFault(change, rules);
   },
   recall(change, rules) {
     if (rules.seats.some(({ place }) => place !== '')) return findStaleSeatFault(change, rules);
     const last = rules.effects.get(`seat ${change.name}`);
-    return last !== undefined && CHANGES[last.change.what] === 'seat'
-      ? null
-      : 'nobody has been elected to that seat';
+    return last !== undefined && CHANGES[last.change.what] === 'seat' ? null : because('seat-vacant');
   },
   protocol(change, { effects }) {
-    if (!PROTOCOL.test(change.name)) return 'a name of the protocol is needed, as overflow';
+    if (!PROTOCOL.test(change.name)) return because('expected-capability');
     const isInForce = effects.get(`protocol ${change.name}`)?.change.value === 1;
-    return isInForce && change.value === 1 ? 'the protocol can do that already' : isSwitch(change);
+    return isInForce && change.value === 1 ? because('capability-exists') : isSwitch(change);
   },
   cluster(change, { effects }) {
     const { name, teller, value } = change;
-    if (value === 1 && teller === null) return 'the node that speaks for the cluster is needed';
+    if (value === 1 && teller === null) return because('expected-representative');
     const isTaken = clusterOf({ effects }, teller ?? NOBODY) !== undefined;
-    if (value === 1 && isTaken) return 'that node speaks for a cluster already';
-    return name.includes(' ') ? 'the name of a cluster has no spaces' : isSwitch(change);
+    if (value === 1 && isTaken) return because('representative-taken');
+    return name.includes(' ') ? because('cluster-name-spaces') : isSwitch(change);
   },
   ready: isSwitch,
   implementation: ({ name, value, subject }) =>
-    IMPLEMENTATION.test(name) && subject !== null && value === 1
-      ? null
-      : 'a name of the protocol, a program, its maker, who has signed it, and 1 are needed',
+    IMPLEMENTATION.test(name) && subject !== null && value === 1 ? null : because('expected-implementation'),
   objection: isSwitch,
-  release: ({ name, value }) =>
-    releaseOf(name) !== null && value === 1 ? null : 'a region, a version of a model and 1 are needed',
+  release: ({ name, value }) => (releaseOf(name) !== null && value === 1 ? null : because('expected-review')),
   tariff({ name, value }, { seats }) {
-    if (seats.some(({ place }) => place !== '')) return 'a cluster decides on its own tariff';
-    return /^[0-9a-f]+$/.test(name) && value === 1 ? null : 'the hash of a tariff and 1 are needed';
+    if (seats.some(({ place }) => place !== '')) return because('tariff-scope');
+    return /^[0-9a-f]+$/.test(name) && value === 1 ? null : because('expected-tariff');
   },
   election({ name, value }) {
     const least = ['method', 'seatsOfController'].indexOf(name);
     const most = name === 'method' ? METHODS.length - 1 : SEATS_OF_REGION;
-    if (least < 0) return 'method or seatsOfController is needed';
-    return value !== null && value >= least && value <= most ? null : `${name} is ${least} … ${most}`;
+    if (least < 0) return because('expected-election-setting');
+    return value !== null && value >= least && value <= most
+      ? null
+      : because('out-of-range', name, least, most);
   },
   join(change) {
     const isChain = joinedBy(change.name) !== null;
-    return isChain ? isSwitch(change) : 'a region or a council, @ and the name of its charter are needed';
+    return isChain ? isSwitch(change) : because('expected-scope');
   },
 };

@@ -16,21 +16,22 @@ import { FORGED, isDiscussed, isPollTimely } from './validation.ts';
 import { findProposalFault, isSignedByValidator, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { findEquivocations } from '../consensus/vote-groups.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** A conflicting entry that arrives after this long no longer changes the log (R8.2-5). */
 const CONTESTABLE_US = 30 * 24 * HOUR_US;
 
 /** Adds a decided entry, handling forks. Returns the error, or null. */
-export function acceptDecision(keeper: ArchiveContext, name: string, decision: Decision): string | null {
+export function acceptDecision(keeper: ArchiveContext, name: string, decision: Decision): Reason | null {
   const { pure, archive, now } = keeper;
   const { chain, decisions } = archive;
   const { height } = decision.entry;
   if (chain.names[height] === name) return KNOWN;
-  if (height < 1 || height > chain.height + 1) return 'entries before it are missing';
+  if (height < 1 || height > chain.height + 1) return because('entries-missing');
   // Anyone may submit old entries, so check the parent hash before the costly replay of the log.
   if (decision.entry.before !== chain.names[height - 1]) return FORGED;
   const held = decisions.at(height - 1);
-  if (held !== undefined && now.wallUs > held.entry.wallUs + CONTESTABLE_US) return 'it comes too late';
+  if (held !== undefined && now.wallUs > held.entry.wallUs + CONTESTABLE_US) return because('entry-too-late');
   const before = height > chain.height ? chain : chainAt(pure, archive, height - 1);
   if (!isValidDecision(pure, before, decision)) return FORGED;
   if (height > chain.height && rivalsOf(archive).length === 0) {
@@ -40,7 +41,7 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
   }
   if (held !== undefined) {
     // A fork: neither entry is in force until the operators choose one.
-    if (findChosen(keeper, before, [held, decision]) === held) return 'operators have chosen another';
+    if (findChosen(keeper, before, [held, decision]) === held) return because('other-entry-chosen');
     truncateLog(keeper, before);
   }
   storeDocument(keeper, name, documentOf({ decision }));

@@ -22,6 +22,7 @@ import { findSeatsFault, isSeating, makeSeating } from '../councils/seating.ts';
 import { countPolls, listedIn, isCertainToPass } from '../voting/tally.ts';
 import { isVetoed } from '../councils/veto.ts';
 import { quantile } from '../../kernel/quantile.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** The verified documents available for an entry. They may include ballots and delegations that do not count. */
 export interface EntryEvidence {
@@ -31,12 +32,12 @@ export interface EntryEvidence {
 }
 
 /** Validates a proposal against the current rules. Returns the error, or null. */
-export function findProposalFault(pure: Pure, chain: Chain, proposal: Proposal): string | null {
+export function findProposalFault(pure: Pure, chain: Chain, proposal: Proposal): Reason | null {
   const track = trackOf(chain, proposal);
-  if (proposal.chain !== chain.id) return 'it is for another chain of decisions';
-  if (track === undefined) return `there is no track ${proposal.track}`;
-  if (!isGenuine(pure, chain, proposal)) return 'no operator has signed it';
-  if (proposal.changes.length === 0) return 'it would change nothing';
+  if (proposal.chain !== chain.id) return because('other-log');
+  if (track === undefined) return because('unknown-track', proposal.track);
+  if (!isGenuine(pure, chain, proposal)) return because('proposal-unsigned');
+  if (proposal.changes.length === 0) return because('no-change');
   const ownFault = findSeatsFault(chain, proposal) ?? findRfcFault(pure, chain, proposal);
   if (ownFault !== null) return ownFault;
   for (const change of proposal.changes) {

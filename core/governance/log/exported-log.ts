@@ -8,6 +8,7 @@ import { documentShape, type GovernanceDocument } from '../documents/documents.t
 import { acceptDocument } from './intake.ts';
 import { findInForce } from '../rules/effects.ts';
 import { findCharterFault } from './chain.ts';
+import { explain } from '../../wording/reason.ts';
 
 /** An invalid document and the reason. */
 export interface LogFault {
@@ -35,7 +36,7 @@ export function verifyLog(
   if (!charter || fault !== null)
     return {
       archive: null,
-      faults: fault === null ? [] : [{ what: 'the charter', reason: fault }],
+      faults: fault === null ? [] : [{ what: 'the charter', reason: explain(fault) }],
       authority: genesis,
     };
   const archive = openArchive(pure, genesis, charter);
@@ -46,7 +47,7 @@ export function verifyLog(
   // Decisions and proposals go first, because other documents refer to them.
   const faults = [...others.filter(isFirst), ...others.filter((one) => !isFirst(one))].flatMap((document) => {
     const reason = acceptDocument(keeper, document);
-    return reason === null ? [] : [{ what: describeDocument(document), reason }];
+    return reason === null ? [] : [{ what: describeDocument(document), reason: explain(reason) }];
   });
   const { terms, removedNodes } = findInForce(archive.chain, wallUs);
   return { archive, faults, authority: withOperatorTerms(genesis, terms, removedNodes) };

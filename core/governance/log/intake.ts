@@ -10,6 +10,7 @@ import {
 import { dropObsolete, appendKnown, acceptDecision } from './decisions.ts';
 import { findDocumentFault } from './validation.ts';
 import type { GovernanceDocument } from '../documents/documents.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Each operator may have this many open proposals. The next limit caps its offers and votes at one height. */
 export const MAX_OPEN = 8;
@@ -19,11 +20,11 @@ const MAX_VOTES = 128;
 const MAX_COMMENTS = 32;
 
 /** Validates and stores a document from any source. Returns null, an error, or KNOWN for a duplicate. */
-export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocument): string | null {
+export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocument): Reason | null {
   const { pure, archive } = keeper;
   const name = nameOfDocument(pure, document);
   if (archive.open.has(name)) return KNOWN;
-  if (document.charter !== null) return name === archive.chain.id ? KNOWN : 'the cluster has another charter';
+  if (document.charter !== null) return name === archive.chain.id ? KNOWN : because('other-charter');
   if (document.decision !== null) return acceptDecision(keeper, name, document.decision);
   const fault = findDocumentFault(keeper, name, document);
   if (fault !== null) return fault;
@@ -33,7 +34,7 @@ export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocum
   const all = [...others, [name, document] as const].sort((left, right) => compare(left, right));
   const latest = Math.max(...all.map(([, one]) => groupOf(one).version));
   const left = all.filter(([, one]) => groupOf(one).version === latest).slice(0, crowd.most);
-  if (!left.some(([one]) => one === name)) return 'there are enough of its kind';
+  if (!left.some(([one]) => one === name)) return because('document-limit');
   for (const [one] of others) if (!left.some(([kept]) => kept === one)) dropDocument(keeper, one);
   storeDocument(keeper, name, document);
   // If a proposal was evicted, drop the documents that refer to it.

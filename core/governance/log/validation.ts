@@ -6,56 +6,57 @@ import { findProposalFault, isSignedByOperator, isSignedByValidator } from './en
 import { nameOf } from '../documents/hashes.ts';
 import { isCertainToPass } from '../voting/tally.ts';
 import type { Track } from '../documents/tracks.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Upper bound on the clock skew between correct nodes. */
 const SKEW_US = 30_000_000;
-export const FORGED = 'it is not signed by whom it names, or that one has no say';
+export const FORGED = because('signer-unauthorised');
 
 /** Validates a document against the current head of the log. Returns the error, or null. */
 export function findDocumentFault(
   { pure, archive, now }: ArchiveContext,
   name: string,
   document: GovernanceDocument,
-): string | null {
+): Reason | null {
   const { chain, open } = archive;
   const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
     document;
   if (proposal !== null) {
-    if (isCounted(chain, name)) return 'it has been counted';
+    if (isCounted(chain, name)) return because('already-decided');
     return findProposalFault(pure, chain, proposal);
   }
   if (comment !== null) {
-    if (!isDiscussed(pure, archive, comment.proposal)) return 'there is no such proposal, or it was long ago';
-    if (comment.text.trim() === '') return 'it says nothing';
+    if (!isDiscussed(pure, archive, comment.proposal)) return because('unknown-proposal');
+    if (comment.text.trim() === '') return because('empty-comment');
     const isOfOne = isByOperator(chain, comment) && comment.wallUs <= now.wallUs + SKEW_US;
     return isOfOne && isSignedByOperator(pure, 'comment', comment) ? null : FORGED;
   }
   if (ballot !== null || poll !== null) {
     const about = open.get((ballot ?? poll)!.proposal)?.proposal;
-    if (!about) return 'there is no such open proposal';
+    if (!about) return because('proposal-not-open');
     if (ballot !== null)
       return isByVoter(chain, ballot) && isSignedByOperator(pure, 'ballot', ballot) ? null : FORGED;
     const isInTime = poll!.wallUs <= now.wallUs + SKEW_US && isPollTimely(chain, about, poll!);
     return isInTime && isSignedByValidator(pure, chain, 'poll', poll!) ? null : FORGED;
   }
   const { chain: of } = (delegation ?? appointment ?? offer ?? vote ?? resolution ?? position)!;
-  if (of !== chain.id) return 'it is for another chain of decisions';
+  if (of !== chain.id) return because('other-log');
   if (delegation !== null)
     return isByVoter(chain, delegation) && isSignedByOperator(pure, 'delegation', delegation) ? null : FORGED;
   if (appointment !== null) {
     if (appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0))
-      return 'a later one counts';
+      return because('appointment-replaced');
     return isByOperator(chain, appointment) && isSignedByOperator(pure, 'appointment', appointment)
       ? null
       : FORGED;
   }
   if (resolution !== null) {
-    if (resolution.height > chain.height + 1) return 'entries before it are missing';
+    if (resolution.height > chain.height + 1) return because('entries-missing');
     return hasBeenOperator(chain, resolution) && isSignedByOperator(pure, 'resolution', resolution)
       ? null
       : FORGED;
   }
-  if ((offer ?? vote ?? position)!.height !== chain.height + 1) return 'it is of another height';
+  if ((offer ?? vote ?? position)!.height !== chain.height + 1) return because('other-height');
   if (vote !== null) return isSignedByValidator(pure, chain, 'vote', vote) ? null : FORGED;
   if (position !== null) return isSignedByValidator(pure, chain, 'position', position) ? null : FORGED;
   const isWhole = nameOf(pure, 'entry', offer!.content) === offer!.entry;

@@ -1,4 +1,5 @@
 import { CLUSTER, type Charter } from '../documents/documents.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** A log's scope is `cluster`, a top-level region (`region eu`) or a council of regions (`council eu americas asia`). */
 const REGION = /^region [^ /@]+$/;
@@ -42,14 +43,14 @@ export function decisionOfSeat(name: string): number {
 }
 
 /** Validates a region or council scope for this number of operators. Returns the error, or null. */
-export function findScopeFault(scope: string, operators: number): string | null {
+export function findScopeFault(scope: string, operators: number): Reason | null {
   if (REGION.test(scope)) return null;
-  if (!COUNCIL.test(scope)) return `nobody decides about: ${scope}`;
+  if (!COUNCIL.test(scope)) return because('unknown-scope', scope);
   const regions = regionsOf(scope);
-  if (new Set(regions).size < regions.length) return 'a region is named twice';
+  if (new Set(regions).size < regions.length) return because('duplicate-region');
   const seats = regions.length * SEATS_OF_REGION;
-  if (seats < LEAST_SEATS) return `there is no council of fewer than ${LEAST_SEATS} operators`;
-  return operators === seats ? null : `a council of these regions has ${seats} seats`;
+  if (seats < LEAST_SEATS) return because('council-too-small', LEAST_SEATS);
+  return operators === seats ? null : because('council-seats', seats);
 }
 
 /** Returns a council's regions in seat order. */

@@ -10,13 +10,6 @@ export function isFullyEncrypted(copy: PodCopy | null): boolean {
   return (copy?.versions ?? []).every(({ content }) => content.keyId !== 0);
 }
 
-/** An agent's stored results can reveal its input, so an agent that reads an encrypted pod must encrypt them (R4-6, R6.1-4). */
-export const SEALED_FROM_AGENTS =
-  "the pod is encrypted, and the agent's plan has no resultKey to encrypt its results with";
-
-/** The pod host's wording of the refusal above. It must not change, because published scenario digests include it. */
-export const SEALED_AT_HOST = 'the data are sealed, and what an agent makes of them lies open on a disk';
-
 export function hasCiphertext({ versions }: PodCopy): boolean {
   return versions.some(({ content }) => content.keyId !== 0);
 }

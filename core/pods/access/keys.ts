@@ -17,7 +17,7 @@ import { POD_FOUND, POD_KEPT, POD_KEY_COPY, POD_KEY_GIVEN, REFUSED } from '../..
 import type { Node } from '../node.ts';
 import { findConsentFault } from '../../consent/consent.ts';
 import { READING_USE } from '../../schema/consent-documents.ts';
-import { ALLOWS_NOTHING, allowsStorage } from '../../schema/location-policy.ts';
+import { allowsStorage } from '../../schema/location-policy.ts';
 import { openingHash, podIdOf } from '../../schema/pod-documents.ts';
 import {
   CONSENT_REQUIRED,
@@ -66,6 +66,7 @@ import {
 import { findWriterFault, openPod } from './write-checks.ts';
 import { send } from '../../base/send.ts';
 import { replyTo, replyAddressOf, type ReplyAddress } from '../../base/reply-address.ts';
+import { because } from '../../wording/reason.ts';
 
 /**
  * Pod encryption keys (R6.1-4). The primary creates a key and gives it to other replica hosts before a write is
@@ -128,7 +129,7 @@ export function findDecryptFault(
 ): Fault | null {
   const refusal = findConsentFault(node.pure, now, opening, owner, openingHash(node.pure, pod, from));
   if (refusal === null) return null;
-  return fault(CONSENT_REQUIRED, `the gateway in ${region} may not open the pod: ${refusal}`);
+  return fault(CONSENT_REQUIRED, because('gateway-may-not-decrypt', region, refusal));
 }
 
 /** Gives a gateway the pod's key so that it can encrypt a write. Creates the key if there is none. */
@@ -183,11 +184,11 @@ function findKeyFault(
   const wrong = findWriterFault(node, now, policy, notAfterWallUs, envelope.origin, entry);
   if (wrong !== null) return wrong;
   if (!pods.areKeysListed || (entry !== undefined && entry.destroying !== 0))
-    return fault(NOT_READY, 'its keys are being looked after');
+    return fault(NOT_READY, because('keys-busy'));
   if (pods.keyAsks.size >= node.config.parameters.maxPodRequests)
-    return fault(OVERLOADED, 'as many keys as it can give are asked for');
+    return fault(OVERLOADED, because('key-request-limit'));
   const rule = ruleOf({ pod, policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
-  if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, `the gateway ${ALLOWS_NOTHING}`);
+  if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('gateway-region'));
   return findDecryptFault(node, now, wanted, terms.owner, pod, envelope);
 }
 
@@ -240,9 +241,7 @@ export function sendFound(
     });
     return;
   }
-  const detail = isFull
-    ? 'as many keys as it can give are asked for'
-    : 'this host has not been given the key';
+  const detail = isFull ? because('key-request-limit') : because('key-not-received');
   const code = isFull ? OVERLOADED : NO_CAPABLE_NODE;
   replyTo(node, out, address, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
 }
@@ -385,7 +384,7 @@ export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n,
       byWallUs,
     });
   } else if (isGone || wrapped === null) {
-    const { code, detail } = isGone ? GONE : fault(NOT_READY, 'the key cannot be wrapped');
+    const { code, detail } = isGone ? GONE : fault(NOT_READY, because('key-wrap-failed'));
     replyTo(node, out, ask, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
   } else if (ask.what === KEY_FOR_GATEWAY)
     replyTo(node, out, ask, POD_KEY_GIVEN, { pod: ask.pod, key: { keyId, wrapped } });

@@ -11,7 +11,7 @@ import {
   READING_USE,
 } from '../../schema/consent-documents.ts';
 import { visibleLog } from '../../consent/consent-log.ts';
-import { ALLOWS_NOTHING, allowsStorage } from '../../schema/location-policy.ts';
+import { allowsStorage } from '../../schema/location-policy.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
 import { decideUse, type Limit, type UseGrounds, type UseVerdict } from '../../consent/authorisation.ts';
 import {
@@ -24,7 +24,7 @@ import {
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { confirmedTime, QUARANTINED } from '../metadata/absence.ts';
-import { hasCiphertext, SEALED_AT_HOST } from './exports.ts';
+import { hasCiphertext } from './exports.ts';
 import { fault, GONE, type Fault } from '../base/errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
 import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
@@ -42,6 +42,7 @@ import type {
 } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { currentVersionsOf, type Version } from '../../schema/pod-version.ts';
+import { because } from '../../wording/reason.ts';
 
 export interface Asker {
   readonly origin: Peer;
@@ -79,8 +80,8 @@ function checkUse(
 
 function lockFault(verdict: UseVerdict): Fault | null {
   if (verdict.shut === 0) return null;
-  const lock = verdict.shut === FIRST_LOCK ? 'first' : 'second';
-  return fault(CONSENT_REQUIRED, `the ${lock} lock is shut: ${verdict.reason}`);
+  const check = verdict.shut === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check';
+  return fault(CONSENT_REQUIRED, because(check, verdict.reason));
 }
 
 /** Returns the error for an unauthorised reader, which does not reveal whether the pod exists. Null if authorised. */
@@ -116,7 +117,7 @@ export function checkRunningUse(
   return hasLease(node, pods, now) ? { refusal: null } : null;
 }
 
-const NO_LEASE = fault(NOT_READY, 'this host cannot be sure of what the owner has said just now');
+const NO_LEASE = fault(NOT_READY, because('policy-unconfirmed'));
 
 /** Returns why a read is denied, or null. It runs before the receipt is written and again before data is sent. */
 export function findUseFault(
@@ -161,22 +162,23 @@ function authoriseKnownRead(
   const { origin } = asker;
   const { owner, region, notAfterWallUs } = read;
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
-    return fault(DEADLINE_EXCEEDED, 'it was to be read earlier');
-  if (entry === undefined) return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
+    return fault(DEADLINE_EXCEEDED, because('signed-request-expired'));
+  if (entry === undefined) return fault(NO_CAPABLE_NODE, because('unknown-pod'));
   if (pods.isQuarantined) return QUARANTINED;
   if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   const rule = ruleOf(entry.law);
   if (rule === null || entry.copy === null || entry.wanted === null)
-    return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here');
-  if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, `whoever is given it ${ALLOWS_NOTHING}`);
+    return fault(NO_CAPABLE_NODE, because('no-replica'));
+  if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('reader-region'));
   if (origin === owner) return null;
   const verdict = checkUse(node, now, entry, read, origin, isCounted);
   if (verdict.shut !== 0) return lockFault(verdict);
   const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
-  if (isExposed && hasCiphertext(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_AT_HOST);
+  // An agent's stored results can reveal its input, so they must be encrypted if the pod is (R4-6, R6.1-4).
+  if (isExposed && hasCiphertext(entry.copy)) return fault(NO_ELIGIBLE_NODE, because('result-key-required'));
   if (!hasLease(node, pods, now)) return NO_LEASE;
   if (isCounted && isOverwritten(entry.wanted, node.self, asker))
-    return fault(NOT_READY, 'what its receipt names has been written over meanwhile: ask for it anew');
+    return fault(NOT_READY, because('pod-changed'));
   const reader = readerOf(node, read, origin);
   const spent = isCounted
     ? null
@@ -194,21 +196,14 @@ function findCountFault(
   reader: Peer,
   limits: readonly Limit[],
 ): Fault | null {
-  if (!hasRoom(copy, reader))
-    return fault(
-      OVERLOADED,
-      'the owner has to look at the log first: it holds as many uses of yours as it may',
-    );
+  if (!hasRoom(copy, reader)) return fault(OVERLOADED, because('access-log-full'));
   if (limits.length > 0 && !canCount(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US))
-    return fault(
-      OVERLOADED,
-      'so many uses are counted of the pod already that one of them has to run out first',
-    );
+    return fault(OVERLOADED, because('counted-consent-limit'));
   const holders = sharersOf(node, pods, now, entry.pod, ruleOf(entry.law)!);
   const isSpent = limits.some(
     ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOf(most, holders, node.self),
   );
-  return isSpent ? fault(NO_CAPABLE_NODE, 'the share of the uses that this host may give is spent') : null;
+  return isSpent ? fault(NO_CAPABLE_NODE, because('use-share-spent')) : null;
 }
 
 /** Builds the receipt for a use, before the data is sent (R6.2-1). */

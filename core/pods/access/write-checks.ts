@@ -11,6 +11,7 @@ import { isFullyEncrypted } from './exports.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
 import type { PodMetadata } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Checks that the sender owns the pod, the request is unexpired, the policy is current and the pod is not deleted. */
 export function findWriterFault(
@@ -21,14 +22,14 @@ export function findWriterFault(
   origin: Peer,
   entry: PodEntry | undefined,
 ): Fault | null {
-  if (policy.terms.owner !== origin) return fault(NOT_ADMITTED, 'a pod is written by its owner');
+  if (policy.terms.owner !== origin) return fault(NOT_ADMITTED, because('write-owner-only'));
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
-    return fault(DEADLINE_EXCEEDED, 'it was to be written earlier');
+    return fault(DEADLINE_EXCEEDED, because('signed-request-expired'));
   if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   const refusal = findPodPolicyFault(node.pure, policy);
   if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
   if ((entry?.law.policy?.terms.version ?? 0) > policy.terms.version)
-    return fault(NO_ELIGIBLE_NODE, 'a newer policy of the pod is known: write under that one');
+    return fault(NO_ELIGIBLE_NODE, because('policy-outdated'));
   return findLegalHoldFault(policy, entry);
 }
 
@@ -36,10 +37,7 @@ export function findWriterFault(
 export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undefined): Fault | null {
   const { encryptionRequired, retention } = terms.policy;
   if (!encryptionRequired || !retention.legalHold || isFullyEncrypted(entry?.wanted ?? null)) return null;
-  return fault(
-    NO_ELIGIBLE_NODE,
-    'a legal hold keeps open contents of the pod: it cannot be sealed while the hold lasts',
-  );
+  return fault(NO_ELIGIBLE_NODE, because('plaintext-under-hold'));
 }
 
 /** Refuses a new pod if its owner has no account and the quota that such owners share is used up (R2-5). */
@@ -61,7 +59,7 @@ export function openPod(
   if (unpaid !== null) return unpaid;
   const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
   const entry = learnMetadata(node, pods, now, out, metadata);
-  if (entry === null) return noRoom('there is no room for another pod');
+  if (entry === null) return noRoom(because('pod-limit'));
   const rule = ruleOf(entry.law);
   if (rule === null || isDeletedOrExpired(entry, now)) return GONE;
   return findPrimaryFault(node, pods, now, pod, rule) ?? entry;

@@ -12,6 +12,7 @@ import type { PodConsent, PodDelete, PodRead, PodRule, PodWrite } from '../../sc
 import { fault, type Fault } from './errors.ts';
 import type { Node } from '../node.ts';
 import { CONSENTING, DELETING, SETTING_POLICY, WRITING, type Operation, type PodHost } from './state.ts';
+import { because } from '../../wording/reason.ts';
 
 /**
  * Request classes, in ascending priority. `OWNER_DATA` is an owner's read or write: an owner needs both to encrypt a pod
@@ -72,8 +73,7 @@ export function findSlot<Request>(
   return wanted >= DELETION || classOf(lowest) < wanted ? { displaced: lowest } : null;
 }
 
-export const DISPLACED =
-  'too many pod requests are open, and a more urgent one displaced this one; retry later';
+export const DISPLACED = because('pod-request-displaced');
 
 /** Returns the error for a displaced request. */
 export function displacedFault(mayBeApplied: boolean): Fault {

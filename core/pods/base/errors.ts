@@ -15,34 +15,33 @@ import {
 } from '../../schema/outcomes.ts';
 import { eligiblePlaces, isAlive, mayBeSecond, mayHold, mayBePrimary, ownPlace } from './placement.ts';
 import type { PodHost } from './state.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 export interface Fault {
   readonly code: ErrorCode;
-  readonly detail: string;
+  readonly detail: Reason;
   /** Suggested retry delay, if it is not the default. */
   readonly retryAfterUs?: number;
 }
 
-export function fault(code: ErrorCode, detail: string): Fault {
+export function fault(code: ErrorCode, detail: Reason): Fault {
   return { code, detail };
 }
 
 /** Waiting does not free storage, so the retry delay is longer than any pod request's deadline. */
 const ROOM_AFTER_US = 60_000_000;
 
-export function noRoom(detail: string): Fault {
+export function noRoom(detail: Reason): Fault {
   return { code: OVERLOADED, detail, retryAfterUs: ROOM_AFTER_US };
 }
 
 export function diskFault(condition: number): Fault {
   return condition === DISK_FULL
-    ? noRoom(
-        'the disk of its host is full: what is there can be read, and writes are refused until there is room',
-      )
-    : fault(OVERLOADED, 'the disk of its host fails');
+    ? noRoom(because('pod-disk-full'))
+    : fault(OVERLOADED, because('pod-disk-failed'));
 }
 
-export const GONE = fault(NO_ELIGIBLE_NODE, 'the pod has been deleted');
+export const GONE = fault(NO_ELIGIBLE_NODE, because('pod-deleted'));
 
 export function refuse(node: Node, out: Outbox, envelope: Envelope, wrong: Fault): void {
   const { code, detail, retryAfterUs = 500_000 } = wrong;
@@ -60,23 +59,22 @@ export function findPrimaryFault(
 ): Fault | null {
   const { region } = node.config.manifest;
   const own = ownPlace(node, now);
-  if (!allowsStorage(rule, region))
-    return fault(NO_CAPABLE_NODE, 'its policy does not allow it in this region');
-  if (rule.isSealed && !own.seals)
-    return fault(NO_CAPABLE_NODE, 'its policy asks for encryption, which this host does not declare');
-  if (!isDurablePlace(rule, region))
-    return fault(NO_CAPABLE_NODE, 'its policy wants the primary in another region');
+  if (!allowsStorage(rule, region)) return fault(NO_CAPABLE_NODE, because('host-region'));
+  if (rule.isSealed && !own.seals) return fault(NO_CAPABLE_NODE, because('encryption-unsupported'));
+  if (!isDurablePlace(rule, region)) return fault(NO_CAPABLE_NODE, because('primary-region'));
   if (!mayHold(rule, own) || !mayBePrimary(rule, own))
-    return fault(NO_CAPABLE_NODE, `a host of level ${own.level} may not be the primary of a pod`);
+    return fault(NO_CAPABLE_NODE, because('primary-trust', own.level));
   const places = eligiblePlaces(node, pods.peerHosts, now, pod, rule);
   const first = places.find(({ peer }) => isAlive(node, peer));
   if (first !== undefined && first.peer !== node.self)
-    return fault(NO_CAPABLE_NODE, 'another host is the primary of the pod');
+    return fault(NO_CAPABLE_NODE, because('other-primary'));
   const hasSecond = places.some(
     (place) =>
       place.peer !== node.self && mayBeSecond(rule, place, rule.isSealed) && isAlive(node, place.peer),
   );
   if (rule.required === null || hasSecond) return null;
-  const one = `one host is there${rule.isSealed ? ' that may have its key' : ''}`;
-  return fault(NO_CAPABLE_NODE, `its policy wants two copies in ${rule.required}, and ${one}`);
+  return fault(
+    NO_CAPABLE_NODE,
+    because(rule.isSealed ? 'no-second-key-host' : 'no-second-host', rule.required),
+  );
 }

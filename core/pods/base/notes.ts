@@ -20,6 +20,7 @@ import {
   type Place,
 } from './placement.ts';
 import { awaitedFor, CONTINUE_OPERATION, ruleOf, type PodEntry, type PodHost, type Task } from './state.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Reports pod placement and its reasons to the observer. Nothing here affects the host's behaviour. */
 
@@ -72,11 +73,11 @@ function placementOf(
   return isPresent(node, pods.peerHosts, now, peer) ? kinds.PLACED_LATER : kinds.PLACED_AWAY;
 }
 
-function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): string {
+function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): Reason {
   const terms = law.policy!.terms;
-  const sealed = terms.policy.encryptionRequired ? ', encrypted' : '';
-  const durable = required === null ? '' : `, durable replicas in ${required}`;
-  return `version ${terms.version} of its policy: in ${selectors.join(', ')}${durable}${sealed}`;
+  const regions = because('policy', terms.version, selectors.join(', '));
+  const placed = required === null ? regions : because('durable-policy', regions, required);
+  return terms.policy.encryptionRequired ? because('encrypted-policy', placed) : placed;
 }
 
 /** After a write, reports that a replica was added to or removed from this disk. */
@@ -96,15 +97,15 @@ export function noteStored(
   } else noteWhy(node, out, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
 }
 
-function reasonGone(node: Node, entry: PodEntry, isOver: boolean): string {
-  if (entry.law.deletion !== null) return 'its owner deleted the pod';
-  if (isOver) return 'its retention period ended';
+function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
+  if (entry.law.deletion !== null) return because('deleted-by-owner');
+  if (isOver) return because('retention-ended');
   const rule = ruleOf(entry.law);
-  if (rule === null) return 'this host has no policy for it';
+  if (rule === null) return because('no-policy');
   const { region } = node.config.manifest;
-  if (!allowsStorage(rule, region)) return `${describeRule(entry, rule)}; this host is in ${region}`;
-  if (isDeparting(node)) return 'this host is leaving the cluster and has handed it over';
-  return 'the replica moved to another host';
+  if (!allowsStorage(rule, region)) return because('host-outside-policy', describeRule(entry, rule), region);
+  if (isDeparting(node)) return because('handed-over');
+  return because('replica-moved');
 }
 
 /** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
@@ -119,11 +120,11 @@ export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox
   if (entry.astrayUs === 0) entry.astrayUs = Math.max(1, now.monoUs);
   if (entry.isAstrayTold || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
   entry.isAstrayTold = true;
-  const why = `${describeRule(entry, rule)}; a replica is still in ${here.region}`;
+  const why = because('replica-outside-policy', describeRule(entry, rule), here.region);
   noteWhy(node, out, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
 }
 
-export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, why: string): void {
+export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, why: Reason): void {
   noteWhy(node, out, kinds.NOTE_POD_DECLINED, pod, from, why);
 }
 
@@ -139,7 +140,7 @@ export function notePending(
     cluster: peer === node.self ? node.config.manifest.region : (pods.peerHosts.get(peer)?.region ?? ''),
     reason: absenceOf(node, peer),
   }));
-  const why = `${missing.length} of ${awaitedFor(pods, entry).length} current and former pod hosts have not confirmed`;
+  const why = because('deletion-unconfirmed', missing.length, awaitedFor(pods, entry).length);
   noteWhy(node, out, kinds.NOTE_POD_PENDING, entry.pod, node.self, why, others);
 }
 

@@ -16,6 +16,7 @@ import {
 } from '../base/placement.ts';
 import type { PodWrite } from '../../schema/pod-records.ts';
 import type { PeerHosts } from '../base/state.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Returns the hosts to try, in order. A write goes only to hosts that its policy allows (R6.1-3). */
 export function candidatesFor(
@@ -46,20 +47,18 @@ export function explainNoHost(
   const unheard = countUnreported(node, peerHosts);
   if (kind !== POD_WRITE || known.length === 0)
     return known.length + unheard === 0
-      ? fault(NO_ELIGIBLE_NODE, 'this cluster has no pod host')
-      : fault(NOT_READY, 'no pod host of this cluster answers');
+      ? fault(NO_ELIGIBLE_NODE, because('no-pod-host'))
+      : fault(NOT_READY, because('pod-hosts-timed-out'));
   const { homeRegion, policy } = (body as PodWrite).policy.terms;
   const rule = compilePolicy(homeRegion, policy);
   const near = known.filter(({ region }) => isDurablePlace(rule, region));
   if (near.some((place) => mayHold(rule, place) && mayBePrimary(rule, place)))
-    return fault(NOT_READY, 'no pod host answers that may be its primary');
+    return fault(NOT_READY, because('primaries-timed-out'));
   if (unheard > 0) return fault(NOT_READY, HOSTS_UNKNOWN);
-  if (near.length === 0)
-    return fault(NO_ELIGIBLE_NODE, 'no pod host of this cluster lies where its policy wants its primary');
+  if (near.length === 0) return fault(NO_ELIGIBLE_NODE, because('no-host-in-required-region'));
   const verified = near.filter((place) => mayBePrimary(rule, place));
-  const of = `of ${near.length} pod hosts where its policy wants its primary none`;
-  if (verified.length === 0) return fault(TRUST_TOO_LOW, `${of} is verified`);
-  return fault(NO_ELIGIBLE_NODE, `${of} that is verified ${rule.isSealed ? 'can seal it' : 'stays'}`);
+  if (verified.length === 0) return fault(TRUST_TOO_LOW, because('no-verified-host'));
+  return fault(NO_ELIGIBLE_NODE, because(rule.isSealed ? 'no-encrypting-host' : 'verified-hosts-leaving'));
 }
 
-export const HOSTS_UNKNOWN = 'not every pod host of this cluster has said yet where it lies';
+export const HOSTS_UNKNOWN = because('host-regions-unknown');

@@ -42,6 +42,7 @@ import type {
 import { requestDecrypt, requestEncrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
 import { isStray, mergeFound } from '../replication/strays.ts';
 import { findWriterFault } from '../access/write-checks.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Retry delay after every host has rejected the request. */
 const ROUND_US = 500_000;
@@ -49,7 +50,7 @@ const ROUND_US = 500_000;
 /** The host's deadline is this much earlier than the client's, so that its reply arrives in time. */
 const REPLY_MARGIN_US = 300_000;
 
-const NO_ANSWER = 'no answer in time';
+const NO_ANSWER = because('pod-request-timed-out');
 
 /** Handles a pod request at a gateway, from the owner or a consented reader. */
 export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbox, envelope: Envelope): void {
@@ -66,7 +67,7 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
   const slot = findSlot(node, client.pending, classOf, envelope);
   if (draining !== null || slot === null) {
     const code = draining === null ? OVERLOADED : NOT_READY;
-    const detail = draining ?? 'as many requests about pods as it can take are open';
+    const detail = draining ?? because('gateway-pod-request-limit');
     reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
     return;
   }
@@ -129,8 +130,7 @@ function findFault(node: Node, now: Now, { kind, body, origin }: Envelope): Faul
   }
   if (kind !== kinds.POD_WRITE) return null;
   const { policy, content, notAfterWallUs } = body as PodWrite;
-  if (content.keyId !== 0)
-    return fault(NO_ELIGIBLE_NODE, 'contents are sealed by the gateway: bring it as it is');
+  if (content.keyId !== 0) return fault(NO_ELIGIBLE_NODE, because('plaintext-expected'));
   const entry = node.pods?.entries.get(podOf(node, kind, body));
   return findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
 }
@@ -162,7 +162,8 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   }
   if (next === undefined || client.agreement === '') {
     // Record the error to return at the deadline.
-    if (places.length === 0) explain(request, explainNoHost(node, client.peerHosts, now, request.kind, body));
+    if (places.length === 0)
+      recordFault(request, explainNoHost(node, client.peerHosts, now, request.kind, body));
     // If no host will have room before the deadline, refuse now.
     if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
     request.tried = [];
@@ -260,12 +261,12 @@ export function onPodAnswer(
     request.tried.length > 1 &&
     (request.code === OVERLOADED || request.code === NOT_READY) &&
     code === NO_CAPABLE_NODE;
-  if (!isExplained) explain(request, body as kinds.Refused);
+  if (!isExplained) recordFault(request, body as kinds.Refused);
   if (request.asked === from) askNext(node, client, request, now, out);
   return true;
 }
 
-function explain(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fault): void {
+function recordFault(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fault): void {
   Object.assign(request, { code, detail, retryAfterUs });
 }
 
@@ -281,7 +282,7 @@ function decryptNext(node: Node, client: PodClient, request: PendingRequest, now
   }
   request.stage = DECRYPTING;
   request.asking = requestDecrypt(node, out, request.pod, found, version);
-  if (request.asking === 0) skipHost(node, client, request, now, out, 'there is no key to what a host gave');
+  if (request.asking === 0) skipHost(node, client, request, now, out, because('decryption-key-missing'));
 }
 
 /** Skips a host whose reply was unusable, and tries the next. */
@@ -291,9 +292,9 @@ function skipHost(
   request: PendingRequest,
   now: Now,
   out: Outbox,
-  detail: string,
+  detail: Reason,
 ): void {
-  explain(request, fault(NO_ELIGIBLE_NODE, detail));
+  recordFault(request, fault(NO_ELIGIBLE_NODE, detail));
   askNext(node, client, request, now, out);
 }
 
@@ -316,8 +317,7 @@ export function onPodClientKeys(
   if (request === undefined) return;
   request.asking = 0;
   const { content } = body as kinds.Sealed;
-  if (content === null)
-    skipHost(node, client, request, now, out, 'what a host gave does not open what it is for');
+  if (content === null) skipHost(node, client, request, now, out, because('decryption-failed'));
   else if (kind === kinds.SEALED) {
     const write = client.bodies.byKey.get(request.key) as PodWrite;
     request.stage = AT_HOST;

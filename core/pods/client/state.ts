@@ -1,5 +1,5 @@
 import { RequestTable } from '../../kernel/request-table.ts';
-import { flag, integer, list, own, peer, record, ref, text, upTo, type Of } from '../../kernel/shape.ts';
+import { flag, integer, list, own, peer, record, ref, upTo, type Of } from '../../kernel/shape.ts';
 import { agreementKey } from '../../schema/key-kinds.ts';
 import { ERROR_CODES } from '../../schema/outcomes.ts';
 import { MAX_DETAIL } from '../../schema/request-bodies.ts';
@@ -7,6 +7,7 @@ import { MAX_KNOWN_HOSTS } from '../../schema/pod-records.ts';
 import { peerHostsShape } from '../base/state.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { MAX_VERSIONS } from '../../schema/pod-version.ts';
+import { reasonShape } from '../../wording/reason-shape.ts';
 
 /** Request stages: sent to a host, fetching a key, encrypting, decrypting. */
 export const AT_HOST = 0;
@@ -36,7 +37,7 @@ const pendingRequestShape = record({
   opened: list(ref, MAX_VERSIONS),
   /** The last error, or the timeout error if no host has replied. */
   code: upTo(ERROR_CODES.length - 1),
-  detail: text(MAX_DETAIL),
+  detail: reasonShape(MAX_DETAIL),
   retryAfterUs: integer,
 });
 export type PendingRequest = Of<typeof pendingRequestShape>;

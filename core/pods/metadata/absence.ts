@@ -12,6 +12,7 @@ import { isRemoved } from '../../trust/genesis.ts';
 import type { Node } from '../node.ts';
 import { fault, refuse } from '../base/errors.ts';
 import type { PodHost } from '../base/state.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /**
  * Long absences and clock jumps (R6.2-2). A host cannot tell one from the other: both appear as a gap between its wall clock and the
@@ -21,19 +22,9 @@ import type { PodHost } from '../base/state.ts';
  * - Retention ignores the gap until another host's clock or an operator confirms the time.
  */
 
-export const QUARANTINED = fault(
-  NOT_READY,
-  'the pod host is in quarantine after a long absence. Its replicas are intact, and it serves them again once it has heard ' +
-    'from every other pod host. For details, run: watershed pod hosts',
-);
+export const QUARANTINED = fault(NOT_READY, because('quarantined'));
 
-export const CLOCK_UNCONFIRMED = fault(
-  NOT_READY,
-  "the pod's retention has ended according to a clock that has jumped. The pod is kept until the time is confirmed. " +
-    'For details, run: watershed pod hosts',
-);
-
-export const RELEASE_WARNING = 'pods whose deletion was never certified may reappear';
+export const CLOCK_UNCONFIRMED = fault(NOT_READY, because('clock-unconfirmed'));
 
 /** The interval at which a running host records the time on its disk. */
 export function recordIntervalUs({ config }: Node): number {
@@ -54,12 +45,7 @@ export function watchClock(node: Node, pods: PodHost, now: Now, out: Outbox): vo
   const totalUs = (pods.unconfirmedUs ?? 0) + gapUs;
   pods.unconfirmedUs = totalUs > normalGapUs(node) ? totalUs : 0;
   markChanged(pods, now);
-  if (pods.unconfirmedUs > 0)
-    noteAbsence(
-      node,
-      out,
-      'the clock jumped or the host was off: retention waits for the time to be confirmed',
-    );
+  if (pods.unconfirmedUs > 0) noteAbsence(node, out, because('clock-jumped'));
   // If the clock went far back, the length of the absence is unknown.
   if (Math.abs(gapUs) > node.config.parameters.podAwayUs) beginQuarantine(node, pods, now, out);
 }
@@ -71,7 +57,7 @@ export function beginQuarantine(node: Node, pods: PodHost, now: Now, out: Outbox
   markChanged(pods, now);
   // Only answers to requests that are sent from now on count.
   for (const peerHost of pods.peerHosts.values()) Object.assign(peerHost, { hasTold: false, askedN: 0 });
-  noteAbsence(node, out, 'quarantine began: replicas are not served until every other pod host has answered');
+  noteAbsence(node, out, because('quarantine-began'));
 }
 
 /** The pod hosts whose metadata this host must merge before its quarantine ends. Removed hosts cannot answer. */
@@ -94,7 +80,7 @@ export function reconcile(node: Node, pods: PodHost, now: Now, out: Outbox): voi
   for (const { lawSeq, storedLawSeq } of pods.entries.values()) if (storedLawSeq < lawSeq) return;
   pods.isQuarantined = false;
   markChanged(pods, now);
-  noteAbsence(node, out, 'quarantine ended: the tombstones and policies of all pod hosts are merged');
+  noteAbsence(node, out, because('quarantine-ended'));
 }
 
 /** Confirms the time if another host's clock agrees. Hosts on one machine share a clock, so they cannot confirm its jumps. */
@@ -111,14 +97,7 @@ export function onPeerClock(
   if (isUnconfirmed && machineOf(addressOf(node, peer)) === machineOf(node.config.address)) return;
   pods.unconfirmedUs = 0;
   markChanged(pods, now);
-  noteWhy(
-    node,
-    out,
-    NOTE_POD_ABSENCE,
-    '',
-    peer,
-    "another host's clock confirmed the time: retention resumes",
-  );
+  noteWhy(node, out, NOTE_POD_ABSENCE, '', peer, because('clock-confirmed'));
 }
 
 /** Returns the host name in a URL. Any other address, such as a simulated node's name, counts as a separate machine. */
@@ -138,7 +117,7 @@ export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
 /** Carries out an operator's order to release the quarantine or to confirm the clock, and replies with what it changed. */
 export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   if (!mayCommand(node, envelope.from)) {
-    const detail = "only this node's operator can release its quarantine or confirm its clock";
+    const detail = because('override-operator-only');
     refuse(node, out, envelope, { code: NOT_ADMITTED, detail, retryAfterUs: 0 });
     return;
   }
@@ -147,14 +126,14 @@ export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, 
     release: order.release && pods.isQuarantined,
     confirmClock: order.confirmClock && hasUnconfirmedClock(pods),
   };
-  const log = (why: string): void => noteWhy(node, out, NOTE_POD_OVERRIDE, '', envelope.from, why);
+  const log = (why: Reason): void => noteWhy(node, out, NOTE_POD_OVERRIDE, '', envelope.from, why);
   if (done.release) {
     pods.isQuarantined = false;
-    log(`an operator released the quarantine: ${RELEASE_WARNING}`);
+    log(because('quarantine-released', because('pods-may-reappear')));
   }
   if (done.confirmClock) {
     pods.unconfirmedUs = 0;
-    log('an operator confirmed the clock: pods whose retention has ended will be erased');
+    log(because('clock-overridden'));
   }
   if (done.release || done.confirmClock) markChanged(pods, now);
   reply(node, out, envelope, POD_OVERRIDDEN, done);
@@ -167,6 +146,6 @@ export function markChanged(pods: PodHost, now: Now): void {
   pods.nextRenewUs = now.monoUs;
 }
 
-function noteAbsence(node: Node, out: Outbox, why: string): void {
+function noteAbsence(node: Node, out: Outbox, why: Reason): void {
   noteWhy(node, out, NOTE_POD_ABSENCE, '', node.self, why);
 }

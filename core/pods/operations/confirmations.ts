@@ -29,7 +29,8 @@ import {
   type PodHost,
   type Operation,
 } from '../base/state.ts';
-import { end, awaitsCopy } from './operations.ts';
+import { end, awaitsCopy } from '../operations/operations.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Sends a pod's metadata to every host that has not confirmed it. */
 export function spreadMetadata(
@@ -121,8 +122,7 @@ export function onCertificateSigned(
   pods.entries.get(pod)!.isCertified = true;
   const missing = [...(excepted ?? [])];
   const isCertified = missing.length === 0;
-  if (isCertified)
-    noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, 'every current and former pod host has confirmed');
+  if (isCertified) noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, because('deletion-confirmed'));
   const body: PodDeleted = { pod, isCertified, missing, by: node.self, atWallUs, signature };
   end(node, pods, operation, out, POD_DELETED, body);
   return true;

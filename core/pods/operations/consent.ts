@@ -30,8 +30,9 @@ import { consentedFor } from '../access/reads.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
 import { CONSENTING, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
-import { createOperation } from './operations.ts';
-import { continueWhenStored } from './progress.ts';
+import { createOperation } from '../operations/operations.ts';
+import { continueWhenStored } from '../operations/progress.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /**
  * Handles a consent update or query from a proposer, owner or delegate (R6.2-4). As with a policy, an update is
@@ -53,7 +54,7 @@ export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, e
   const { policy } = entry.law;
   const told = { pod, policy, deletion: null, book: said.told } as PodMetadata;
   if (learnMetadata(node, pods, now, out, told) === null) {
-    refuse(node, out, envelope, fault(NOT_ADMITTED, 'not all of it is signed by whom it is of'));
+    refuse(node, out, envelope, fault(NOT_ADMITTED, because('consent-signature')));
     return;
   }
   if (said.taken.length > 0 && entry.wanted !== null) {
@@ -82,22 +83,21 @@ function findFault(
   entry: PodEntry | undefined,
 ): Fault | null {
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
-    return fault(DEADLINE_EXCEEDED, 'it was to be said earlier');
+    return fault(DEADLINE_EXCEEDED, because('signed-request-expired'));
   const isAsking = isEmptyLog(told) && taken.length === 0;
   if (isAsking && origin !== owner && !isInvolved(node, entry, owner, origin)) return NOT_INVOLVED;
   if (entry === undefined || (entry.law.policy === null && entry.law.deletion === null))
-    return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
+    return fault(NO_CAPABLE_NODE, because('unknown-pod'));
   if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
-  if (origin === owner && entry.copy === null)
-    return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, nor receipts of its uses');
+  if (origin === owner && entry.copy === null) return fault(NO_CAPABLE_NODE, because('no-replica-or-log'));
   const isOwners = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;
-  if (isOwners && origin !== owner) return fault(NOT_ADMITTED, 'only the owner of a pod says this of it');
+  if (isOwners && origin !== owner) return fault(NOT_ADMITTED, because('owner-only'));
   const delegates = entry.law.book.patterns.map(({ terms }) => terms.delegate);
   for (const request of told.matters) {
     const strange = findSignerFault(request, owner, origin, delegates);
     if (strange !== null) return fault(NOT_ADMITTED, strange);
     if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
-      return fault(NO_ELIGIBLE_NODE, 'nothing is authorised for more than a year');
+      return fault(NO_ELIGIBLE_NODE, because('consent-too-long'));
   }
   const log = pruneLog(entry.law.book, now.wallUs);
   const full = findLogFault(log, told, mergeLogs(node.pure, owner, log, told));
@@ -105,7 +105,7 @@ function findFault(
 }
 
 /** The reply to a caller that has nothing to do with the pod. It does not reveal whether the pod exists. */
-const NOT_INVOLVED = fault(CONSENT_REQUIRED, 'the owner was not asked');
+const NOT_INVOLVED = fault(CONSENT_REQUIRED, because('consent-missing'));
 
 /** Returns true if the caller has made a proposal for the pod or is named in one of its patterns. */
 function isInvolved(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
@@ -119,10 +119,9 @@ function findSignerFault(
   owner: Peer,
   origin: Peer,
   delegates: readonly Peer[],
-): string | null {
+): Reason | null {
   const words = [understood, decided].filter((word) => word !== null);
-  if (words.some(({ by }) => by !== owner && !delegates.includes(by)))
-    return 'somebody speaks at a lock to whom the owner has not delegated it';
+  if (words.some(({ by }) => by !== owner && !delegates.includes(by))) return because('signer-not-delegate');
   const isOfOrigin = proposal.terms.proposer === origin || words.some(({ by }) => by === origin);
-  return isOfOrigin ? null : 'it is brought by somebody who has not said anything of it';
+  return isOfOrigin ? null : because('sender-not-signer');
 }

@@ -29,6 +29,7 @@ import {
 } from '../base/state.ts';
 import { end, addressOf, refuseOperation, awaitsCopy } from './operations.ts';
 import { spreadMetadata, missingOf, finishMetadata } from './confirmations.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Continues an operation after its local write has completed. */
 export function proceedOperation(
@@ -180,8 +181,8 @@ function expireOperation(node: Node, pods: PodHost, operation: Operation, out: O
   if (operation.what !== DELETING || entry === undefined) {
     const detail =
       operation.what === SETTING_POLICY || operation.what === CONSENTING
-        ? 'too few pod hosts have confirmed'
-        : 'no second holder has confirmed';
+        ? because('too-few-confirmations')
+        : because('write-unconfirmed');
     // A read does not change the data, so its outcome is never unknown.
     const code = operation.what === READING ? NOT_READY : UNKNOWN_OUTCOME;
     refuseOperation(node, pods, operation, out, fault(code, detail));

@@ -60,6 +60,7 @@ import { createOperation } from './operations.ts';
 import { continueWhenStored, isAloneWith } from './progress.ts';
 import { findLegalHoldFault, findNewPodFault, findWriterFault, openPod } from '../access/write-checks.ts';
 import { replyAddressOf } from '../../base/reply-address.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
 export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
@@ -107,13 +108,13 @@ function findWriteFault(
   const wrong = findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
   if (wrong !== null) return wrong;
   if (policy.terms.policy.encryptionRequired && content.keyId === 0)
-    return fault(NO_ELIGIBLE_NODE, 'the policy asks for sealed contents, and this one is not');
+    return fault(NO_ELIGIBLE_NODE, because('encryption-required'));
   if (content.keyId !== 0 && !(entry?.keys ?? []).includes(content.keyId))
-    return fault(NO_CAPABLE_NODE, 'this host has not the key that it is sealed with');
+    return fault(NO_CAPABLE_NODE, because('encryption-key-missing'));
   if (!policy.terms.policy.encryptionRequired) return null;
   const open = (entry?.wanted?.versions ?? []).filter((version) => version.content.keyId === 0);
   if (open.some(({ dot }) => !isSeen(context, dot)))
-    return fault(NO_ELIGIBLE_NODE, 'the pod has open contents: read them, and write what is to follow them');
+    return fault(NO_ELIGIBLE_NODE, because('plaintext-versions'));
   return null;
 }
 
@@ -121,19 +122,18 @@ function findRoomFault(node: Node, pods: PodHost, now: Now, entry: PodEntry, ver
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   const next = withVersion(node, entry, version);
   const isOld = next.versions.length > currentVersionsOf(next.versions).length;
-  const kept = isOld ? ', with what a legal hold keeps of it' : '';
-  if (bytesOf(next) > maxPodBytes)
-    return fault(NO_ELIGIBLE_NODE, `a pod may have ${maxPodBytes} bytes here${kept}`);
-  if (next.versions.length >= MAX_VERSIONS)
-    return fault(NO_ELIGIBLE_NODE, `a pod may have ${MAX_VERSIONS} versions${kept}`);
+  const overLimit = (limit: Reason): Fault =>
+    fault(NO_ELIGIBLE_NODE, isOld ? because('limit-with-hold', limit) : limit);
+  if (bytesOf(next) > maxPodBytes) return overLimit(because('pod-size-limit', maxPodBytes));
+  if (next.versions.length >= MAX_VERSIONS) return overLimit(because('pod-version-limit', MAX_VERSIONS));
   if (usedBytes(pods) - bytesOf(entry.wanted) + bytesOf(next) > availableBytes)
-    return noRoom('there is no room for so many bytes');
+    return noRoom(because('pod-storage-full'));
   const addedBytes = bytesOf(next) - bytesOf(entry.wanted);
   const unpaid = node.hooks.findAccountFault(node, now, entry.law.policy!.terms.owner, addedBytes, 0);
   if (unpaid !== null) return noRoom(unpaid);
   if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
-    return noRoom('there are too many concurrent versions: read them, and write what is to follow them');
-  if (version.context.length >= MAX_VECTOR) return noRoom('too many hosts have taken writes of the pod');
+    return noRoom(because('concurrent-version-limit'));
+  if (version.context.length >= MAX_VECTOR) return noRoom(because('writer-limit'));
   return null;
 }
 
@@ -204,16 +204,11 @@ export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, en
   const pod = podIdOf(node.pure, deletion.owner, deletion.number);
   const policy = pods.entries.get(pod)?.law.policy ?? null;
   if (deletion.owner !== envelope.origin)
-    refuse(node, out, envelope, fault(NOT_ADMITTED, 'a pod is deleted by its owner'));
+    refuse(node, out, envelope, fault(NOT_ADMITTED, because('delete-owner-only')));
   else if (!isDeletionSigned(node.pure, deletion))
-    refuse(node, out, envelope, fault(NOT_ADMITTED, 'the owner has not signed the deletion'));
+    refuse(node, out, envelope, fault(NOT_ADMITTED, because('deletion-unsigned')));
   else if (policy?.terms.policy.retention.legalHold === true)
-    refuse(
-      node,
-      out,
-      envelope,
-      fault(NO_ELIGIBLE_NODE, 'a legal hold keeps the pod: nothing is deleted while it holds'),
-    );
+    refuse(node, out, envelope, fault(NO_ELIGIBLE_NODE, because('legal-hold')));
   else {
     const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
     const isRefused = findNewPodFault(node, pods, now, pod, deletion.owner) !== null;
@@ -258,17 +253,14 @@ function findRuleFault(
   entry: PodEntry | undefined,
 ): Fault | null {
   const { terms } = policy;
-  if (terms.owner !== origin) return fault(NOT_ADMITTED, 'the policy of a pod is set by its owner');
+  if (terms.owner !== origin) return fault(NOT_ADMITTED, because('policy-owner-only'));
   if (entry !== undefined && isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   const refusal = findPodPolicyFault(node.pure, policy);
   if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
   const known = entry?.law.policy ?? null;
   const isOld = known !== null && known.terms.version >= terms.version;
   if (isOld && known.signature !== policy.signature)
-    return fault(
-      NO_ELIGIBLE_NODE,
-      `version ${known.terms.version} of the policy is known: a new one has a higher number`,
-    );
+    return fault(NO_ELIGIBLE_NODE, because('policy-version-taken', known.terms.version));
   const unsealed = terms.policy.encryptionRequired
     ? findPlaintextFault(node, pods, now, policy, entry)
     : null;
@@ -278,7 +270,7 @@ function findRuleFault(
   if (placesOf(node, pods.peerHosts, now).some(isPlace)) return null;
   return countUnreported(node, pods.peerHosts) > 0
     ? fault(NOT_READY, HOSTS_UNKNOWN)
-    : fault(NO_ELIGIBLE_NODE, 'no pod host of this cluster lies where the policy allows it');
+    : fault(NO_ELIGIBLE_NODE, because('no-host-in-allowed-region'));
 }
 
 /** Returns why a policy that requires encryption cannot be set yet, or null. */
@@ -294,15 +286,9 @@ function findPlaintextFault(
   const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
   // The new policy excludes this host, so its replica gets no encrypted writes and may be stale.
   if (!isFullyEncrypted(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
-    return fault(
-      NO_CAPABLE_NODE,
-      'this host is not to hold the pod then, so others know whether it is sealed',
-    );
+    return fault(NO_CAPABLE_NODE, because('host-excluded'));
   if (!isFullyEncrypted(entry?.wanted ?? null))
-    return fault(
-      NO_ELIGIBLE_NODE,
-      'the pod has open contents: write what is to follow them under this policy first, which seals it',
-    );
+    return fault(NO_ELIGIBLE_NODE, because('plaintext-under-new-policy'));
   const known = entry?.law.policy ?? null;
   if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
     return null;
@@ -313,9 +299,7 @@ function findPlaintextFault(
   const isFirst =
     findPrimaryFault(node, pods, now, entry.pod, before) === null ||
     (first?.peer === node.self && countUnreported(node, pods.peerHosts) === 0);
-  return isFirst
-    ? null
-    : fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, so nobody can tell whether it is sealed');
+  return isFirst ? null : fault(NO_CAPABLE_NODE, because('encryption-unverifiable'));
 }
 
 function startMetadataUpdate(
@@ -331,12 +315,7 @@ function startMetadataUpdate(
   const unpaid = findNewPodFault(node, pods, now, metadata.pod, envelope.origin);
   const entry = unpaid === null ? learnMetadata(node, pods, now, out, metadata) : null;
   if (entry === null) {
-    refuse(
-      node,
-      out,
-      envelope,
-      unpaid ?? noRoom('it is not signed by the owner, or there is no room for it'),
-    );
+    refuse(node, out, envelope, unpaid ?? noRoom(because('policy-not-accepted')));
     return;
   }
   const operation = createOperation(pods, now, envelope, what, metadata.pod, time);

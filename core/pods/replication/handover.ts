@@ -4,6 +4,7 @@ import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { noteWhy } from '../../base/send.ts';
 import { entriesInOrder, type PodEntry } from '../base/state.ts';
+import { because } from '../../wording/reason.ts';
 
 /** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
 export function movePods({ pods }: Node, now: Now): void {
@@ -29,13 +30,6 @@ export function noteStaying(node: Node, out: Outbox): string[] {
   if (node.pods === null) return [];
   const staying = entriesInOrder(node.pods).filter(isHeld);
   for (const { pod } of staying)
-    noteWhy(
-      node,
-      out,
-      NOTE_POD_ASTRAY,
-      pod,
-      node.self,
-      'its host is leaving the cluster, and no other host has accepted it',
-    );
+    noteWhy(node, out, NOTE_POD_ASTRAY, pod, node.self, because('handover-failed'));
   return staying.map(({ pod }) => pod);
 }

@@ -62,6 +62,7 @@ import {
 } from '../base/state.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
+import { because, type Reason } from '../../wording/reason.ts';
 
 /** Retry interval for an unacknowledged replica or offer. */
 export const RESEND_US = 1_000_000;
@@ -147,7 +148,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
   const entry = learnMetadata(node, pods, now, out, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
   if (entry === null) {
-    noteDeclined(node, out, pod, envelope.from, 'its policy is not valid here, or the host is full');
+    noteDeclined(node, out, pod, envelope.from, because('replica-policy-declined'));
     answer(node, out, envelope, pod, revision, NOT_KEPT, null);
     return;
   }
@@ -156,7 +157,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isFullyEncrypted(copy));
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
   if (!isFit || !mayKeep(node, pods, entry, now, isAsked)) {
-    const why = isFit ? reasonDeclined(node, entry, now) : 'the replica is plaintext but must be encrypted';
+    const why = isFit ? reasonDeclined(node, entry, now) : because('replica-plaintext');
     noteDeclined(node, out, pod, envelope.from, why);
     answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
     return;
@@ -177,7 +178,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const isRoom = fits && node.hooks.findAccountFault(node, now, policy.terms.owner, addedBytes, 0) === null;
   const task = replyTask(ACK_REPLICA, envelope.from, envelope.originBoot, envelope.n, revision);
   if (!isRoom || !queueTask(entry, task)) {
-    const why = isRoom ? 'the disk queue is full' : `no space for ${bytesOf(joined)} bytes`;
+    const why = isRoom ? because('replica-disk-busy') : because('replica-too-large', bytesOf(joined));
     noteDeclined(node, out, pod, envelope.from, why);
     answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
     return;
@@ -193,17 +194,15 @@ function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: 
   return mayHold(rule, ownPlace(node, now)) && mayAcceptReplica(node, pods, now, isAsked);
 }
 
-function reasonDeclined(node: Node, entry: PodEntry, now: Now): string {
+function reasonDeclined(node: Node, entry: PodEntry, now: Now): Reason {
   const rule = ruleOf(entry.law);
-  if (rule === null || isDeletedOrExpired(entry, now)) return 'the pod was deleted or has expired';
-  if (node.pods!.isQuarantined) return 'this host is in quarantine';
+  if (rule === null || isDeletedOrExpired(entry, now)) return because('replica-of-deleted-pod');
+  if (node.pods!.isQuarantined) return because('replica-quarantine');
   const { region } = node.config.manifest;
   const own = ownPlace(node, now);
-  if (rule.isSealed && !own.seals) return 'this host does not support encryption';
-  if (allowsStorage(rule, region) && !mayHold(rule, own)) return 'the trust level of this host is too low';
-  return allowsStorage(rule, region)
-    ? 'this host has no policy lease'
-    : `its policy does not allow ${region}`;
+  if (rule.isSealed && !own.seals) return because('replica-encryption');
+  if (allowsStorage(rule, region) && !mayHold(rule, own)) return because('replica-trust');
+  return allowsStorage(rule, region) ? because('replica-without-lease') : because('replica-region', region);
 }
 
 /** Compares another host's checksums with the local replica, and requests whatever differs. */

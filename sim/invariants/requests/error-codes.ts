@@ -15,10 +15,10 @@ import {
   OVERLOADED,
   PEER,
   SKEW_US,
-  NO_ACCOUNT_DETAIL,
   RETRYABLE,
   TRUST_TOO_LOW,
 } from '../support/constants.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 
 /** Maps the reasons for skipping candidates to error codes. The first row that matches decides. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
@@ -112,7 +112,7 @@ export class RejectionCodesCheck extends InternalCheck {
     const untilUs = this.fullUntilUs.get(question) ?? 0;
     if (struck.length > 0 && want.pods.length === 0)
       this.fullUntilUs.set(question, Math.max(untilUs, world.nowUs + retryAfterUs * 1.001));
-    if (struck.length > 0 || world.nowUs <= untilUs || detail.startsWith(NO_ACCOUNT_DETAIL)) return null;
+    if (struck.length > 0 || world.nowUs <= untilUs || codeOf(detail) === 'guest-quota') return null;
     const { gateway: own, config } = machine.node;
     // With billing, the last slots are reserved for higher priorities.
     const share = world.treasurers.list.length > 0 ? LEAST_SHARE : 1;

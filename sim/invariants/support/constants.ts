@@ -21,11 +21,6 @@ export const UNKNOWN_OUTCOME = 11;
 export const RETRYABLE: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 /** NOT_ADMITTED and NOT_READY: the node never accepted the request, so the error is not its final outcome. */
 export const NOT_ACCEPTED: readonly number[] = [9, 10];
-/** Start of the error detail when the daily quota for users without an account is used up. */
-export const NO_ACCOUNT_DETAIL = 'who has no account';
-/** The error detail when a pod request is displaced from a full table. */
-export const DISPLACED_DETAIL =
-  'too many pod requests are open, and a more urgent one displaced this one; retry later';
 
 /** The states of a running and a failed agent. */
 export const BEGUN = 0;

@@ -15,6 +15,7 @@ import type { Item, Items } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { formatDuration } from '../../../formats/units.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
+import { explain } from '../../../core/wording/reason.ts';
 
 interface OrderContext extends ResolveContext {
   readonly models: Items<Model>;
@@ -156,7 +157,8 @@ const RESOLVE: Resolve = {
     const found = findPods(pods, place.at('pods'), stage);
     for (const { homeRegion } of found) {
       const fault = findPolicyFault(homeRegion, policy);
-      if (fault !== null) stage.problems.add(place, fault, 'a policy that allows at least one region');
+      if (fault !== null)
+        stage.problems.add(place, explain(fault), 'a policy that allows at least one region');
     }
     return [{ kind: 'setPolicy', pods: found.map(({ number }) => `p${number}`), policy }];
   },

@@ -5,6 +5,7 @@ import { checkGateway, type WorkloadContext } from '../places/workload-context.t
 import type { ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';
+import { explain } from '../../../core/wording/reason.ts';
 
 const FROM_US = 10_000_000;
 const REST_US = 60_000_000;
@@ -45,7 +46,7 @@ export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext)
     policies.forEach((policy, i) => {
       const fault = homeRegion === '' ? null : findPolicyFault(homeRegion, policy);
       const at = i === 0 ? place.at('policy') : place.at('policies', i - 1);
-      if (fault !== null) problems.add(at, fault, 'a policy that allows at least one region');
+      if (fault !== null) problems.add(at, explain(fault), 'a policy that allows at least one region');
     });
     const hosts = nodes.get(cluster) ?? null;
     if (hosts !== null && !hosts.some(({ types }) => types.includes('pod-host')))

@@ -12,6 +12,7 @@ import {
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { consentTo, planOf } from '../../agent-plans.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const HOST = 'compute-1';
 
@@ -64,7 +65,7 @@ class Gateway {
       }
       if (kind === kinds.REFUSED) {
         const { code, detail } = body as kinds.Refused;
-        return `${ERROR_CODES[code]}: ${detail}`;
+        return `${ERROR_CODES[code]}: ${inEnglish(detail)}`;
       }
       if (kind === kinds.AGENTS_FOUND)
         return `agents: ${(body as { agents: AgentState[] }).agents.map(lineOf).join('; ')}`;
@@ -118,20 +119,22 @@ describe('the host of agents', () => {
       return gateway.lines().join();
     };
     const good = planOf(rig, 'ann');
-    expect(refused(planOf(rig, 'ann', {}, false))).to.equal('CONSENT_REQUIRED: the owner was not asked');
-    expect(refused(planOf(rig, 'ben'))).to.equal('CONSENT_REQUIRED: the consent is of another owner');
+    expect(refused(planOf(rig, 'ann', {}, false))).to.equal(
+      'CONSENT_REQUIRED: the owner was not asked for consent',
+    );
+    expect(refused(planOf(rig, 'ben'))).to.equal('CONSENT_REQUIRED: the consent was given by another owner');
     expect(refused({ ...good, plan: { ...good.plan, budgetTokens: 1_001 } })).to.equal(
-      'CONSENT_REQUIRED: the owner was asked about something else',
+      'CONSENT_REQUIRED: the consent covers a different operation',
     );
     const { understood, authorised } = good.consent!;
     expect(refused({ ...good, consent: { ...good.consent!, understood: authorised } })).to.equal(
-      'CONSENT_REQUIRED: the owner has not said to have understood it',
+      'CONSENT_REQUIRED: the owner has not confirmed understanding the proposal',
     );
     expect(refused({ ...good, consent: { ...good.consent!, authorised: understood } })).to.equal(
-      'CONSENT_REQUIRED: the owner has not authorised it',
+      'CONSENT_REQUIRED: the owner has not authorised this use',
     );
     const past = consentTo(rig, 'ann', good.consent!.proposal, -SECOND_US);
-    expect(refused({ ...good, consent: past })).to.equal('CONSENT_REQUIRED: the consent has run out');
+    expect(refused({ ...good, consent: past })).to.equal('CONSENT_REQUIRED: the consent has expired');
     expect([gateway.kept, gateway.inferring.length]).to.deep.equal([0, 0]);
     expect(refused(good)).to.equal('begun, 0 of 3 steps, 0 tokens');
   });
@@ -150,7 +153,7 @@ describe('the host of agents', () => {
     const late = planOf(gateway.rig, 'ann');
     gateway.rig.nowUs += 61 * SECOND_US;
     gateway.say(kinds.AGENT, late, 9);
-    expect(gateway.lines().join()).to.equal('DEADLINE_EXCEEDED: it was to be begun earlier');
+    expect(gateway.lines().join()).to.equal('DEADLINE_EXCEEDED: the agent’s start deadline has passed');
     expect(gateway.kept).to.equal(0);
   });
 
@@ -270,7 +273,7 @@ describe('the host of agents', () => {
     answerFull();
     rig.pump();
     expect(gateway.lines()).to.deep.equal([
-      'OVERLOADED: the disk of its host is full: what is there can be read, and writes are refused until there is room',
+      'OVERLOADED: the pod host’s disk is full, so it allows only reads',
     ]);
     expect(gateway.inferring).to.deep.equal([]);
     rig.drops = isOwn;
@@ -323,7 +326,7 @@ describe('the host of agents', () => {
   it('holds no more agents than it may', () => {
     const gateway = new Gateway();
     for (let n = 1; n <= 65; n++) gateway.begin({}, n);
-    expect(gateway.lines().at(-1)).to.equal('OVERLOADED: there are as many agents here as there may be');
+    expect(gateway.lines().at(-1)).to.equal('OVERLOADED: this node has reached its agent limit');
     const peer: Peer = gateway.rig.peer(HOST);
     expect(gateway.rig.stations.get(peer)!.node.agents!.agents.size).to.equal(64);
   });

@@ -21,6 +21,7 @@ import { permit, signPattern, signWithdrawal, signWord } from '../../../sim/peop
 import { Cast } from '../../cast.ts';
 import { asking, patternOf, propose } from '../../pods.ts';
 import { WALL_START_US as NOW } from '../../genesis.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const HOUR_US = 3_600_000_000;
 const cast = new Cast(['ann', 'ben', 'doctor', 'mallory']);
@@ -41,7 +42,7 @@ function decide(
   const asked = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr', ...use };
   const today = { wallUs: NOW + afterUs, emergencyUs: HOUR_US };
   const verdict = decideUse(cast, today, asked, permission, { ...EMPTY_CONSENT_LOG, ...log }, spent);
-  return verdict.shut === 0 ? 'granted' : `${verdict.shut}: ${verdict.reason}`;
+  return verdict.shut === 0 ? 'granted' : `${verdict.shut}: ${inEnglish(verdict.reason)}`;
 }
 
 const first = (said: number, version = 1, by = ann) =>
@@ -55,31 +56,27 @@ const known = (changes: Partial<ConsentRequest>): Partial<ConsentLog> => ({
 describe('the decision on a use of a pod', () => {
   it('R6.2-4: both locks open it, and either that is shut is named', () => {
     expect(decide(plain)).to.equal('granted');
-    expect(decide(null)).to.equal('1: the owner was not asked');
-    expect(decide({ ...plain, understood: null })).to.match(/^1: the owner has not said to have understood/);
+    expect(decide(null)).to.equal('1: the owner was not asked for consent');
+    expect(decide({ ...plain, understood: null })).to.match(/^1: the owner has not confirmed understanding/);
     expect(decide({ ...plain, understood: first(1) })).to.equal('1: the owner has asked a question');
     expect(decide({ ...plain, understood: first(2) })).to.equal('1: the owner has rejected it');
-    expect(decide({ ...plain, decided: null })).to.equal('2: the owner has not authorised it');
+    expect(decide({ ...plain, decided: null })).to.equal('2: the owner has not authorised this use');
     expect(decide({ ...plain, decided: second(1) })).to.equal('2: the owner has deferred it');
     expect(decide({ ...plain, decided: second(2) })).to.equal('2: the owner wants it changed');
     expect(decide({ ...plain, decided: second(3) })).to.equal('2: the owner has rejected it');
   });
 
   it('R6.2-4: it is for just what was proposed: who, what, which pod, where, and until when', () => {
-    expect(decide(plain, { reader: mallory })).to.equal('1: somebody else was to use it');
-    expect(decide(plain, { pod: other })).to.equal('1: the owner was asked about another pod');
-    expect(decide(plain, { use: AGENT_USE })).to.equal('1: the owner was asked about something else');
-    expect(decide(plain, { plan: 'x' })).to.equal('1: the owner was asked about something else');
-    expect(decide(plain, { region: 'asia/jp' })).to.equal('1: the owner was asked about other places');
-    expect(decide(plain, {}, {}, { afterUs: 1e12 })).to.equal(
-      '1: the time that the owner was told of is over',
-    );
+    expect(decide(plain, { reader: mallory })).to.equal('1: the consent is for another user');
+    expect(decide(plain, { pod: other })).to.equal('1: the consent covers a different pod');
+    expect(decide(plain, { use: AGENT_USE })).to.equal('1: the consent covers a different operation');
+    expect(decide(plain, { plan: 'x' })).to.equal('1: the consent covers a different operation');
+    expect(decide(plain, { region: 'asia/jp' })).to.equal('1: the consent does not cover this region');
+    expect(decide(plain, {}, {}, { afterUs: 1e12 })).to.equal('1: the consent proposal has expired');
     const long = propose(cast, ben, [pod], { untilWallUs: NOW + 2 * MAX_CONSENT_US });
     const forLong = permit(cast, ann, pod, long, NOW);
     expect(decide(forLong, {}, {}, { afterUs: MAX_CONSENT_US - 1 })).to.equal('granted');
-    expect(decide(forLong, {}, {}, { afterUs: MAX_CONSENT_US })).to.equal(
-      '2: what was authorised has run out',
-    );
+    expect(decide(forLong, {}, {}, { afterUs: MAX_CONSENT_US })).to.equal('2: the consent has expired');
   });
 
   it('R6.2-4: nobody else signs for the owner or the proposer, and words on one thing are none on another', () => {
@@ -109,7 +106,7 @@ describe('the decision on a use of a pod', () => {
     const changed = propose(cast, ben, [pod], { round: 2, purpose: 'less' });
     const since = known({});
     expect(decide(plain, {}, { matters: [{ ...since.matters![0]!, proposal: changed }] })).to.equal(
-      '1: something else has been proposed since',
+      '1: a newer consent proposal replaces this one',
     );
     expect(decide(permit(cast, ann, pod, changed, NOW), {}, since)).to.equal('granted');
   });
@@ -124,9 +121,7 @@ describe('the decision on a use of a pod', () => {
     const explicit = (revoked: number): Permission => permit(cast, ann, pod, proposal, aheadUs, revoked);
     for (const before of [grant(1), explicit(0)]) {
       expect(decide(before)).to.equal('granted');
-      expect(decide(before, {}, { withdrawals })).to.equal(
-        '2: the owner has withdrawn all that was authorised',
-      );
+      expect(decide(before, {}, { withdrawals })).to.equal('2: the owner has withdrawn all consent');
     }
     // Whoever knows of the withdrawal can grant anew, even where the clock is behind.
     for (const after of [grant(NOW), explicit(NOW)])
@@ -145,9 +140,9 @@ describe('the decision on a use of a pod', () => {
 
   it('R6.2-4: what is withdrawn is over, one by one or all at once', () => {
     const one = signWithdrawal(cast, ann, pod, hash, NOW + 5);
-    expect(decide(plain, {}, { withdrawals: [one] })).to.equal('2: the owner has withdrawn it');
+    expect(decide(plain, {}, { withdrawals: [one] })).to.equal('2: the owner has withdrawn consent');
     const all = signWithdrawal(cast, ann, pod, '', NOW + 5);
-    expect(decide(plain, {}, { all })).to.equal('2: the owner has withdrawn all that was authorised');
+    expect(decide(plain, {}, { all })).to.equal('2: the owner has withdrawn all consent');
     const anew = permit(cast, ann, pod, propose(cast, ben, [pod], { number: 2 }), NOW + 6);
     expect(decide(anew, {}, { all, withdrawals: [one] }), 'and what was authorised later is not').to.equal(
       'granted',
@@ -168,11 +163,11 @@ describe('the decision on a use of a pod', () => {
       { pods: [other] },
       { use: 1 },
     ])
-      expect(other_(changes), JSON.stringify(changes)).to.match(/^2: it is beyond what the owner/);
-    expect(other_({}, mallory)).to.equal('2: the owner has not signed the pattern');
-    expect(decide(standing, {}, {}, { afterUs: HOUR_US })).to.equal(
-      '2: what was allowed beforehand has run out',
-    );
+      expect(other_(changes), JSON.stringify(changes)).to.match(
+        /^2: the owner’s advance consent does not cover/,
+      );
+    expect(other_({}, mallory)).to.equal('2: the owner has not signed the advance consent');
+    expect(decide(standing, {}, {}, { afterUs: HOUR_US })).to.equal('2: the advance consent has expired');
     const under = patternHash(cast, terms);
     expect(decide(standing, {}, {}, { spent: [{ under, uses: 1 }] })).to.equal('granted');
     expect(
@@ -187,13 +182,13 @@ describe('the decision on a use of a pod', () => {
           ],
         },
       ),
-    ).to.match(/as often as/);
+    ).to.match(/use limit/);
     expect(decide(standing, {}, known({ understood: first(1) })), 'the owner asks all the same').to.match(
       /^1/,
     );
     expect(decide(standing, {}, known({ decided: second(3) }))).to.equal('2: the owner has rejected it');
     const withdrawn = signWithdrawal(cast, ann, pod, under, NOW + 5);
-    expect(decide(standing, {}, { withdrawals: [withdrawn] })).to.equal('2: the owner has withdrawn it');
+    expect(decide(standing, {}, { withdrawals: [withdrawn] })).to.equal('2: the owner has withdrawn consent');
   });
 
   it('R6.2-4: a delegated key authorises what fits its pattern, and delegates nothing', () => {
@@ -201,18 +196,20 @@ describe('the decision on a use of a pod', () => {
     const pattern = signPattern(cast, terms);
     const decided = second(0, 1, doctor, { authorisation: DELEGATED });
     expect(decide(asking(proposal, { pattern, decided }))).to.equal('granted');
-    expect(decide(asking(proposal, { pattern }))).to.equal('2: whoever may authorise it has not');
+    expect(decide(asking(proposal, { pattern }))).to.equal('2: the delegate has not authorised this use');
     expect(decide(asking(proposal, { decided })), 'without the pattern').to.match(/^1/);
     expect(
       decide(asking(proposal, { pattern, decided: second(0, 1, mallory, { authorisation: 2 }) })),
     ).to.match(/^2/);
     const beyond = propose(cast, ben, [pod], { purpose: 'sale' });
     const eager = signWord(cast, SECOND_LOCK, pod, beyond, doctor, { authorisation: DELEGATED });
-    expect(decide(asking(beyond, { pattern, decided: eager }))).to.match(/^2: it is beyond/);
+    expect(decide(asking(beyond, { pattern, decided: eager }))).to.match(
+      /^2: the owner’s advance consent does not cover/,
+    );
     const further: Pattern = signPattern(cast, { ...terms, owner: doctor, delegate: mallory });
     const passed = second(0, 1, mallory, { authorisation: DELEGATED });
     expect(decide(asking(proposal, { pattern: further, decided: passed })), 'depth 1').to.match(
-      /^2: it is beyond/,
+      /^2: the owner’s advance consent does not cover/,
     );
     const signed = signPattern(cast, { ...terms, delegate: mallory }, doctor);
     expect(decide(asking(proposal, { pattern: signed, decided: passed }))).to.match(
@@ -230,19 +227,19 @@ describe('the decision on a use of a pod', () => {
     const understood = first(0, 1, doctor);
     const decided = second(0, 1, doctor, brief);
     expect(decide(asking(proposal, { pattern, understood, decided }))).to.equal('granted');
-    expect(decide(asking(proposal, { pattern, decided }))).to.match(/^1: whoever is to decide/);
+    expect(decide(asking(proposal, { pattern, decided }))).to.match(/^1: the emergency delegate/);
     expect(decide(asking(proposal, { pattern, understood }))).to.match(/^2/);
     const long = second(0, 1, doctor, { ...brief, untilWallUs: NOW + HOUR_US + 1 });
     expect(decide(asking(proposal, { pattern, understood, decided: long }))).to.equal(
-      '2: an emergency does not last so long',
+      '2: the emergency authorisation lasts too long',
     );
     const late = { wallUs: NOW + HOUR_US, untilWallUs: NOW + 2 * HOUR_US };
     const ahead = second(0, 1, doctor, { ...brief, ...late });
     expect(decide(asking(proposal, { pattern, understood, decided: ahead }))).to.equal(
-      '2: the emergency is yet to come',
+      '2: the emergency authorisation starts in the future',
     );
     expect(decide(asking(proposal, { pattern, understood, decided }), {}, {}, { afterUs: HOUR_US })).to.match(
-      /run out/,
+      /expired/,
     );
   });
 });

@@ -4,6 +4,7 @@ import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import { findFault } from '../../../core/schema/manifest-faults.ts';
 import { Cast } from '../../cast.ts';
 import { FEDERATION, manifestOf, namesOf, Rig } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const cast = new Cast(namesOf(FEDERATION));
 const good = manifestOf(cast, { ...FEDERATION[1], types: ['compute', 'pod-host'] });
@@ -24,7 +25,7 @@ describe('a manifest', () => {
     it(`${what}: ${fault === null ? 'valid' : 'refused, with the reason'}`, () => {
       const found = findFault({ ...good, ...changes });
       if (fault === null) expect(found).to.equal(null);
-      else expect(found).to.match(fault);
+      else expect(inEnglish(found)).to.match(fault);
     });
   }
 

@@ -18,6 +18,7 @@ import { PEERING } from '../../../core/schema/kinds.ts';
 import { peeringHash, revocationHash } from '../../../core/peering/peering.ts';
 import { peeringFor, recordsFor, signByOperators } from '../../agreements.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 /** A month of these tests. */
 export const MONTH_US = 60 * SECOND_US;
@@ -171,7 +172,7 @@ export class BorderTrade {
     rig.deliver(envelopeOf(REMITTANCE, operator, rig.peer(node), remittance, { n: ++this.n }));
     rig.pump();
     const answer = rig.mail.findLast(({ kind }) => kind === REMITTANCE_RESULT)!;
-    return (answer.body as RemittanceResult).fault;
+    return inEnglish((answer.body as RemittanceResult).fault);
   }
 }
 

@@ -96,9 +96,7 @@ describe('the ledger of a cluster', () => {
     const { rig } = treasury;
     const [payment] = payments(treasury, 1);
     rig.failsToStore = () => DISK_FULL;
-    expect(treasury.bring([payment, payment])).to.deep.equal(
-      new Array(2).fill('the disk of the node does not take it'),
-    );
+    expect(treasury.bring([payment, payment])).to.deep.equal(new Array(2).fill('the disk write failed'));
     expect(treasury.bring([payment]), 'it waits').to.equal(null);
     rig.failsToStore = () => null;
     rig.advance(10 * SECOND_US);
@@ -123,14 +121,14 @@ describe('the ledger of a cluster', () => {
       [treasury.sign({ spending: rebate }, 2), /too few/],
       [{ ...foreign, payment: { ...foreign.payment!, micros: 6 } }, /too few/],
       [{ ...foreign, payment: { ...foreign.payment!, genesis: 'another' } }, /another cluster/],
-      [none, /one thing/],
-      [{ ...foreign, tariff }, /one thing/],
-      [treasury.sign({ payment: paymentOf(-1, 5) }, 1), /no device/],
+      [none, /exactly one entry/],
+      [{ ...foreign, tariff }, /exactly one entry/],
+      [treasury.sign({ payment: paymentOf(-1, 5) }, 1), /not a valid user/],
       [treasury.sign({ subscription: subscriptionOf(ann, { untilWallUs: 0 }) }, 1), /ends before/],
-      [treasury.sign({ spending: spendingOf('rebate', 5) }, 1, 2), /rebate goes/],
-      [treasury.sign({ spending: spendingOf('jobs', 5, { subscriber: ann }) }, 1, 2), /rebate goes/],
+      [treasury.sign({ spending: spendingOf('rebate', 5) }, 1, 2), /rebate must name/],
+      [treasury.sign({ spending: spendingOf('jobs', 5, { subscriber: ann }) }, 1, 2), /rebate must name/],
       [treasury.sign({ spending: spendingOf('jobs', 5, { isImport: true }) }, 1, 2), /stays in the region/],
-      [treasury.sign({ tariff: { ...tariff, lifelineRequests: 19 } }, 1, 2), /20 requests a day/],
+      [treasury.sign({ tariff: { ...tariff, lifelineRequests: 19 } }, 1, 2), /20 free requests a day/],
       [treasury.sign({ spending: rebate }, 1, 2), /^$/],
     ];
     const faults = cases.map(([document]) => treasury.bring([document])![0]);
@@ -148,14 +146,14 @@ describe('the ledger of a cluster', () => {
     const bring = (changes: Partial<Tariff>): string =>
       treasury.bring([treasury.sign({ tariff: tariffOf(changes) }, 1)])![0];
     const fromWallUs = treasury.wallUs;
-    expect(bring({ fromWallUs: fromWallUs - 2 * HOUR_US })).to.include('announced');
+    expect(bring({ fromWallUs: fromWallUs - 2 * HOUR_US })).to.include('notice period');
     expect(bring({ fromWallUs })).to.equal('');
     expect(bring({ fromWallUs }), 'it is there').to.equal('');
     const next = { fromWallUs: treasury.wallUs + MONTH_US + SECOND_US, noticeUs: MONTH_US };
     expect(bring({ ...next, noticeUs: 0 })).to.include('720 h');
     expect(bring({ ...next, fixedMicros: 5_750_001 })).to.include('5750000');
     rig.advance(2 * SECOND_US);
-    expect(bring(next)).to.include('announced');
+    expect(bring(next)).to.include('notice period');
     expect(bring({ ...next, fromWallUs: next.fromWallUs + 2 * SECOND_US, fixedMicros: 5_750_000 })).to.equal(
       '',
     );
@@ -192,7 +190,7 @@ describe('the ledger of a cluster', () => {
     const most = paymentOf(rig.peer('ann'), Number.MAX_SAFE_INTEGER);
     expect(treasury.bring([...payments(treasury, 1), treasury.sign({ payment: most }, 1)])).to.deep.equal([
       '',
-      'the sum would be more than can be counted exactly',
+      'the total would overflow',
     ]);
     const more = payments(treasury, 4);
     expect(treasury.bring(more)).to.deep.equal(['', '', '', 'the ledger is full']);

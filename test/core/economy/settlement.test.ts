@@ -430,7 +430,7 @@ describe('settlement between clusters', () => {
       trade.months(0.5);
       expect(ALL.map(dueAt)).to.deep.equal([1, 1, 1, 1]);
       expect(serves(), 'a part is still due').to.equal(false);
-      expect(trade.remit('spain', 'spain-2', 'france', 1, 1)).to.contain('have come in already');
+      expect(trade.remit('spain', 'spain-2', 'france', 1, 1)).to.contain('already recorded as paid');
       expect(trade.remit('spain', 'spain-2', 'france', 1, 3)).to.equal('');
       trade.months(0.5);
       expect(ALL.map(dueAt)).to.deep.equal([null, null, null, null]);
@@ -450,9 +450,11 @@ describe('settlement between clusters', () => {
     });
 
     it('are paid when an operator of the creditor says so, and nobody else', () => {
-      expect(trade.remit('france', 'spain-1', 'france', 1, 3)).to.contain('was owed the money');
+      expect(trade.remit('france', 'spain-1', 'france', 1, 3)).to.contain('operator of the creditor');
       expect(trade.remit('spain', 'spain-1', 'france', 2, 3)).to.contain('no such statement');
-      expect(trade.remit('spain', 'spain-1', 'france', 1, 4), 'more than is owed').to.contain('are owed');
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 4), 'more than is owed').to.contain(
+        'that statement is for',
+      );
       expect(trade.remit('spain', 'france-1', 'spain', 1, 3), 'to the other side').to.equal('');
     });
   });

@@ -8,6 +8,7 @@ import { podCluster, PodOwner, signPolicy } from '../../pods.ts';
 import { Rig, SECOND_US } from '../../rig.ts';
 import { subscriptionOf, tariffOf } from './money.ts';
 import { Treasury } from './treasury.ts';
+import { explain, type Reason } from '../../../core/wording/reason.ts';
 
 /** One millionth of a host's 1 TB. */
 const SHARE_BYTES = 1e6;
@@ -63,7 +64,7 @@ describe('pod storage without an account', () => {
   it('R2-5: is limited only where a tariff is in force, and the refusal names the remedy', () => {
     const ben = new PodOwner(start(1, SMALL_SHARE), 'ben');
     expect(write(ben, 1, 600_000)!.kind).to.equal(POD_WRITTEN);
-    expect((write(ben, 2, 600_000)!.body as { detail: string }).detail).to.match(
+    expect(explain((write(ben, 2, 600_000)!.body as { detail: Reason }).detail)).to.match(
       /ask an operator for an account/,
     );
     const free = new PodOwner(start(1, SMALL_SHARE, false), 'ben');

@@ -6,6 +6,7 @@ import { findTariffFault, findTariff } from '../../../core/economy/ledger/tariff
 import { HOUR_US, MINUTE_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { at, blocksOf, cast, documentOf, tariffOf } from './money.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const MONTH_US = 30 * 24 * HOUR_US;
 const first = tariffOf({ blocks: blocksOf([1_000, 100], [0, 200]) });
@@ -15,13 +16,15 @@ const changed = (from: string, changes: Partial<Tariff> = {}): Tariff => ({
   ...changes,
 });
 const faultOf = (tariff: Tariff, ...before: Tariff[]): string | null =>
-  findTariffFault(
-    tariff,
-    collectRecords(
-      cast,
-      before.map((one) => documentOf({ tariff: one })),
-    ).tariffs,
-    DEFAULT_PARAMETERS,
+  inEnglish(
+    findTariffFault(
+      tariff,
+      collectRecords(
+        cast,
+        before.map((one) => documentOf({ tariff: one })),
+      ).tariffs,
+      DEFAULT_PARAMETERS,
+    ),
   );
 
 describe('tariffs', () => {
@@ -59,13 +62,17 @@ describe('tariffs', () => {
     expect(faultOf(dearer('2027-05-31', [1_000, 116], [0, 230]), first, next)).to.not.equal(null);
     expect(faultOf(dearer('2027-06-01', [1_000, 132], [0, 264]), first, next)).to.equal(null);
     expect(faultOf(changed('2026-06-01', { fixedMicros: 5_750_000 }), first)).to.equal(null);
-    expect(faultOf(changed('2026-06-01', { fixedMicros: 5_750_001 }), first)).to.include('5750000 micros');
+    expect(faultOf(changed('2026-06-01', { fixedMicros: 5_750_001 }), first)).to.include(
+      '5750000 millionths',
+    );
     const stored = (storageMicros: number): Tariff => changed('2026-06-01', { storageMicros });
     expect(faultOf(stored(115), { ...first, storageMicros: 100 })).to.equal(null);
     expect(faultOf(stored(116), { ...first, storageMicros: 100 })).to.include('MiB-hours can cost 115');
     expect(faultOf(stored(100), first), 'a first price for pods').to.equal(null);
     const generous = tariffOf({ lifelineRequests: 30 });
-    expect(faultOf(changed('2026-06-01', { lifelineRequests: 29 }), generous)).to.include('have been free');
+    expect(faultOf(changed('2026-06-01', { lifelineRequests: 29 }), generous)).to.include(
+      'lifeline cannot fall',
+    );
   });
 
   it('R2-8: a year is twelve months, however long these are', () => {
@@ -76,10 +83,12 @@ describe('tariffs', () => {
       known.map((tariff) => documentOf({ tariff })),
     );
     const after = (us: number): string | null =>
-      findTariffFault(
-        tariffOf({ fromWallUs: first.fromWallUs + us, fixedMicros: 6_000_000 }),
-        tariffs,
-        limits,
+      inEnglish(
+        findTariffFault(
+          tariffOf({ fromWallUs: first.fromWallUs + us, fixedMicros: 6_000_000 }),
+          tariffs,
+          limits,
+        ),
       );
     expect(after(12 * MINUTE_US)).to.not.equal(null);
     expect(after(12 * MINUTE_US + 1)).to.equal(null);

@@ -13,6 +13,7 @@ import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, type Rig } from '../../rig.ts';
 import { documentOf } from './money.ts';
+import { inEnglish } from '../../reasons.ts';
 
 /** What has been said so far: no two requests of a person have one number. */
 let said = 1_000;
@@ -49,7 +50,7 @@ export class Treasury {
   /** Says documents to a node, and returns its answer, if there is one by now: a fault for each, or ''. */
   bring(documents: readonly LedgerDocument[], node = this.node): readonly string[] | null {
     const answer = this.say(LEDGER_SUBMIT, { documents }, node, LEDGER_SUBMITTED) as LedgerSubmitted | null;
-    return answer?.faults ?? null;
+    return inEnglish(answer?.faults ?? null);
   }
 
   page(after: string, reader = 'operator 1 of home', node = this.node): Page {

@@ -18,6 +18,7 @@ import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { CLUSTER_TRACKS, type Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 /** Ballots of a minute, and nothing to wait for besides. */
 export const QUICK: readonly Track[] = CLUSTER_TRACKS.map((track) => ({
@@ -100,7 +101,7 @@ export class Assembly {
     rig.deliver(envelopeOf(GOVERNANCE_SUBMIT, rig.peer('ann'), rig.peer(node), body, { n: ++this.n }));
     rig.pump();
     const answer = rig.mail.findLast(({ kind, n }) => kind === GOVERNANCE_SUBMITTED && n === this.n);
-    return (answer!.body as GovernanceSubmitted).faults[0]!;
+    return inEnglish((answer!.body as GovernanceSubmitted).faults[0]!);
   }
 
   /** Returns the name of the proposal. */

@@ -11,10 +11,12 @@ describe('comments on a proposal', () => {
     const assembly = new Assembly(3).found();
     const proposal = assembly.propose(1, 'policy', retries(5));
     expect(assembly.comment(2, proposal, 'Why five?')).to.equal('');
-    expect(assembly.comment('mallory', proposal, 'Buy this')).to.contain('has no say');
-    expect(assembly.comment(2, 'another', 'Why?')).to.contain('not known here');
-    expect(assembly.comment(2, proposal, ' ')).to.equal('it says nothing');
-    expect(assembly.comment(3, proposal, 'Later', assembly.wallUs + 3_600_000_000)).to.contain('not signed');
+    expect(assembly.comment('mallory', proposal, 'Buy this')).to.contain('not authorised');
+    expect(assembly.comment(2, 'another', 'Why?')).to.contain('is unknown');
+    expect(assembly.comment(2, proposal, ' ')).to.equal('the comment is empty');
+    expect(assembly.comment(3, proposal, 'Later', assembly.wallUs + 3_600_000_000)).to.contain(
+      'signature is invalid',
+    );
     assembly.advance(2);
     assembly.rig.crash('n3');
     assembly.rig.boot('n3');
@@ -33,7 +35,7 @@ describe('comments on a proposal', () => {
     const proposal = assembly.propose(1, 'policy', retries(5));
     const from = assembly.wallUs - 100;
     for (let i = 1; i <= 40; i++) assembly.comment(1, proposal, `no. ${i}`, from + i);
-    expect(assembly.comment(1, proposal, 'an old one', from)).to.contain('enough');
+    expect(assembly.comment(1, proposal, 'an old one', from)).to.contain('too many');
     assembly.comment(2, proposal, 'Enough!');
     assembly.advance(20);
     const latest = Array.from({ length: 32 }, (_, i) => `no. ${i + 9}`);

@@ -12,6 +12,8 @@ import { NOTE_SETTING } from '../../../core/schema/notes.ts';
 import { SECOND_US } from '../../rig.ts';
 import { change } from './assembly.ts';
 import { Federation } from './federation.ts';
+import { explain } from '../../../core/wording/reason.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const REGIONS = ['eu', 'americas', 'asia'];
 const SCOPE = `council ${REGIONS.join(' ')}`;
@@ -63,7 +65,10 @@ describe('a council', () => {
       expect(retries()).to.deep.equal([1, 1, 1]);
       const { notes } = federation.rig;
       const told = notes.map(({ body }) => body as Noted).findLast(({ note }) => note === NOTE_SETTING)!;
-      expect([told.model, told.why.split(',')[0]]).to.deep.equal(['limit retries.most', '1 instead of 16']);
+      expect([told.model, explain(told.why).split(',')[0]]).to.deep.equal([
+        'limit retries.most',
+        '1 instead of 16',
+      ]);
     });
 
     it('R8.2-1: most seats of one region stop what touches sovereignty, and nothing else', () => {
@@ -162,8 +167,9 @@ describe('a council', () => {
       ...{ seats: [], threshold: 0, tracks: [], election, untilWallUs: 9 },
       effects: new Map(inForce),
     };
-    const faultOf = (name: string): string | null => findChangeFault(taken(name), COUNCIL_TRACKS[0]!, rules);
-    expect(faultOf('eu.1@4 acme')).to.contain('has 2 seats already');
+    const faultOf = (name: string): string | null =>
+      inEnglish(findChangeFault(taken(name), COUNCIL_TRACKS[0]!, rules));
+    expect(faultOf('eu.1@4 acme')).to.contain('already has 2 seats');
     expect([faultOf('eu.1@4 other'), faultOf('eu.1@4'), faultOf('asia.1@4 acme')]).to.deep.equal([
       null,
       null,

@@ -18,6 +18,7 @@ import type { Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 import { change, QUICK } from './assembly.ts';
+import { inEnglish } from '../../reasons.ts';
 
 export interface ClusterSpec {
   readonly name: string;
@@ -167,7 +168,7 @@ export class Federation {
     rig.deliver(envelopeOf(GOVERNANCE_SUBMIT, rig.peer('ann'), rig.peer(node), body, { n: ++this.n }));
     rig.pump();
     const answer = rig.mail.findLast(({ kind, n }) => kind === GOVERNANCE_SUBMITTED && n === this.n);
-    return (answer!.body as GovernanceSubmitted).faults[0]!;
+    return inEnglish((answer!.body as GovernanceSubmitted).faults[0]!);
   }
 
   advance(seconds: number): void {

@@ -265,9 +265,11 @@ describe('governance of a cluster', () => {
   it('R8.2-1: a track is changed by itself, and nobody lowers what another asks for', () => {
     const assembly = new Assembly(3).found();
     const lower = [change('track', { name: 'membership.passPpm', value: 100_000 })];
-    expect(() => assembly.propose(1, 'policy', lower)).to.throw('changed by itself');
+    expect(() => assembly.propose(1, 'policy', lower)).to.throw(
+      'only a proposal on the track membership can',
+    );
     const unfair = [change('track', { name: 'policy.passPpm', value: 1_000_000 })];
-    expect(() => assembly.propose(1, 'policy', unfair)).to.throw('one more yes could fail');
+    expect(() => assembly.propose(1, 'policy', unfair)).to.throw('one more yes vote could');
     const longer = assembly.propose(1, 'policy', [
       change('track', { name: 'policy.quorumPpm', value: 600_000 }),
     ]);
@@ -284,7 +286,7 @@ describe('governance of a cluster', () => {
     for (const by of [1, 2]) assembly.vote(by, proposal, true);
     assembly.advance(80);
     const held = assembly.stateOf('n1').archive.chain.head;
-    expect(choose(assembly, assembly.rig.peer('mallory'), held)).to.contain('no say');
+    expect(choose(assembly, assembly.rig.peer('mallory'), held)).to.contain('not authorised');
     expect(choose(assembly, assembly.operator(1), held)).to.equal('');
     expect(assembly.bring({ decision: rival })).to.equal('');
     assembly.advance(20);

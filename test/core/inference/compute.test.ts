@@ -6,6 +6,7 @@ import * as outcomes from '../../../core/schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';
 import { WALL_SKEW_BOUND_US, type Run } from '../../../core/schema/request-spec.ts';
 import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, countRefusals } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 /** A compute node of one slot that lets one job wait. */
 function startSmall(): Rig {
@@ -234,7 +235,7 @@ describe('a compute node', () => {
     run(rig, 2);
     rig.infer('compute-1', 'out of memory');
     const [refused, next] = rig.deliver(rig.wire.at(-1)!);
-    expect([codeOf(refused), (refused.body as kinds.Refused).detail]).to.deep.equal([
+    expect(inEnglish([codeOf(refused), (refused.body as kinds.Refused).detail])).to.deep.equal([
       'NO_CAPABLE_NODE',
       'accelerator: out of memory',
     ]);

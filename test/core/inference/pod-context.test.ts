@@ -27,6 +27,7 @@ import { consentTo, planOf } from '../../agent-plans.ts';
 import { podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
 import { Call, stopsOf } from '../../streaming-rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 /** Ann has two pods in France, where a node runs models; Ben has an agent, or asks for himself. */
 function stage(slots = 1, region = 'eu/fr', hosts = podCluster(['eu/fr', 'eu/fr', 'eu/fr'])) {
@@ -150,9 +151,15 @@ describe('what a model is given of pods', () => {
     beginAgent(play, 3, (number, use) => allow(number, { ...use, regions: ['eu/de'] }));
     refusals.push(rig.mail.find(({ kind, n }) => kind === kinds.REFUSED && n === 3)!.body as kinds.Refused);
     const told = refusals.map(({ code, detail }) => [code, detail]);
-    expect(told).to.deep.equal([
-      [CONSENT_REQUIRED, 'the second lock is shut: the owner has not authorised it'],
-      [CONSENT_REQUIRED, 'the first lock is shut: the owner has not said to have understood it'],
+    expect(inEnglish(told)).to.deep.equal([
+      [
+        CONSENT_REQUIRED,
+        'the second consent check (authorisation) failed: the owner has not authorised this use',
+      ],
+      [
+        CONSENT_REQUIRED,
+        'the first consent check (understanding) failed: the owner has not confirmed understanding the proposal',
+      ],
       [NO_ELIGIBLE_NODE, refusals[2]!.detail],
     ]);
     expect(refusals[2]!.struck.map(({ peer }) => peer)).to.deep.equal([rig.peer('worker')]);
@@ -178,10 +185,10 @@ describe('what a model is given of pods', () => {
     ]);
     infer();
     rig.advance(2 * SECOND_US);
-    expect(stateOf(play, 1)).to.include({
+    expect(inEnglish(stateOf(play, 1))).to.include({
       state: AGENT_REVOKED,
       code: CONSENT_REQUIRED,
-      detail: 'the second lock is shut: the owner has withdrawn it',
+      detail: 'the second consent check (authorisation) failed: the owner has withdrawn consent',
       step: 0,
     });
     expect(inferred()).to.have.length(1);
@@ -484,7 +491,7 @@ describe('what a model is given of pods', () => {
       rest();
       rig.advance(2 * SECOND_US);
       expect(opened()).to.deep.equal([]);
-      expect(JSON.stringify(stateOf(play, 1))).to.include('what an agent makes of them lies open on a disk');
+      expect(JSON.stringify(stateOf(play, 1))).to.include('result-key-required');
     });
   });
 
@@ -506,6 +513,6 @@ describe('what a model is given of pods', () => {
     federation.pump();
     const said = federation.sent.filter(({ kind, n }) => kind === kinds.REFUSED && n === 9);
     expect((said[0]!.body as kinds.Refused).code).to.equal(NO_ELIGIBLE_NODE);
-    expect((said[0]!.body as kinds.Refused).detail).to.match(/do not leave their cluster/);
+    expect(inEnglish((said[0]!.body as kinds.Refused).detail)).to.match(/may not leave its cluster/);
   });
 });

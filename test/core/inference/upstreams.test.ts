@@ -5,6 +5,7 @@ import type { Upstream } from '../../../core/schema/config.ts';
 import { planOf } from '../../agent-plans.ts';
 import { envelopeOf, FEDERATION, Rig, type NodeSpec } from '../../rig.ts';
 import { Call, infersOf } from '../../streaming-rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const ABROAD: Upstream = { model: 'a', region: 'americas/us', mayReceivePods: true };
 
@@ -44,8 +45,8 @@ describe('a model on an upstream server', () => {
     const faultOf = (upstream: Upstream) =>
       findUpstreamFault(start(1, upstream).node('proxy-0').config, 'a', ['eu', 'americas'], true);
     expect(faultOf({ ...ABROAD, region: 'eu/fr' })).to.equal(null);
-    expect(faultOf(ABROAD)).to.equal('the upstream server may not receive pod data');
-    expect(faultOf({ model: 'a', region: 'eu/fr', mayReceivePods: false })).to.equal(faultOf(ABROAD));
+    expect(inEnglish(faultOf(ABROAD))).to.equal('the upstream server may not receive pod data');
+    expect(faultOf({ model: 'a', region: 'eu/fr', mayReceivePods: false })).to.deep.equal(faultOf(ABROAD));
   });
 
   it('gets no step of an agent whose input derives from a pod', () => {
@@ -55,7 +56,7 @@ describe('a model on an upstream server', () => {
     const reading = { ...given, model: 'b', pods: [{ owner: rig.peer('ann'), number: 1 }] };
     const faultOf = (...steps: typeof plan.steps) =>
       findPlanUpstreamFault(rig.node('proxy-0').config, { ...plan, steps });
-    expect(faultOf(reading, { ...derived, model: 'b' }, derived)).to.equal(
+    expect(inEnglish(faultOf(reading, { ...derived, model: 'b' }, derived))).to.equal(
       'the upstream server may not receive pod data',
     );
     expect(faultOf(reading, given, derived)).to.equal(null);

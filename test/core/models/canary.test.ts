@@ -3,6 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
 import { createCluster, pointTo, putOnDisk, release, tellNode } from '../../publisher.ts';
 import { SECOND_US, type NodeSpec, type Rig } from '../../rig.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 
 const { cast } = createCluster(4);
 /** In the order in which they would try a version. */
@@ -63,7 +64,8 @@ describe('a node with too little memory for the version on its disk', () => {
     rig.pump();
     expect(rig.mail.filter(({ to }) => to === rig.peer('ann')).at(-1)?.kind).to.equal(kinds.REFUSED);
     const notes = rig.sent.filter(
-      ({ kind, body }) => kind === kinds.NOTED && /does not fit/.test((body as kinds.Noted).why),
+      ({ kind, body }) =>
+        kind === kinds.NOTED && codeOf((body as kinds.Noted).why) === 'version-exceeds-memory',
     );
     expect(notes).to.have.length(1);
   });

@@ -13,6 +13,7 @@ import { loadOf } from '../../../core/inference/load.ts';
 import { NOT_READY } from '../../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, pageOf, Rig, countRefusals } from '../../rig.ts';
 import { WALL_START_US } from '../../genesis.ts';
+import { because } from '../../../core/wording/reason.ts';
 
 const names = (sent: readonly Envelope[]): string[] => sent.map(({ kind }) => nameOfKind(kind));
 
@@ -78,7 +79,7 @@ describe('a node that is booted', () => {
           kinds.REFUSED,
           ann,
           step,
-          { code: NOT_READY, retryAfterUs: 1_000_000, detail: 'starting', struck: [] },
+          { code: NOT_READY, retryAfterUs: 1_000_000, detail: because('starting'), struck: [] },
         ],
       ]);
       const wanted = { model: 'a', withBridges: false, minTrust: 1, allowedRegions: [] };

@@ -4,6 +4,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 function cross(
   rig: Rig,
@@ -60,10 +61,10 @@ describe('a bridge', () => {
   });
 
   const refusals: [string, string, string[], object, RegExp][] = [
-    ['one that has come in a circle', 'front', ['brazil', 'france'], {}, /circle/],
-    ['one of another cluster that names no path', 'front', [], {}, /another border/],
-    ['one that says it comes from elsewhere', 'front', ['japan'], {}, /another border/],
-    ['one with a path from whoever no peering names', 'mallory', ['france'], {}, /no peering is in force/],
+    ['one that has come in a circle', 'front', ['brazil', 'france'], {}, /already forwarded/],
+    ['one of another cluster that names no path', 'front', [], {}, /already forwarded/],
+    ['one that says it comes from elsewhere', 'front', ['japan'], {}, /already forwarded/],
+    ['one with a path from whoever no peering names', 'mallory', ['france'], {}, /no active peering/],
     ['one for a model that is not exported', 'front', ['france'], { model: 'c' }, /does not export/],
   ];
   for (const [what, from, path, changes, detail] of refusals) {
@@ -71,7 +72,7 @@ describe('a bridge', () => {
       const rig = new Rig().start();
       const [refused, ...none] = cross(rig, from, 'brazil-front', path, changes);
       expect([refused.kind, codeOf(refused), none]).to.deep.equal([kinds.REFUSED, 'NO_ELIGIBLE_NODE', []]);
-      expect((refused.body as kinds.Refused).detail).to.match(detail);
+      expect(inEnglish((refused.body as kinds.Refused).detail)).to.match(detail);
       expect(rig.node('brazil-front').bridge!.inward.searches.size).to.equal(0);
     });
   }

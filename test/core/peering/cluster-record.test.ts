@@ -5,6 +5,7 @@ import { recordFor, signByOperators } from '../../agreements.ts';
 import { Cast } from '../../cast.ts';
 import { FEDERATION, namesOf, type NodeSpec } from '../../rig.ts';
 import { genesisOf } from '../../genesis.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const cast = new Cast(namesOf(FEDERATION));
 const UNSIGNED = /not signed by the operators/;
@@ -25,7 +26,7 @@ describe('the record of a cluster', () => {
   for (const [what, change] of changes) {
     it(`is refused when somebody has changed ${what}`, () => {
       const record = recordFor(cast, FEDERATION, 'brazil');
-      expect(findRecordFault(cast, { ...record, ...change(record) })).to.match(UNSIGNED);
+      expect(inEnglish(findRecordFault(cast, { ...record, ...change(record) }))).to.match(UNSIGNED);
     });
   }
 
@@ -33,10 +34,10 @@ describe('the record of a cluster', () => {
     const record = recordFor(cast, FEDERATION, 'brazil');
     const hash = clusterRecordHash(cast, record);
     const france = genesisOf(cast, FEDERATION[0]);
-    expect(findRecordFault(cast, { ...record, signatures: signByOperators(cast, france, hash) })).to.match(
-      UNSIGNED,
-    );
-    expect(findRecordFault(cast, { ...record, signatures: [] })).to.match(UNSIGNED);
+    expect(
+      inEnglish(findRecordFault(cast, { ...record, signatures: signByOperators(cast, france, hash) })),
+    ).to.match(UNSIGNED);
+    expect(inEnglish(findRecordFault(cast, { ...record, signatures: [] }))).to.match(UNSIGNED);
   });
 
   it('takes as many operators as its genesis record asks for, each once', () => {
@@ -49,13 +50,15 @@ describe('the record of a cluster', () => {
       [first, second],
       [first, second, second],
     ])
-      expect(findRecordFault(many, { ...record, signatures })).to.match(UNSIGNED);
+      expect(inEnglish(findRecordFault(many, { ...record, signatures }))).to.match(UNSIGNED);
   });
 
   it('names each bridge once, and lies somewhere', () => {
     const [bridge] = recordFor(cast, FEDERATION, 'brazil').bridges;
     const twice = recordFor(cast, FEDERATION, 'brazil', { bridges: [bridge, bridge] });
-    expect(findRecordFault(cast, twice)).to.match(/named twice/);
-    expect(findRecordFault(cast, recordFor(cast, FEDERATION, 'brazil', { region: '' }))).to.match(/region/);
+    expect(inEnglish(findRecordFault(cast, twice))).to.match(/named twice/);
+    expect(inEnglish(findRecordFault(cast, recordFor(cast, FEDERATION, 'brazil', { region: '' })))).to.match(
+      /region/,
+    );
   });
 });

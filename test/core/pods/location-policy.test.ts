@@ -7,6 +7,7 @@ import {
   isDurablePlace,
   type DataLocationPolicy,
 } from '../../../core/schema/location-policy.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const policy = (changes: Partial<DataLocationPolicy> = {}): DataLocationPolicy => ({
   allowedRegions: [],
@@ -57,24 +58,24 @@ describe('a location policy', () => {
   }
 
   const refused: [Partial<DataLocationPolicy>, RegExp][] = [
-    [{ crossBorderAllowed: true }, /no region is allowed/],
+    [{ crossBorderAllowed: true }, /at least one allowed region/],
     [{ crossBorderAllowed: true, allowedRegions: ['asia'], requiredRegion: 'eu/fr' }, /must be in eu\/fr/],
     [{ requiredRegion: 'eu/de' }, /may not leave eu\/fr/],
-    [{ requiredRegion: 'eu/fr', allowedRegions: ['asia'] }, /no allowed region has to do with it/],
-    [{ allowedRegions: ['asia'] }, /may not leave eu\/fr, and no allowed region/],
+    [{ requiredRegion: 'eu/fr', allowedRegions: ['asia'] }, /no allowed region overlaps it/],
+    [{ allowedRegions: ['asia'] }, /may not leave eu\/fr, but no allowed region/],
     [{ requiredRegion: '' }, /has no name/],
     [{ allowedRegions: ['eu/fr', ''] }, /has no name/],
-    [{ retention: { maxDays: 0, legalHold: false } }, /keeps nothing/],
+    [{ retention: { maxDays: 0, legalHold: false } }, /at least 1 day/],
     [{ retention: { maxDays: 400_000, legalHold: false } }, /at most 365000 days/],
   ];
   for (const [said, why] of refused) {
     it(`${JSON.stringify(said)} is refused`, () => {
-      expect(findPolicyFault(HOME, policy(said))).to.match(why);
+      expect(inEnglish(findPolicyFault(HOME, policy(said)))).to.match(why);
     });
   }
 
   it('is refused without a home region', () => {
-    expect(findPolicyFault('', policy())).to.match(/home region/);
+    expect(inEnglish(findPolicyFault('', policy()))).to.match(/home region/);
   });
 
   it('says when data are due for deletion, and that a legal hold blocks it', () => {

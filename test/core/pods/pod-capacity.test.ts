@@ -6,6 +6,7 @@ import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { signWithdrawal } from '../../../sim/people/signed-consent.ts';
 import { contentOf, podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
 import { Rig, SECOND_US } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const LIMIT = 4;
 const LONG_US = 60 * SECOND_US;
@@ -123,6 +124,6 @@ describe('a full table of pod requests', () => {
 
   it('refuses even a deletion if the limit is zero', () => {
     const { ann } = start('front', 0);
-    expect(errorOf(ann, REQUESTS.deletion(ann))[0]).to.equal('OVERLOADED');
+    expect(inEnglish(errorOf(ann, REQUESTS.deletion(ann))[0])).to.equal('OVERLOADED');
   });
 });

@@ -6,6 +6,7 @@ import { permit } from '../../../sim/people/signed-consent.ts';
 import { WALL_START_US } from '../../genesis.ts';
 import { contentOf, holdersOf, podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
 /** Each pod has an order of hosts of its own: among so many there are all that matter. */
@@ -118,8 +119,8 @@ describe('pod hosts that are not alike', () => {
       requiredRegion: 'eu/fr',
     };
     const refused = ann.write(signPolicy(rig.cast, ann.peer, 1, 1, terms), 'first', [], 11 * SECOND_US)!;
-    expect((refused.body as kinds.Refused).detail).to.equal(
-      'its policy wants two copies in eu/fr, and one host is there that may have its key',
+    expect(inEnglish((refused.body as kinds.Refused).detail)).to.equal(
+      'the policy requires two replicas in eu/fr, but only one host there may hold the key',
     );
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });

@@ -4,6 +4,7 @@ import { ERROR_CODES, REJECTION_REASONS } from '../../../core/schema/outcomes.ts
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import { envelopeOf, Rig } from '../../rig.ts';
+import { explain } from '../../../core/wording/reason.ts';
 
 const describeRefusal = ({ code, struck }: Refused): string =>
   `${ERROR_CODES[code]}: ${struck.map(({ reason }) => REJECTION_REASONS[reason]).join(', ')}`;
@@ -11,7 +12,7 @@ const describeRefusal = ({ code, struck }: Refused): string =>
 describe('a bridge that refuses a request', () => {
   for (const [reason, from, want, path] of [
     ['region not allowed', 'front', { model: 'b', allowedRegions: ['eu'] }, ['france']],
-    ['request already crossed a border', 'front', { model: 'b' }, ['japan', 'france']],
+    ['already forwarded between clusters', 'front', { model: 'b' }, ['japan', 'france']],
     ['no peering in force', 'compute-1', { model: 'b' }, ['france']],
   ] as const)
     it(`gives its reason: ${reason}`, () => {
@@ -26,8 +27,8 @@ describe('a bridge that refuses a request', () => {
   it('tells the user of unpaid bills, and not of the region', () => {
     const { world } = simulate(loadScenario('scenarios/neighbour-owes.yaml'));
     const refused = world.users.requests.filter(({ code }) => ERROR_CODES[code] === 'NO_ELIGIBLE_NODE');
-    expect([...new Set(refused.map((one) => one.refused!.detail))]).to.deep.equal([
-      'another cluster refused the request: the asking cluster has unpaid bills',
+    expect([...new Set(refused.map((one) => explain(one.refused!.detail)))]).to.deep.equal([
+      'another cluster refused the request: the home cluster has unpaid bills',
     ]);
   }).timeout(60_000);
 });

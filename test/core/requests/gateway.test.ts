@@ -5,6 +5,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 /** Kinds and receivers of what a node sent, notes left out. */
 function saidOf(rig: Rig, sent: readonly Envelope[]): string[] {
@@ -230,7 +231,10 @@ describe('a gateway', () => {
     const asked = rig.sent.filter(({ kind }) => kind === kinds.FIND).map(({ to }) => rig.cast.nameOf(to));
     expect(new Set(asked)).to.deep.equal(new Set(['front', 'front-2']));
     const { code, detail } = rig.outcomes('ann', 1)[0].body as kinds.Refused;
-    expect([outcomes.ERROR_CODES[code], detail]).to.deep.equal(['NOT_READY', 'no index node answered']);
+    expect(inEnglish([outcomes.ERROR_CODES[code], detail])).to.deep.equal([
+      'NOT_READY',
+      'no index node answered',
+    ]);
   });
 
   it('leaves what it has said as it was said: bodies never change afterwards', () => {

@@ -3,6 +3,7 @@ import { RULE, TRUST_RESULT, type TrustResult } from '../../../core/rulings/ruli
 import { trustAt } from '../../../core/directory/trust-reports.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, SECOND_US, type Rig } from '../../rig.ts';
+import { inEnglish } from '../../reasons.ts';
 
 let n = 5_000;
 
@@ -27,7 +28,7 @@ export function send(rig: Rig, kind: number, from: number, at: string, body: obj
   rig.deliver(envelopeOf(kind, from, rig.peer(at), body, { n: ++n }));
   rig.pump();
   const reply = rig.mail.find((one) => one.kind === TRUST_RESULT && one.n === n);
-  return (reply?.body as TrustResult | undefined)?.fault ?? null;
+  return inEnglish((reply?.body as TrustResult | undefined)?.fault ?? null);
 }
 
 export function submit(rig: Rig, at: string, ruling: Ruling): string | null {

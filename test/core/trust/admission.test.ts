@@ -7,6 +7,7 @@ import { Cast } from '../../cast.ts';
 import { certifyFor } from '../../rig.ts';
 import { genesisOf, WALL_START_US } from '../../genesis.ts';
 import { law } from '../../laws/law.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const cast = new Cast(['newcomer', 'other', 'mallory']);
 const newcomer = cast.peer('newcomer');
@@ -18,7 +19,7 @@ function france(threshold: number): Genesis {
 }
 
 function reasonOf(genesis: Genesis, certificate: Certificate | null, subject = newcomer): string | null {
-  return admit(cast, genesis, certificate, subject, now);
+  return inEnglish(admit(cast, genesis, certificate, subject, now));
 }
 
 describe('admission', () => {
@@ -40,15 +41,17 @@ describe('admission', () => {
     expect(reasonOf(genesis, good, cast.peer('other'))).to.match(/another node/);
     expect(reasonOf(genesis, certifyFor(cast, elsewhere, newcomer))).to.match(/another cluster/);
     expect(reasonOf(namesake, good), 'a cluster of the same name').to.match(/another cluster/);
-    expect(reasonOf(genesis, signed({ fromWallUs: now.wallUs + 1 }))).to.match(/not hold yet/);
+    expect(reasonOf(genesis, signed({ fromWallUs: now.wallUs + 1 }))).to.match(/not valid yet/);
     expect(reasonOf(genesis, signed({ fromWallUs: now.wallUs }))).to.equal(null);
-    expect(reasonOf(genesis, signed({ untilWallUs: now.wallUs }))).to.match(/run out/);
+    expect(reasonOf(genesis, signed({ untilWallUs: now.wallUs }))).to.match(/expired/);
     expect(reasonOf(genesis, signed({ untilWallUs: now.wallUs + 1 }))).to.equal(null);
   });
 
   it('refuses terms that were changed after they were signed', () => {
-    expect(reasonOf(genesis, { ...good, untilWallUs: good.untilWallUs + 1 })).to.match(/^0 of the 2/);
-    expect(reasonOf(genesis, { ...good, subject: cast.peer('other') }, cast.peer('other'))).to.match(/^0 of/);
+    expect(reasonOf(genesis, { ...good, untilWallUs: good.untilWallUs + 1 })).to.match(/^it has 0 of the 2/);
+    expect(reasonOf(genesis, { ...good, subject: cast.peer('other') }, cast.peer('other'))).to.match(
+      /^it has 0 of/,
+    );
   });
 
   it('refuses signatures of others, and of operators that they did not make', () => {
@@ -57,10 +60,10 @@ describe('admission', () => {
       operator,
       signature: cast.sign(mallory, cast.hash('x' as never)),
     }));
-    expect(reasonOf(genesis, { ...good, signatures: forged })).to.match(/^0 of the 2/);
+    expect(reasonOf(genesis, { ...good, signatures: forged })).to.match(/^it has 0 of the 2/);
     const stranger = { ...genesis, operators: [mallory, cast.peer('other')] };
     const own = certifyFor(cast, stranger, newcomer, { genesis: genesisHash(cast, genesis) });
-    expect(reasonOf(genesis, own), 'well signed, by strangers').to.match(/^0 of the 2/);
+    expect(reasonOf(genesis, own), 'well signed, by strangers').to.match(/^it has 0 of the 2/);
   });
 
   law(
@@ -89,12 +92,12 @@ describe('a genesis record', () => {
     const genesis = france(2);
     const [first] = genesis.operators;
     expect(findGenesisFault(genesis)).to.equal(null);
-    expect(findGenesisFault({ ...genesis, operators: [] })).to.match(/at least one operator/);
-    expect(findGenesisFault({ ...genesis, operators: [first, first] })).to.match(/twice/);
-    expect(findGenesisFault({ ...genesis, threshold: 0 })).to.match(/threshold/);
-    expect(findGenesisFault({ ...genesis, threshold: 6 })).to.match(/threshold/);
-    expect(findGenesisFault({ ...genesis, cluster: '' })).to.match(/name/);
-    expect(findGenesisFault({ ...genesis, region: '' })).to.match(/region/);
+    expect(inEnglish(findGenesisFault({ ...genesis, operators: [] }))).to.match(/at least one operator/);
+    expect(inEnglish(findGenesisFault({ ...genesis, operators: [first, first] }))).to.match(/twice/);
+    expect(inEnglish(findGenesisFault({ ...genesis, threshold: 0 }))).to.match(/threshold/);
+    expect(inEnglish(findGenesisFault({ ...genesis, threshold: 6 }))).to.match(/threshold/);
+    expect(inEnglish(findGenesisFault({ ...genesis, cluster: '' }))).to.match(/name/);
+    expect(inEnglish(findGenesisFault({ ...genesis, region: '' }))).to.match(/region/);
   });
 
   it('has another hash when anything in it is another', () => {

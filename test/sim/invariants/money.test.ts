@@ -23,6 +23,7 @@ import type { Machine } from '../../../sim/world/machine.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { load, TOWN } from '../scenario-text.ts';
 import { said } from './stage.ts';
+import { because } from '../../../core/wording/reason.ts';
 
 const STORY = `
 scenario: money
@@ -237,7 +238,7 @@ describe('what is promised about money', () => {
     account.isInArrears = true;
     expectToSee(judge(PAID), /the user is in arrears$/);
     Object.assign(account, { day, requests, isInArrears });
-    const refusal = { kind: REFUSED, from: machine.peer, body: { detail: 'who has no account shares some' } };
+    const refusal = { kind: REFUSED, from: machine.peer, body: { detail: because('guest-quota') } };
     const invariant = judge(PAID);
     invariant.onSent!(world, said(request, refusal));
     expectToSee(invariant, /quota for users without an account/);

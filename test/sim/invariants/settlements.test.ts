@@ -16,6 +16,7 @@ import { simulate } from '../../../sim/explore/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { pricedRow } from '../priced-row.ts';
 import { said } from './stage.ts';
+import { because } from '../../../core/wording/reason.ts';
 
 type Held = Settlement['accounts'] extends Map<string, infer T> ? T : never;
 
@@ -37,7 +38,7 @@ describe('promises about money between clusters', () => {
       invariant.onSent(world, said(request!, { kind, from, to, body }));
       return invariant.violated;
     };
-    const refusal = { detail: 'the other cluster has not paid for what it was served' };
+    const refusal = { detail: because('unpaid-bills') };
     expect(say(REFUSED, brazil, refusal), 'nothing was served').to.equal(1);
     say(ANSWER, brazil, {});
     expect(say(REFUSED, brazil, refusal), 'it has days to pay').to.equal(2);

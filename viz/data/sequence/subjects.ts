@@ -2,7 +2,7 @@
 import type { Fact } from '../../../sim/record/frame.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import { labelOfPodFailure } from '../../words/outcomes.ts';
-import { describeViolation } from '../../words/reword.ts';
+import { describeViolation } from '../../words/violations.ts';
 import { readFacts } from '../facts-file.ts';
 import { labelOfRequest } from '../failures.ts';
 import type { RunView } from '../run-view.ts';
@@ -78,7 +78,7 @@ async function planPodRequest(run: RunView, id: string): Promise<Draft | null> {
   const story = (await run.podStories()).find((one) => one.id === id);
   if (story === undefined) return null;
   return {
-    title: `Request ${id} to pod ${story.pod}: ${labelOfPodFailure(story.outcome, story.detail)}`,
+    title: `Request ${id} to pod ${story.pod}: ${labelOfPodFailure(story.outcome, story.reason?.code)}`,
     topics: [`pod-request:${id}`],
     account: `pod ${story.pod}`,
     fromUs: story.askedUs,
@@ -118,11 +118,8 @@ async function planVote(run: RunView, id: string, facts: readonly Fact[]): Promi
   // Proposals can share a title, so the facts are matched by time as well.
   const firsts = entries.flatMap(({ atUs, height, outcome }) => {
     const fact = facts.find(
-      ({ what, subject, why, timeUs }) =>
-        what === 'decided' &&
-        subject === title &&
-        why.startsWith(`decision ${height}:`) &&
-        timeUs > atUs - LEAD_US,
+      ({ what, subject, reason, timeUs }) =>
+        what === 'decided' && subject === title && reason?.args[0] === height && timeUs > atUs - LEAD_US,
     );
     return fact === undefined ? [] : [markOf(fact, `is the first to record decision ${height}: ${outcome}`)];
   });

@@ -9,7 +9,7 @@ import {
   type Naming,
   type Sentence,
 } from '../../words/sentences.ts';
-import { describeViolation, reword } from '../../words/reword.ts';
+import { describeViolation } from '../../words/violations.ts';
 import { isMisbehaving } from '../../words/byzantine.ts';
 import { describeByzantine } from '../overview/faults.ts';
 import { drawPhrase } from '../overview/panel.ts';
@@ -106,7 +106,7 @@ export class TracePanel {
         ? []
         : [element('p', '', `Allowed regions: ${story.regions.join(', ')}.`)]),
       element('p', 'answer', describeOutcome(story, this.naming)),
-      ...(story.detail === '' ? [] : [element('p', '', `Details: ${reword(story.detail)}.`)]),
+      ...(story.detail === '' ? [] : [element('p', '', `Details: ${story.detail}.`)]),
       element('p', 'when', `${from} – ${until}`),
     );
   }

@@ -4,7 +4,7 @@ import { formatClock } from '../../words/clock.ts';
 import { labelOfCluster, shortOf } from '../../words/sentences.ts';
 import { findIsolated } from '../partitions.ts';
 import type { ShownFault } from '../store.ts';
-import { reword } from '../../words/reword.ts';
+import { COUNTER_LABELS } from '../../../core/wording/tables/membership.ts';
 import type { Evidence } from './evidence.ts';
 import { amountOf, listOf, nodeLink, say, timesOf, type Phrase, type Topic } from '../sentence.ts';
 
@@ -45,7 +45,9 @@ export function byzantineTopic({ header, summary, happenings }: Evidence): Topic
   const rejected = Object.entries(summary?.refused ?? {}).sort((left, right) => right[1] - left[1]);
   const atUs = happenings.find(({ kind, atUs: at }) => kind === 'trust' && at >= first.fromUs)?.atUs;
   const who = others.length === 0 ? 'It' : `It and ${amountOf(others.length, 'other Byzantine node')}`;
-  const reasons = listOf(rejected.slice(0, 2).map(([reason, count]) => say`${count} as “${reword(reason)}”`));
+  const reasons = listOf(
+    rejected.slice(0, 2).map(([reason, count]) => say`${count} as “${COUNTER_LABELS[reason] ?? reason}”`),
+  );
   const response = rejected.length === 0 ? [] : say`; of all messages in the run, nodes rejected ${reasons}`;
   return {
     weight: 62,

@@ -2,7 +2,6 @@ import { formatSpan } from '../../words/clock.ts';
 import { labelOfPodFailure, reasonOf } from '../../words/outcomes.ts';
 import { shortOf } from '../../words/sentences.ts';
 import { affects, overlaps } from '../partitions.ts';
-import { reword } from '../../words/reword.ts';
 import type { Deletion, Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import { exampleLink } from './requests.ts';
@@ -106,8 +105,8 @@ function describeFailures({ failures }: Evidence): Phrase[] {
   const all = amountOf(failed, 'failed pod request');
   const share =
     failed === group.count ? say`${failed === 1 ? 'The' : 'All'} ${all}` : say`Of ${all}, ${group.count}`;
-  const reason = group.reason === '' ? reasonOf(group.outcome) : reword(group.reason);
-  const label = labelOfPodFailure(group.outcome, group.reason);
+  const reason = group.reason === '' ? reasonOf(group.outcome) : group.reason;
+  const label = labelOfPodFailure(group.outcome, group.code);
   const end = label === 'pod deleted' ? 'came after the pod’s deletion' : `ended with “${label}”: ${reason}`;
   return [say`${share} ${end} (e.g. ${exampleLink(group, 'pod-request')}).`];
 }

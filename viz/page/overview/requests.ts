@@ -3,7 +3,6 @@ import { formatSpan } from '../../words/clock.ts';
 import { labelOf, reasonOf } from '../../words/outcomes.ts';
 import { shortOf } from '../../words/sentences.ts';
 import type { ShownFault } from '../store.ts';
-import { reword } from '../../words/reword.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
 import {
@@ -111,8 +110,7 @@ function describeFailures({ header }: Evidence, group: FailureGroup, failed: num
     : say`, for users in ${listOf(clusters.map((name) => clusterLink(header, name)))}`;
   const when =
     count === 1 ? say`at ${timeLink(firstUs)}` : say`between ${timeLink(firstUs)} and ${timeLink(lastUs)}`;
-  const because =
-    reason === '' ? reasonOf(outcome) : `the last candidate was rejected with “${reword(reason)}”`;
+  const because = reason === '' ? reasonOf(outcome) : `the last candidate was rejected with “${reason}”`;
   return say`${share} “${label}” ${when}${users}: ${because} (e.g. ${exampleLink(group)}).`;
 }
 

@@ -1,7 +1,7 @@
 import { isMisbehaving } from '../../words/byzantine.ts';
 import { formatClock } from '../../words/clock.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
-import { describeViolation } from '../../words/reword.ts';
+import { describeViolation } from '../../words/violations.ts';
 import { overlaps } from '../partitions.ts';
 import type { Evidence } from './evidence.ts';
 import { describeByzantine, nameFault } from './faults.ts';

@@ -10,13 +10,14 @@ import { findBrokenRule } from '../support/tariff-rules.ts';
 import { indexOfLedger, signatureOf } from '../support/ledger-index.ts';
 import { SECOND_US } from '../../support/node-conditions.ts';
 import { HOUR_US } from '../../support/constants.ts';
+import { codeOf, explain } from '../../../../core/wording/reason.ts';
 
 /** Operators submit documents to a node, which replies with an error for each invalid one. */
 const LEDGER_BROUGHT = kindOf('REQUEST', 11);
 const LEDGER_TAKEN = kindOf('RESPONSE', 28);
 
 /** Matches rejections caused by capacity or disk failure, not by the document. */
-const BUSY = /full|disk/;
+const BUSY: readonly ReturnType<typeof codeOf>[] = ['ledger-full', 'disk-busy', 'disk-write-failed'];
 /** The spending purposes that may be paid abroad. The next constant is the purpose of a rebate to a subscriber. */
 const MAY_LEAVE: readonly number[] = [0, 1];
 const REBATE = 4;
@@ -75,8 +76,8 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
         const isThere = held !== undefined && machine.platter.records.has(`ledger/${held}`);
         if (!isThere && !mayLoseData(world, name))
           this.violate(world, `${name} acknowledges a ${what} that is not on its disk`);
-      } else if (expected === '' && !BUSY.test(said))
-        this.violate(world, `${name} rejects a valid ${what}: ${said}`);
+      } else if (expected === '' && !BUSY.includes(codeOf(said)))
+        this.violate(world, `${name} rejects a valid ${what}: ${explain(said)}`);
     });
   }
 }

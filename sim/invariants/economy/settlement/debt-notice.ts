@@ -6,9 +6,7 @@ import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { LIFELINE, LONGEST_US } from '../support/accounts.ts';
 import { pricesOf } from './agreed-prices.ts';
-
-/** Text in the error detail when a bridge rejects a request because of debts. */
-const UNPAID = 'has not paid';
+import { codeOf } from '../../../../core/wording/reason.ts';
 
 /** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
 export class DebtNoticeCheck extends Guarantee {
@@ -58,7 +56,7 @@ export class DebtNoticeCheck extends Guarantee {
         this.lifelines.set(keyOf(to, from, envelope), world.nowUs);
       // After a gateway restart, a bridge can forward the same request and attempt again at a lower priority.
       else this.lifelines.delete(keyOf(to, from, envelope));
-    } else if ((body as Refused).detail.includes(UNPAID) && speaker.adversary === null)
+    } else if (codeOf((body as Refused).detail) === 'unpaid-bills' && speaker.adversary === null)
       this.check(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
   }
 

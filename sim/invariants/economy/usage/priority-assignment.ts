@@ -24,7 +24,7 @@ import {
   usesOf,
   type Terms,
 } from '../support/accounts.ts';
-import { NO_ACCOUNT_DETAIL } from '../../support/constants.ts';
+import { codeOf } from '../../../../core/wording/reason.ts';
 
 /** Error codes after which a usage record may exist. An answer that came too late may be metered briefly. */
 const MAY_HAVE_USE = [...INDEFINITE, 4];
@@ -56,9 +56,6 @@ interface Observation {
   /** Cancelling a usage record changes the token total but not the record count. */
   readonly tokens: number;
 }
-
-/** Start of the error detail when a gateway sheds a request because an earlier one just found no capacity. */
-const SHED = 'others that are more protected';
 
 /** Checks priorities against the gateway's own knowledge (R2-5, R2-8). */
 export class PriorityAssignmentCheck extends InternalCheck {
@@ -120,8 +117,8 @@ export class PriorityAssignmentCheck extends InternalCheck {
       const { code, detail } = body as Refused;
       // A retry gets its priority afresh, and the gateway may know the account by then.
       if (INDEFINITE.includes(code)) this.asked.delete(key);
-      if (detail.startsWith(SHED)) this.checkShed(world, machine, request, known);
-      if (detail.startsWith(NO_ACCOUNT_DETAIL)) this.checkStranger(world, machine, request, known);
+      if (codeOf(detail) === 'load-shed') this.checkShed(world, machine, request, known);
+      if (codeOf(detail) === 'guest-quota') this.checkStranger(world, machine, request, known);
       return;
     }
     const priority = (body as Run).priority ?? null;

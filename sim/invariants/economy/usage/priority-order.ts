@@ -9,6 +9,7 @@ import { Guarantee } from '../../support/invariant.ts';
 import { PAID, PRIORITIES } from '../support/accounts.ts';
 import { isPublic } from '../../support/public-requests.ts';
 import { OVERLOADED, PEER } from '../../support/constants.ts';
+import { codeOf } from '../../../../core/wording/reason.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
@@ -66,8 +67,7 @@ export class PriorityOrderCheck extends Guarantee {
     const hasRate =
       this.ofPublic.delete(key) && (!hasFixedTrust(world, from) || trustOf(world, from) === PEER);
     // An admitted job may pass on an overload error from its pod's host.
-    if (code !== OVERLOADED || !(isFull || hasRate) || detail.startsWith('the disk of its host is full'))
-      return;
+    if (code !== OVERLOADED || !(isFull || hasRate) || codeOf(detail) === 'pod-disk-full') return;
     this.checked++;
     const kept = jobs.find(
       (job) => !job.isStarted && priorityOf(job) > priority && (!hasRate || isPublic(job.want)),

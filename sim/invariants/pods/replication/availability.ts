@@ -8,14 +8,9 @@ import { Guarantee, OK } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../support/policies.ts';
 import { findStableHosts, type StableHosts } from './stable-hosts.ts';
-import {
-  DEADLINE_EXCEEDED,
-  DISPLACED_DETAIL,
-  OVERLOADED,
-  TRUST_TOO_LOW,
-  UNKNOWN_OUTCOME,
-} from '../../support/constants.ts';
+import { DEADLINE_EXCEEDED, OVERLOADED, TRUST_TOO_LOW, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
+import { codeOf } from '../../../../core/wording/reason.ts';
 
 /** Time for earlier messages to arrive or be lost. */
 const SETTLED_US = 3 * SECOND_US;
@@ -140,7 +135,7 @@ export class PodAvailabilityCheck extends Guarantee {
 
 /** Returns a refusal's error code. A displaced request failed because of overload, even if its outcome is unknown. */
 function causeOf({ code, detail }: kinds.Refused): number {
-  return detail === DISPLACED_DETAIL ? OVERLOADED : code;
+  return codeOf(detail) === 'pod-request-displaced' ? OVERLOADED : code;
 }
 
 /** Returns true if the run's parameters, network or demotions explain the failure or delay. */

@@ -32,7 +32,8 @@ import { InternalCheck } from '../../support/invariant.ts';
 import { isKnown, mayBePrimary } from '../support/replica-counts.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
-import { DISPLACED_DETAIL, NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
+import { NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
+import { codeOf } from '../../../../core/wording/reason.ts';
 
 /** Upper bound on how much earlier a host's deadline is than its gateway's. */
 const WAY_BACK_US = SECOND_US;
@@ -173,7 +174,7 @@ export class OwnerErrorsCheck extends InternalCheck {
     { code, retryAfterUs, detail }: Refused,
   ): void {
     // A displaced request ends because the gateway is full, whatever the hosts have said.
-    if (detail === DISPLACED_DETAIL) return;
+    if (codeOf(detail) === 'pod-request-displaced') return;
     if (code !== NO_CAPABLE_NODE && !isReason({ code })) return;
     this.checked++;
     const complain = (what: string): void =>

@@ -5,6 +5,7 @@ import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
 import { LEAVE } from '../../../../core/schema/kinds.ts';
 import { envelopeOf, SECOND_US } from '../../../rig.ts';
 import { DAY_US, KeyCluster, OWNER } from './key-cluster.ts';
+import { inEnglish } from '../../../reasons.ts';
 
 const everywhere = (status: string) => [status, status, status];
 
@@ -30,14 +31,14 @@ describe('API keys', () => {
     const rig = new KeyCluster();
     const faultOf = (changes: object, signer = OWNER) => rig.submit('a', rig.grant(changes, signer)).fault;
     const nowUs = rig.nowUs + rig.wallOffsetUs;
-    expect(faultOf({}, 'mallory')).to.contain('not signed by its owner');
-    expect(faultOf({ owner: rig.peer('mallory') }, 'mallory')).to.contain('no account');
-    expect(faultOf({ genesis: 'other' })).to.contain('another cluster');
-    expect(faultOf({ issuedWallUs: nowUs + 1 })).to.contain('check the clocks');
-    expect(faultOf({ untilWallUs: nowUs + 367 * DAY_US })).to.contain('366 days');
-    expect(faultOf({ regions: [] })).to.contain('needs a region');
+    expect(inEnglish(faultOf({}, 'mallory'))).to.contain('not signed by its owner');
+    expect(inEnglish(faultOf({ owner: rig.peer('mallory') }, 'mallory'))).to.contain('no account');
+    expect(inEnglish(faultOf({ genesis: 'other' }))).to.contain('another cluster');
+    expect(inEnglish(faultOf({ issuedWallUs: nowUs + 1 }))).to.contain('check the clocks');
+    expect(inEnglish(faultOf({ untilWallUs: nowUs + 367 * DAY_US }))).to.contain('366 days');
+    expect(inEnglish(faultOf({ regions: [] }))).to.contain('needs a region');
     const grant = rig.create('a');
-    expect(rig.revoke('a', grant, 'mallory').fault).to.contain('not signed by the owner');
+    expect(inEnglish(rig.revoke('a', grant, 'mallory').fault)).to.contain('not signed by the owner');
     expect(rig.statusAt('a', grant)).to.equal('active');
   });
 
@@ -68,7 +69,7 @@ describe('API keys', () => {
     const first = rig.create('a');
     rig.cutOff = ['c'];
     const grants = [first, ...Array.from({ length: 199 }, () => rig.create('a'))];
-    expect(rig.submit('a', rig.grant()).fault).to.contain('200 keys');
+    expect(inEnglish(rig.submit('a', rig.grant()).fault)).to.contain('200 keys');
     expect(rig.revoke('a', first).isConfirmed).to.equal(true);
     rig.cutOff = [];
     rig.wait(6);

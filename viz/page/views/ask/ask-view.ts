@@ -3,7 +3,6 @@ import type { AskTargets } from '../../../data/ask-targets.ts';
 import { formatSpan } from '../../../words/clock.ts';
 import { countOf } from '../../../words/sentences.ts';
 import type { PageView, ViewContext } from '../../page-view.ts';
-import { reword } from '../../../words/reword.ts';
 import type { Store } from '../../store.ts';
 import { ask, findTraceId, readTargets, type Outcome, type Question } from './gateway-client.ts';
 import './ask.css';
@@ -207,7 +206,7 @@ function describeOutcome({
   timings,
   receipt,
 }: Outcome): string {
-  if (answer === undefined) return `Refused with ${code}${detail ? `: ${reword(detail)}` : ''}.`;
+  if (answer === undefined) return `Refused with ${code}${detail ? `: ${detail}` : ''}.`;
   const time = formatSpan(timings!.totalMs * 1_000);
   const limit = answer.finishReason === 'length' ? ' The token limit cut the answer short.' : '';
   const work =

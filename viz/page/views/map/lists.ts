@@ -24,7 +24,6 @@ import { formatClock } from '../../../words/clock.ts';
 import { countOf, labelOfCluster, nameHosts, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
-import { reword } from '../../../words/reword.ts';
 import { TRUST_LEVELS } from '../../../words/trust.ts';
 import { drawEvents } from './events-list.ts';
 import { RequestList } from './request-list.ts';
@@ -233,14 +232,14 @@ export class Lists {
     });
   }
 
-  private drawNode({ node, cluster, claimed, level, why }: TrustRow): HTMLElement {
+  private drawNode({ node, cluster, claimed, level, why, isUnearned }: TrustRow): HTMLElement {
     const { button, item } = rowOf('node', node);
     const claim = claimed === level ? '' : `claims ${TRUST_LEVELS[claimed]}`;
     button.append(textOf('entry-name', shortOf(node)), textOf('entry-note', claim));
     const detail =
-      why === '' || why.startsWith('claims')
+      why === '' || isUnearned === true
         ? labelOfCluster(this.store.header, cluster)
-        : `${labelOfCluster(this.store.header, cluster)} · ${reword(why)}`;
+        : `${labelOfCluster(this.store.header, cluster)} · ${why}`;
     button.append(textOf('entry-detail', detail));
     return item;
   }

@@ -6,7 +6,6 @@ import type { ChartData } from '../../download/downloads.ts';
 import type { LegendEntry } from '../../download/standalone-svg.ts';
 import type { Store } from '../../store.ts';
 import { clipText, widthOf, wrapText } from '../../text-width.ts';
-import { reword } from '../../../words/reword.ts';
 import { LOSS_REASONS } from '../../../words/faults.ts';
 
 export const TIME_AXIS = 'Time (min:s)';
@@ -160,8 +159,7 @@ function describeRow({ label, detail, count, dropped, spanUs }: SequenceRow): st
   const span = spanUs === null ? '' : spanUs < 1_000 ? ' (< 1 ms)' : ` (${formatSpan(spanUs)})`;
   const fate = dropped === null ? span : ` – lost: ${LOSS_REASONS[dropped]}`;
   // Only a refusal starts with an error code. Other details can quote a proposal's title.
-  const contents = /^[A-Z_]+: /.test(detail) ? reword(detail) : detail;
-  return `${label}${count > 1 ? ` × ${count}` : ''}${fate}${contents === '' ? '' : ` · ${contents}`}`;
+  return `${label}${count > 1 ? ` × ${count}` : ''}${fate}${detail === '' ? '' : ` · ${detail}`}`;
 }
 
 /** Formats a time with milliseconds, e.g. `1:23.456`. Times during the warm-up are negative. */

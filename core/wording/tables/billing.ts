@@ -1,0 +1,69 @@
+/** The wording of reasons about API keys, tariffs, the ledger and settlement. */
+export const BILLING = {
+  'keys-need-swim': 'API keys need a gateway with the swim detector',
+  'no-account': 'you have no account; ask an operator to open one',
+  'key-in-future': "the key is dated after the gateway's time; check the clocks",
+  'key-expired': 'the key has expired',
+  'key-too-long': 'a key can last at most 366 days',
+  'key-predates-data':
+    "the key is older than the gateway's data, which is new or restored; check the clocks and create it again",
+  'account-key-limit': (limit: number) =>
+    `an account can have ${limit} keys, and each counts until it expires, even if it is revoked`,
+  'cluster-key-limit': (limit: number) => `the cluster has reached its limit of ${limit} keys`,
+  'key-other-cluster': 'the key is for another cluster',
+  'key-unsigned': 'the key is not signed by its owner',
+  'revocation-unsigned': 'the revocation is not signed by the owner of the key',
+  'key-incomplete': 'a key needs a region, a trust level and a rate',
+  'lifeline-too-small': (lifelineRequests: number) =>
+    `a tariff must include at least ${lifelineRequests} free requests a day`,
+  'tariff-block-order': 'each block must end later than the one before, and cost no less',
+  'reserves-exceed-income': 'the reserved shares exceed 100 % of income',
+  'other-currency': (currency: string) => `the cluster’s currency is ${currency}`,
+  'later-tariff': 'another tariff starts at or after that time',
+  'tariff-notice-hours': (hours: number) => `it must be announced ${hours} h before it is in force`,
+  'fixed-charge-limit': (most: string) => `the fixed charge can be ${most} at most`,
+  'lifeline-reduced': (lifelineRequests: number) =>
+    `the lifeline cannot fall below ${lifelineRequests} free requests a day`,
+  'storage-price-limit': (most: string) => `a thousand MiB-hours can cost ${most} at most`,
+  'token-price-limit': (tokens: number, most: string) =>
+    `after ${tokens} tokens, a thousand tokens can cost at most ${most}`,
+  'disk-busy': 'the disk queue is full; retry later',
+  'ledger-full': 'the ledger is full',
+  'disk-write-failed': 'the disk write failed',
+  'not-one-entry': 'a document must contain exactly one entry',
+  'document-other-cluster': 'the document belongs to another cluster',
+  'invalid-subscriber': 'the subscriber is not a valid user',
+  'ends-before-start': 'it ends before it begins',
+  'too-few-signers': 'too few operators have signed it',
+  'tariff-not-latest': 'only the latest tariff can be reversed',
+  'tariff-voted': 'operators voted for this tariff; propose a later one to replace it',
+  'tariff-in-use':
+    'this tariff is in force and accounts have been opened; enter a later tariff to replace it',
+  'rebate-subscriber': 'a rebate must name a subscriber, and other spending must not',
+  'spending-region': (name: string) => `spending on ${name} is allowed only if it stays in the region`,
+  'tariff-notice': 'the tariff’s notice period is too short',
+  'total-overflow': 'the total would overflow',
+  'unknown-statement': 'there is no such statement',
+  'nothing-owed': 'that statement has no amount to pay',
+  'amount-mismatch': (owed: number, micros: number) =>
+    `that statement is for ${owed} millionths of the currency, not ${micros}`,
+  'creditor-only': 'only an operator of the creditor can confirm a payment',
+  'operator-unsigned': 'the operator has not signed it',
+  'total-corrected': 'the total has been corrected since; check it and try again',
+  'already-paid': (paid: number, micros: number) =>
+    `${paid} millionths of the currency are already recorded as paid, which is more than ${micros}`,
+  'of-statement': (number: number) => `of statement ${number}`,
+  'not-a-bridge': 'this node is not a bridge',
+  'unknown-account': 'this cluster has no such account',
+  'signer-left-office': 'its signer is no longer an operator',
+  overdue: 'should have been paid',
+  'unpaid-bills': 'the home cluster has unpaid bills',
+  'for-answers': (count: number, number: number) => `for ${count} answers of statement ${number}`,
+  'deadline-too-far': 'the request’s deadline is too far away',
+  'guest-quota': 'the daily quota for users without an account is used up',
+  'guest-storage-full':
+    'the storage that users without an account share is full; ask an operator for an account',
+  micros: (micros: number) => `${micros} millionths of the currency`,
+  amount: (micros: number, currency: string, purpose: string) =>
+    `${micros / 1_000_000} ${currency} ${purpose}`,
+};
