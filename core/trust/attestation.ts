@@ -13,7 +13,7 @@ export const EXPERIMENTAL = 1;
 export const PEER = 2;
 export const COMMUNITY = 3;
 export const VERIFIED = 4;
-export { TRUST_LEVELS } from '../wording/values.ts';
+export { TRUST_LEVELS } from '../wording/base/values.ts';
 
 const signedShape = record({
   subject: peer,

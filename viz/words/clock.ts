@@ -9,7 +9,7 @@ export function formatClock(timeUs: number, withTenths = false): string {
   return withTenths ? `${text}.${units % 10}` : text;
 }
 
-export { formatSpan } from '../../core/wording/values.ts';
+export { formatSpan } from '../../core/wording/base/values.ts';
 
 export function speakClock(timeUs: number): string {
   const seconds = Math.max(0, Math.floor(timeUs / 1_000_000));

@@ -1,4 +1,4 @@
-import { nameLevel, formatSpan } from '../values.ts';
+import { nameLevel, formatSpan } from '../base/values.ts';
 
 /** The wording of reasons about admission, failure detection and trust. */
 export const MEMBERSHIP = {

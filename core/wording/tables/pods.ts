@@ -1,4 +1,4 @@
-import { nameLevel } from '../values.ts';
+import { nameLevel } from '../base/values.ts';
 
 /** The wording of reasons about pods and their replicas. */
 export const PODS = {

@@ -1,7 +1,7 @@
-import { apiKeysIn } from '../../../core/economy/api-keys/key-status.ts';
+import type { ApiKeys } from '../../../core/economy/api-keys/state.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import { testersOf } from '../../people/testers.ts';
+import type { Testers } from '../../people/testers.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee } from '../support/invariant.ts';
@@ -21,7 +21,7 @@ export class TesterIsolationCheck extends Guarantee {
   private seen = 0;
 
   override onTick(world: World): void {
-    const { received, testNodes } = testersOf(world);
+    const { received, testNodes } = world.populations.find((one): one is Testers => 'testNodes' in one)!;
     if (this.seen === received.length) return;
     for (const machine of world.own) {
       const role = findRole(machine, ownPeerOf(world, machine, testNodes[machine.cluster]));
@@ -40,5 +40,6 @@ function findRole({ node }: Machine, tester: number): string | null {
   if ((node.membership?.table.find(tester) ?? -1) >= 0) return 'a member';
   if (node.index?.directory.has(tester) === true) return 'a candidate for requests';
   if ((node.pods ?? node.podClient)?.circle.includes(tester) === true) return 'a pod host';
-  return apiKeysIn(node)?.hosts.some(({ host }) => host === tester) === true ? 'a host of API keys' : null;
+  const keys = node.features['api-keys'] as ApiKeys | null;
+  return keys?.hosts.some(({ host }) => host === tester) === true ? 'a host of API keys' : null;
 }
