@@ -1,5 +1,6 @@
 /** Kills the nodes of a TLS cluster under load, with and without power cuts, and then audits the pods and the bill. */
-import { writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -108,6 +109,7 @@ async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Fig
     nodePowerCuts: 0,
     clusterPowerCuts: 0,
     duringSync: 0,
+    duringUsageCommit: 0,
     revertedChanges: 0,
   };
   for (let i = 0; i < kills && elapsedS() < 60 * minutes && !stop.signal.aborted; i++) {
@@ -118,6 +120,7 @@ async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Fig
     const victims = kind === 'clusterPowerCuts' ? nodes : [first];
     checkAlive(nodes);
     if (dice(1) === 0 && (await killDuringSync(first, state, dice))) faults.duringSync++;
+    if (existsSync(`${state.trapOf(first.process!.pid!)}.commit`)) faults.duringUsageCommit++;
     await Promise.all(victims.map((node) => node.stop('SIGKILL')));
     // In the control run, a new name with unsynced bytes would only stop the node from starting.
     const survival = dice(1) === 0 || isControl ? null : createDice(seed, 2 + i);
@@ -164,6 +167,12 @@ function preloadFileLayer(root: string, isControl: boolean): SyncedState {
   const [store, outfile] = [join(root, 'synced'), join(root, 'preload.mjs')];
   const entryPoints = [fileURLToPath(new URL('crashes/preload.ts', import.meta.url))];
   buildSync({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm' });
+  const [source, library] = [
+    fileURLToPath(new URL('crashes/native-syncs.c', import.meta.url)),
+    join(root, 'native-syncs.so'),
+  ];
+  execFileSync('cc', ['-shared', '-fPIC', '-o', library, source]);
+  process.env['LD_PRELOAD'] = library;
   process.env['NODE_OPTIONS'] = `--import=${pathToFileURL(outfile).href}`;
   process.env['CRASHES_STORE'] = store;
   process.env['CRASHES_CONTROL'] = String(isControl);

@@ -105,6 +105,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'live nodes on this machine, compared with their simulation (two minutes)  [--seconds S] [--seed N]',
     load: () => import('./truth.ts'),
   },
+  history: {
+    summary:
+      'a gateway with a million usage records, compared with an empty one  [--records N] [--accounts N] [--faults]',
+    load: () => import('./history.ts'),
+  },
   crashes: {
     summary:
       'kills and power cuts under load: lost writes, double billing  [--kills N] [--minutes M] [--seed N] [--control]',

@@ -15,6 +15,7 @@ import type { Certificate, Genesis } from '../core/schema/admission-documents.ts
 import { genesisHash } from '../core/trust/genesis.ts';
 import { agreedFor } from './agreements.ts';
 import { SealedContents } from '../sim/base/sealed-contents.ts';
+import { archiveWrites, reopenArchive } from '../sim/devices/archive.ts';
 import { Cast } from './cast.ts';
 import { pageOf, storeIn } from './sound-disk.ts';
 import { Keyring } from './keyring.ts';
@@ -188,6 +189,7 @@ export class Rig {
     this.dropFromWire(({ from, to }) => from < 0 && to === station.node.self);
     const word = this.cast.rank(station.node.self) % 0x7fffffff;
     const given = { bootCount: station.bootCount, seedWords: [word, station.bootCount, 3, 4] };
+    reopenArchive(station.node, () => [...station.disk].map(([key, record]) => ({ key, record })));
     return this.step(station, (now, out) => boot(station.node, now, given, out));
   }
 
@@ -318,6 +320,11 @@ export class Rig {
     );
   }
 
+  private store({ node, disk }: Station, body: kinds.Store): number {
+    archiveWrites(node, body.writes);
+    return storeIn(disk, body);
+  }
+
   private route(station: Station, envelope: Envelope): void {
     switch (envelope.to) {
       case DISK:
@@ -327,7 +334,7 @@ export class Rig {
         }
         if (envelope.kind !== kinds.STORE) return;
         return this.answerDevice(envelope, kinds.STORED, {
-          condition: this.failsToStore(envelope) ?? storeIn(station.disk, envelope.body as kinds.Store),
+          condition: this.failsToStore(envelope) ?? this.store(station, envelope.body as kinds.Store),
         });
       case KEYS: {
         if (envelope.kind !== kinds.SIGN) {

@@ -1,10 +1,13 @@
+import { isUsageKey } from '../core/economy/usage/tables.ts';
 import { DISK_FINE } from '../core/schema/disk-conditions.ts';
 import { MAX_DISK_PAGE, type DiskRecord } from '../core/schema/disk-records.ts';
 import type { Loaded, Store } from '../core/schema/kinds.ts';
 
 /** What a sound disk answers to LOAD. */
 export function pageOf(disk: ReadonlyMap<string, DiskRecord>, after = ''): Loaded {
-  const keys = [...disk.keys()].filter((key) => key > after).sort((left, right) => (left < right ? -1 : 1));
+  const keys = [...disk.keys()]
+    .filter((key) => key > after && !isUsageKey(key))
+    .sort((left, right) => (left < right ? -1 : 1));
   const page = keys.slice(0, MAX_DISK_PAGE);
   return {
     entries: page.map((key) => ({ key, record: disk.get(key)! })),

@@ -1,6 +1,6 @@
 /**
- * Loaded into each node with `--import`, to record its calls of `fsyncSync`. A node that synced in another way would
- * lose that data in a power cut, so an omission here cannot hide a loss.
+ * Loaded into each node with `--import`, to record its calls of `fsyncSync`. native-syncs.c records those of LMDB.
+ * A node that synced in another way would lose that data in a power cut, so an omission here cannot hide a loss.
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

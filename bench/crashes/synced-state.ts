@@ -11,6 +11,7 @@ export type Dice = (most: number) => number;
 type Entries = Record<string, string>;
 
 const FOLDER = 'folder-';
+const SECTOR_BYTES = 512;
 
 export class SyncedState {
   private readonly store: string;
@@ -45,7 +46,8 @@ export class SyncedState {
 
   /**
    * Reverts the unsynced changes in the folder of a stopped node, and returns their number. With `dice`, some changes
-   * survive, in any order: a folder entry may be old or new, and an append may be cut off at any byte.
+   * survive, in any order: a folder entry may be old or new, an append may be cut off at any byte, and each sector of a
+   * file that was changed in place may be old or new.
    */
   cutPower(folder: string, dice: Dice | null): number {
     const synced = JSON.parse(this.read(this.identify(folder)!)?.toString() ?? '{}') as Entries;
@@ -72,7 +74,10 @@ export class SyncedState {
     const isAppended = current.subarray(0, synced.length).equals(synced);
     const keptBytes = isAppended && dice !== null ? dice(current.length - synced.length - 1) : 0;
     // Writing in place keeps the inode. A node takes a record log with a new inode for a restored backup.
-    fs.writeFileSync(path, isAppended ? current.subarray(0, synced.length + keptBytes) : synced);
+    fs.writeFileSync(
+      path,
+      isAppended ? current.subarray(0, synced.length + keptBytes) : mixSectors(synced, current, dice),
+    );
     return 1;
   }
 
@@ -98,4 +103,12 @@ export class SyncedState {
   private syncedPath(id: string): string {
     return join(this.store, `${id}.synced`);
   }
+}
+
+function mixSectors(synced: Buffer, current: Buffer, dice: Dice | null): Buffer {
+  if (dice === null) return synced;
+  const mixed = Buffer.concat([synced], Math.max(synced.length, current.length));
+  for (let at = 0; at < current.length; at += SECTOR_BYTES)
+    if (dice(1) === 1) current.copy(mixed, at, at, at + SECTOR_BYTES);
+  return mixed;
 }

@@ -97,6 +97,15 @@ class Subscriber {
     return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   }
 
+  /** Reads all pages of the account's receipts and bills. Gateways before release 0.3.0 send a single page. */
+  async readReceipts(): Promise<Record<string, unknown>> {
+    const pages: Record<string, unknown>[] = [];
+    for (let from: unknown = 0; typeof from === 'number'; from = pages.at(-1)!['next'])
+      pages.push(await this.read(`/v1/receipts?from=${from}`));
+    const [receipts, bills] = ['receipts', 'bills'].map((list) => pages.flatMap((page) => page[list]));
+    return { ...pages.at(-1), receipts, bills };
+  }
+
   /** Returns the cluster that holds the user's account, or null if none of these gateways has the account. */
   async home(): Promise<BillingInfo | null> {
     try {
@@ -336,12 +345,13 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
   if (file !== undefined) checkOutput(file, force);
   const subscriber = new Subscriber(options);
   const { ids } = subscriber;
-  const answer = await subscriber.read('/v1/receipts');
+  const answer = await subscriber.readReceipts();
   const told = readReportedAccount(answer, ids, 'answer');
   const receipts = new Receipts(options.owner, told.genesis, ids);
   let own = receipts.all();
   const answers = told.receipts.filter((one) => !isStorageUse(one));
-  const missing = answers.filter(({ id }) => !own.some((one) => one.id === id));
+  const ownIds = new Set(own.map(({ id }) => id));
+  const missing = answers.filter(({ id }) => !ownIds.has(id));
   if (take === true) {
     receipts.keep(missing);
     own = receipts.all();

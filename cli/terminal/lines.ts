@@ -50,9 +50,9 @@ export function clip(text: string, width: number): string {
 
 /** Aligns rows in columns. The first is left-aligned and truncated to fit `width`; the rest are right-aligned. */
 export function alignColumns(rows: readonly (readonly string[])[], width: number): string[] {
-  const columns = Math.max(0, ...rows.map((row) => row.length));
+  const columns = rows.reduce((most, row) => Math.max(most, row.length), 0);
   const widths = Array.from({ length: columns }, (_, i) =>
-    Math.max(0, ...rows.map((row) => row[i]?.length ?? 0)),
+    rows.reduce((most, row) => Math.max(most, row[i]?.length ?? 0), 0),
   );
   const taken = widths.slice(1).reduce((sum, one) => sum + one + 2, 0);
   const first = Math.max(8, Math.min(widths[0] ?? 0, width - taken));

@@ -3,6 +3,7 @@ import { optional, derived, integer, table, type Of } from '../kernel/shape.ts';
 import type { AgentHooks } from '../agents/node.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import { diskKey, featureName } from '../schema/disk-records.ts';
+import type { Archive } from './archive.ts';
 import { writeShape } from './feature-writes.ts';
 
 /** State shared by all features: pending signatures and writes, the latest write per key, and the retry time. */
@@ -30,6 +31,7 @@ export function forgetNextWake(node: Node): void {
 export interface Node extends directory.Node {
   config: NodeConfig;
   features: Features;
+  readonly archive: Archive;
   readonly hooks: FeatureHooks;
 }
 

@@ -17,6 +17,7 @@ import { seedShape } from '../schema/admission-documents.ts';
 import { podClientShape } from '../pods/client/state.ts';
 import { podHostShape } from '../pods/base/state.ts';
 import type { NodeConfig } from '../schema/config.ts';
+import { EMPTY_ARCHIVE, type Archive } from '../feature/archive.ts';
 import type { FeatureHooks, Features } from '../feature/node.ts';
 import { featuresShape, NO_FEATURES } from './feature-states.ts';
 import { HOOKS } from './hooks.ts';
@@ -76,6 +77,8 @@ export interface Node extends Of<typeof nodeStateShape> {
   readonly given: NodeConfig;
   config: NodeConfig;
   readonly pure: Pure;
+  /** Set by the driver. It belongs to the disk, so a clone of the node shares it. */
+  archive: Archive;
   readonly hooks: FeatureHooks;
   askers: Map<number, DeviceCaller> | null;
 }
@@ -120,6 +123,7 @@ export function createNode(self: Peer, config: NodeConfig, pure: Pure): Node {
     features: NO_FEATURES,
     hooks: HOOKS,
     askers: null,
+    archive: EMPTY_ARCHIVE,
   };
 }
 
@@ -157,9 +161,13 @@ function readMember(table: MemberTable, peer: Peer): number {
 
 /** Returns a deep copy of a node, for checkpoints and forks. */
 export function cloneNode(node: Node): Node {
-  const { self, given, config, pure } = node;
+  const { self, given, config, pure, archive } = node;
   const askers = node.askers === null ? null : new Map(node.askers);
-  return Object.assign(createNode(self, given, pure), { config, askers }, cloneValue(nodeStateShape, node));
+  return Object.assign(
+    createNode(self, given, pure),
+    { config, askers, archive },
+    cloneValue(nodeStateShape, node),
+  );
 }
 
 /** Returns the canonical digest of a node's state. `rank` must come from the node's own driver. */

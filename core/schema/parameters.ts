@@ -290,7 +290,7 @@ export const PARAMETERS = {
     'in a cluster with billing, the total share of a pod host’s space and pod limit available to users without an account'),
   modelApproval: count(0, 1, 'R8.2-11', '1 if a model may run only after the operators have voted for it'),
   maxUses: count(1_000_000, 100_000_000, 'own',
-    'maximum usage records that a gateway stores for others; further ones are refused'),
+    'maximum usage records that wait in a gateway’s memory for its disk; further ones from other nodes are refused'),
   lifelineRequests: count(20, 100_000, 'R2-5',
     'minimum number of free requests per day (the lifeline) in any tariff'),
   debtDueUs: {

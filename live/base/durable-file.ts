@@ -110,6 +110,15 @@ export function syncFolder(path: string): void {
   }
 }
 
+export function syncFile(path: string): void {
+  const file = openSync(path, 'r+');
+  try {
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
+}
+
 function writeSynced(path: string, content: string | Uint8Array, mode: number): void {
   const file = openSync(path, 'w', mode);
   try {

@@ -1,6 +1,10 @@
-/** The DISK device: a live node's durable state. Records go to record-log.ts, and their blobs to content-files.ts. */
+/**
+ * The DISK device: a live node's durable state. Usage records go to usage-database.ts, other records to record-log.ts, and
+ * their blobs to content-files.ts.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isUsageKey } from '../../core/economy/usage/tables.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { VERSION } from '../../core/node/version.ts';
@@ -21,9 +25,11 @@ import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { isFull, writeDurably } from '../base/durable-file.ts';
 import { parseJournalName } from './journal-ring.ts';
-import { findContentsInDamagedLogs, listDamagedLogs, RecordLog } from './record-log.ts';
+import { findContentsInDamagedLogs, listDamagedLogs, type RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
-import { BOOT_FILE, checkStoredFormat, RECORDS_FILE, STORED_FORMAT } from './stored-format.ts';
+import { BOOT_FILE, checkStoredFormat, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
+import { UsageDatabase } from './usage-database.ts';
+import { readAndMigrate } from './usage-migration.ts';
 
 const CONTENTS_FOLDER = 'contents';
 /**
@@ -39,7 +45,7 @@ const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATI
  * full disk, a corrupt record or a missing blob is reported to the core. Any other I/O error stops the node.
  */
 export class Disk implements Device {
-  private readonly path: string;
+  readonly usage: UsageDatabase;
   private readonly ids: Ids;
   private readonly contents: Contents;
   private readonly files: ContentFiles;
@@ -47,7 +53,12 @@ export class Disk implements Device {
   private readonly onPutBack: () => void;
   private readonly onFull: () => void;
   private readonly folder: string;
+  private migrated: RecordLog | null = null;
   private log: RecordLog | null = null;
+  /** The keys that the current sequence of LOADs has not returned yet, in descending order, and the last one returned. */
+  private loading: { readonly keys: string[]; readonly after: string } | null = null;
+  /** Writes of usage records that wait for one shared commit. */
+  private readonly uncommitted: { readonly store: Store; readonly respond: Respond }[] = [];
 
   /** `onPutBack` is called if the record log is a restored backup, and `onFull` if a write fails on a full disk. */
   constructor(
@@ -61,7 +72,7 @@ export class Disk implements Device {
     this.folder = folder;
     this.onFull = onFull;
     this.onPutBack = onPutBack;
-    this.path = join(folder, RECORDS_FILE);
+    this.usage = new UsageDatabase(join(folder, USAGE_FILE));
     this.ids = ids;
     this.contents = contents;
     this.files = new ContentFiles(join(folder, CONTENTS_FOLDER));
@@ -73,19 +84,48 @@ export class Disk implements Device {
     try {
       this.log ??= this.open();
       if (asked.kind === LOAD) respond(LOADED, this.pageOf(this.log, (asked.body as Load).after));
-      else if (asked.kind === STORE)
-        respond(STORED, { condition: this.tryToStore(this.log, asked.body as Store) });
+      else if (asked.kind === STORE) this.store(this.log, asked.body as Store, respond);
     } catch (error) {
       this.fail(error as Error);
     }
   }
 
+  /** Reads the log and migrates its usage records. Until `recordBoot`, the previous release can still use the folder. */
+  migrate(report: (progress: string) => void = () => undefined): RecordLog {
+    checkStoredFormat(this.folder);
+    return (this.migrated ??= readAndMigrate(this.folder, this.ids, report));
+  }
+
+  private store(log: RecordLog, store: Store, respond: Respond): void {
+    // A feature writes one key per STORE, so no batch spans both files.
+    if (!store.writes.some(({ key }) => isUsageKey(key)))
+      respond(STORED, { condition: this.tryToStore(log, store) });
+    else if (this.uncommitted.push({ store, respond }) === 1) queueMicrotask(() => this.commitUsage());
+  }
+
+  /** Commits all the usage records of one turn of the driver together. */
+  private commitUsage(): void {
+    const batch = this.uncommitted.splice(0);
+    let condition: number = DISK_FINE;
+    try {
+      this.usage.write(
+        this.ids,
+        batch.flatMap(({ store }) => store.writes),
+      );
+    } catch (error) {
+      if (!isFull(error)) return this.fail(error as Error);
+      this.onFull();
+      condition = DISK_FULL;
+    }
+    for (const { respond } of batch) respond(STORED, { condition });
+  }
+
   private open(): RecordLog {
-    const log = new RecordLog(this.path, this.ids);
+    const log = this.migrate();
     if (log.isPutBack) {
       withReserve(this.folder, () => log.forgetStale());
       this.onPutBack();
-    }
+    } else if (log.hasUsage) withReserve(this.folder, () => log.rewrite());
     for (const { record } of log.records.values()) this.files.replace(null, record);
     // A damaged log may refer to a blob's only copy. Keep unreferenced files until the operator deletes that log.
     if (!log.isDamaged && listDamagedLogs(this.folder).length === 0) this.files.sweep();
@@ -100,10 +140,13 @@ export class Disk implements Device {
   }
 
   private pageOf({ records, corrupt }: RecordLog, after: string): Loaded {
-    const keys = [...records.keys(), ...corrupt]
-      .filter((key) => key > after)
-      .sort((left, right) => (left < right ? -1 : 1));
-    const page = keys.slice(0, MAX_DISK_PAGE);
+    const keys =
+      this.loading?.after === after
+        ? this.loading.keys
+        : [...records.keys(), ...corrupt]
+            .filter((key) => key > after)
+            .sort((left, right) => (left < right ? 1 : -1));
+    const page = keys.splice(-MAX_DISK_PAGE).reverse();
     const entries: DiskEntry[] = [];
     const damaged: string[] = [];
     for (const key of page) {
@@ -112,7 +155,8 @@ export class Disk implements Device {
       if (isWhole) entries.push({ key, record });
       else damaged.push(key);
     }
-    const next = keys.length > page.length ? page[page.length - 1] : '';
+    const next = keys.length > 0 ? page[page.length - 1] : '';
+    this.loading = next === '' ? null : { keys, after: next };
     return { entries, corrupt: damaged, next, condition: DISK_FINE };
   }
 

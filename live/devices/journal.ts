@@ -36,6 +36,8 @@ export interface JournalStep {
   readonly now: Readonly<Now>;
   /** The envelope received, as bytes; null for boot and wake. */
   readonly input: Uint8Array | null;
+  /** The results of the step's reads from the archive, in order. */
+  readonly reads?: readonly Uint8Array[];
   readonly outputs: readonly Uint8Array[];
   /** The error message if the core threw in this step, or null. */
   readonly broken: string | null;
@@ -48,6 +50,8 @@ export interface JournalEntry {
   readonly monoUs: number;
   readonly wallUs: number;
   readonly input: string | null;
+  /** Absent if the step read nothing. */
+  readonly reads?: readonly string[];
   readonly outputs: readonly string[];
   readonly broken: string | null;
 }
@@ -94,7 +98,7 @@ export class JournalWriter {
   }
 
   /** Buffers a step for at most 200 ms. The file is not synced, so a power failure can lose the last few seconds. */
-  append({ cause, now: { monoUs, wallUs }, input, outputs, broken }: JournalStep): void {
+  append({ cause, now: { monoUs, wallUs }, input, reads = [], outputs, broken }: JournalStep): void {
     if (!this.isOpen) return;
     const entry: JournalEntry = {
       entry: ++this.entries,
@@ -102,6 +106,7 @@ export class JournalWriter {
       monoUs,
       wallUs,
       input: input === null ? null : toBase64(input),
+      ...(reads.length > 0 && { reads: reads.map(toBase64) }),
       outputs: outputs.map(toBase64),
       broken,
     };

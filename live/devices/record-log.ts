@@ -10,6 +10,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { isUsageKey } from '../../core/economy/usage/tables.ts';
+import { assert } from '../../core/kernel/assert.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { decodeDocument } from '../../core/kernel/document-codec.ts';
 import { Encoder } from '../../core/node/codec.ts';
@@ -27,17 +29,26 @@ import { checkLogHeader, LOG_HEADER, RECORDS_FILE, STORED_FORMAT, UnknownFormat 
 
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 /** Headers of older formats whose lines need no conversion. */
-const OLDER_HEADERS = [`${LOG_HEADER}1`, `${LOG_HEADER}2`];
+const OLDER_HEADERS = [1, 2, 3].map((format) => `${LOG_HEADER}${format}`);
 /** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
 const DAMAGED = '.damaged-';
 /** Length of the SHA-256 prefix that starts each line. */
 const CHECK_DIGITS = 16;
+const NEWLINE = 0x0a;
 /** The log is compacted once it exceeds both this size and four times the size of its live records. */
 const MIN_COMPACT_BYTES = 64 * 1024;
 
 interface Held {
   readonly record: DiskRecord;
-  readonly line: string;
+  /** The length of the line that wrote the record. */
+  readonly sizeBytes: number;
+}
+
+interface ReadOptions {
+  /** The file's contents, if the caller has already read them. */
+  readonly bytes?: Buffer | null;
+  /** Receives each write of a usage record in a log of an older format. `records` omits them. */
+  readonly onUsage?: (write: DiskWrite) => void;
 }
 
 /**
@@ -53,59 +64,47 @@ export class RecordLog {
   readonly corrupt = new Set<string>();
   /** True if the file is a restored backup, or the whole folder is a copy. */
   readonly isPutBack: boolean;
+  /** True if the file still contains usage records. Compaction drops them, so `onUsage` must have saved them. */
+  hasUsage = false;
+  private readonly onUsage: ReadOptions['onUsage'];
   private readonly path: string;
   private readonly encoder: Encoder;
   private sizeBytes = 0;
+  private neededBytes = 0;
   /** True if this node wrote the current file. */
   private isOwn: boolean;
   /** False if the file must be rewritten before the next append. */
   private isSound = true;
   private hasOlderHeader = false;
-  /** The text of a damaged file, until it has been preserved. */
-  private damagedText: string | null = null;
+  /** The contents of a damaged file, until they have been preserved. */
+  private damagedBytes: Buffer | null = null;
 
   /** Writes nothing. Throws if the file cannot be read, and UnknownFormat if a later release wrote it. */
-  constructor(path: string, ids: Ids, text = readIfThere(path)) {
+  constructor(path: string, ids: Ids, { bytes = readIfThere(path), onUsage }: ReadOptions = {}) {
     this.path = path;
+    this.onUsage = onUsage;
     this.encoder = new Encoder(ids);
-    this.isPutBack = text !== null && !(readIfThere(markerPathOf(path)) ?? '').includes(fingerprintOf(path));
-    this.isOwn = text !== null && !this.isPutBack;
-    if (text === null) {
-      this.isSound = false;
-      return;
-    }
-    checkLogHeader(path, text);
-    this.sizeBytes = text.length;
-    const lines = text.split('\n');
-    const last = lines.pop();
-    if (last !== '') this.isSound = false;
-    this.hasOlderHeader = OLDER_HEADERS.includes(lines[0] ?? '');
-    if (lines[0] !== HEADER && !this.hasOlderHeader) {
-      this.damage(text);
-      return;
-    }
-    for (let i = 1; i < lines.length; i++) {
-      if (this.read(lines[i]!, i + 1, ids)) continue;
-      if (i < lines.length - 1 || last !== '') this.damage(text);
-      // A garbled last line is usually an unacknowledged write, but could be later corruption, so preserve the file.
-      else [this.isSound, this.damagedText] = [false, text];
-    }
+    this.isPutBack =
+      bytes !== null && readIfThere(markerPathOf(path))?.includes(fingerprintOf(path)) !== true;
+    this.isOwn = bytes !== null && !this.isPutBack;
+    if (bytes === null) this.isSound = false;
+    else this.readLines(bytes, ids);
   }
 
   /** Whether the file is damaged and has not been preserved and replaced yet. */
   get isDamaged(): boolean {
-    return this.damagedText !== null;
+    return this.damagedBytes !== null;
   }
 
   /** Drops the records that are unsafe to use after a restore from backup. Throws file system errors. */
   forgetStale(): void {
-    for (const [key, { record }] of this.records) if (!outlivesBackup(record)) this.records.delete(key);
+    for (const [key, { record }] of this.records) if (!outlivesBackup(record)) this.hold(key, null);
     this.rewrite();
   }
 
   /** If this throws a file system error, nothing has changed. */
   append(writes: readonly DiskWrite[]): void {
-    if (!this.isSound || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, 4 * this.neededBytes())) this.rewrite();
+    if (!this.isSound || this.sizeBytes > Math.max(MIN_COMPACT_BYTES, 4 * this.neededBytes)) this.rewrite();
     if (this.hasOlderHeader) this.upgradeHeader();
     const line = this.lineOf(writes);
     const file = openSync(this.path, 'a');
@@ -120,7 +119,24 @@ export class RecordLog {
       closeSync(file);
     }
     this.sizeBytes += line.length;
-    this.take(writes, line);
+    this.take(writes, line.length);
+  }
+
+  /** Decodes one line at a time, because the file may exceed the maximum length of a string. */
+  private readLines(bytes: Buffer, ids: Ids): void {
+    const start = bytes.toString('latin1', 0, 2 * HEADER.length);
+    checkLogHeader(this.path, start);
+    this.sizeBytes = bytes.length;
+    this.hasOlderHeader = OLDER_HEADERS.some((header) => start.startsWith(`${header}\n`));
+    if (!start.startsWith(`${HEADER}\n`) && !this.hasOlderHeader) return this.damage(bytes);
+    let at = start.indexOf('\n') + 1;
+    for (let number = 2, end; (end = bytes.indexOf(NEWLINE, at)) >= 0; number++, at = end + 1) {
+      if (this.read(bytes.toString('latin1', at, end), number, ids)) continue;
+      if (end + 1 < bytes.length) this.damage(bytes);
+      // A garbled last line is usually an unacknowledged write, but could be later corruption, so preserve the file.
+      else [this.isSound, this.damagedBytes] = [false, bytes];
+    }
+    if (at < bytes.length) this.isSound = false;
   }
 
   /** Applies a line. Returns false if its checksum is wrong. */
@@ -133,7 +149,7 @@ export class RecordLog {
         `${this.path}: line ${lineNumber} is intact, but Watershed ${VERSION} cannot decode it. ` +
           'Start the node with the release that wrote it. The file was not changed.',
       );
-    this.take(batch.writes, `${line}\n`);
+    this.take(batch.writes, line.length + 1);
     return true;
   }
 
@@ -149,16 +165,25 @@ export class RecordLog {
     this.hasOlderHeader = false;
   }
 
-  private take(writes: readonly DiskWrite[], line: string): void {
+  private take(writes: readonly DiskWrite[], sizeBytes: number): void {
     for (const { key, record } of writes) {
-      this.corrupt.delete(key);
-      if (record === null) this.records.delete(key);
-      else this.records.set(key, { record, line });
+      if (isUsageKey(key)) {
+        this.hasUsage = true;
+        this.onUsage?.({ key, record });
+      } else this.hold(key, record && { record, sizeBytes });
     }
   }
 
-  private damage(text: string): void {
-    this.damagedText = text;
+  private hold(key: string, held: Held | null): void {
+    this.corrupt.delete(key);
+    this.neededBytes += (held?.sizeBytes ?? 0) - (this.records.get(key)?.sizeBytes ?? 0);
+    if (held === null) this.records.delete(key);
+    else this.records.set(key, held);
+  }
+
+  private damage(bytes: Buffer): void {
+    this.damagedBytes = bytes;
+    this.neededBytes = 0;
     this.isSound = false;
     for (const key of this.records.keys()) this.corrupt.add(key);
     // Report the damage even if no earlier record is affected.
@@ -167,33 +192,32 @@ export class RecordLog {
   }
 
   /** Compacts the log, leaving out superseded records. */
-  private rewrite(): void {
-    if (this.damagedText !== null) {
-      const bytes = Buffer.from(this.damagedText, 'latin1');
+  rewrite(): void {
+    assert(
+      !this.hasUsage || this.onUsage !== undefined,
+      'usage records are migrated before the log is compacted',
+    );
+    if (this.damagedBytes !== null) {
+      const bytes = this.damagedBytes;
       // Copied, not renamed: a crash must not leave the node without a log.
       writeDurably(`${this.path}${DAMAGED}${hashBytes(bytes).slice(0, 8)}`, bytes);
-      this.damagedText = null;
+      this.damagedBytes = null;
     }
     const lines = [...this.records].map(([key, { record }]) => this.lineOf([{ key, record }]));
-    const text = `${HEADER}\n${lines.join('')}`;
-    writeDurably(this.path, text, undefined, (aside) => {
+    const contents = Buffer.concat([`${HEADER}\n`, ...lines].map((line) => Buffer.from(line, 'latin1')));
+    writeDurably(this.path, contents, undefined, (aside) => {
       // The marker lists both files, so either is recognised after a crash. Renaming keeps a file's fingerprint.
       const current = this.isOwn ? fingerprintOf(this.path) : '';
       writeDurably(markerPathOf(this.path), current + fingerprintOf(aside));
     });
     this.isOwn = true;
     this.hasOlderHeader = false;
-    this.sizeBytes = text.length;
+    this.hasUsage = false;
+    this.sizeBytes = contents.length;
     this.isSound = true;
   }
 
-  private neededBytes(): number {
-    let bytes = HEADER.length;
-    for (const { line } of this.records.values()) bytes += line.length;
-    return bytes;
-  }
-
-  private lineOf(writes: readonly DiskWrite[]): string {
+  lineOf(writes: readonly DiskWrite[]): string {
     const bytes = this.encoder.document(storeShape, { writes: writes as DiskWrite[] });
     return `${withChecksum(Buffer.from(bytes).toString('base64'))}\n`;
   }
@@ -212,10 +236,17 @@ export function findContentsInDamagedLogs(
   pods: readonly string[],
   hashes: readonly string[],
 ): string[] {
-  const lines = listDamagedLogs(folder)
-    .flatMap((path) => readFileSync(path, 'latin1').split('\n'))
-    .map((line) => Buffer.from(line.slice(CHECK_DIGITS + 1), 'base64').toString('latin1'))
-    .filter((bytes) => pods.some((pod) => bytes.includes(podKey(pod))));
+  const lines: string[] = [];
+  for (const path of listDamagedLogs(folder)) {
+    const file = readFileSync(path);
+    for (let at = 0, end; at < file.length; at = end) {
+      end = file.indexOf(NEWLINE, at) + 1 || file.length;
+      const bytes = Buffer.from(file.toString('latin1', at + CHECK_DIGITS + 1, end), 'base64').toString(
+        'latin1',
+      );
+      if (pods.some((pod) => bytes.includes(podKey(pod)))) lines.push(bytes);
+    }
+  }
   return hashes.filter((hash) => lines.some((bytes) => bytes.includes(hash)));
 }
 
@@ -233,9 +264,9 @@ function fingerprintOf(path: string): string {
   return `${ino} ${birthtimeNs}\n`;
 }
 
-function readIfThere(path: string): string | null {
+function readIfThere(path: string): Buffer | null {
   try {
-    return readFileSync(path, 'latin1');
+    return readFileSync(path);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw error;

@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 
 /** Raise this whenever the previous release cannot decode new data. Formats 1 and 2 (0.1.0) are both labelled 1. */
-export const STORED_FORMAT = 3;
+export const STORED_FORMAT = 4;
 
 export const RECORDS_FILE = 'records.log';
+/** Holds the usage records, which formats 1 to 3 stored in the record log. */
+export const USAGE_FILE = 'usage.mdb';
 export const BOOT_FILE = 'boot-count.json';
 /** The first line of the record log is this text and the format. */
 export const LOG_HEADER = 'watershed records ';

@@ -13,7 +13,8 @@ import { makeFolderDurably, syncFolder } from '../base/durable-file.ts';
 import { LiveIds, readIdentity } from '../base/identity.ts';
 import { refsOf } from '../devices/content-files.ts';
 import { RecordLog } from '../devices/record-log.ts';
-import { checkStoredFormat, RECORDS_FILE } from '../devices/stored-format.ts';
+import { checkStoredFormat, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
+import { whileStable } from '../devices/usage-database.ts';
 import { BackupError, decrypt, encrypt, MAX_MESSAGE_BYTES } from './backup-format.ts';
 import { packReplayTable, REPLAY_FILE } from '../http/replay-guard.ts';
 
@@ -25,7 +26,7 @@ const CONTENTS = 'contents';
 const OMITTED =
   /^(dashboard|keys|loaded|models|lock|pid|reserve|admin\.sock|lost\+found|\..*|journal-.*|(node|stderr)\.log|.*\.here)$/;
 /** Files that are being written. */
-const TEMPORARY = /\.(new|lock|erasing)$/;
+const TEMPORARY = /\.(new|(mdb-|new-)?lock|erasing)$/;
 const STAGING = '.restoring';
 const MAX_ROUNDS = 50;
 /** The most content files that are held open at once. */
@@ -86,7 +87,7 @@ export function backUp(folder: string, passphrase: string, progress: BackupProgr
       for (const name of unwritten()) yield* filesOf([name]);
       const bytes = readFileSync(path);
       yield* filesOf(unwritten().slice(0, MAX_OPEN));
-      const { records } = new RecordLog(path, new LiveIds([]), bytes.toString('latin1'));
+      const { records } = new RecordLog(path, new LiveIds([]), { bytes });
       const named = [...records.values()].flatMap(({ record }) => refsOf(record));
       const missed = named.map(({ hash }) => `${CONTENTS}/${hash}`).filter((name) => !written.has(name));
       // If a blob is missing for two successive log snapshots, it is lost. It was not just replaced during the backup.
@@ -108,6 +109,9 @@ export function backUp(folder: string, passphrase: string, progress: BackupProgr
     yield messageOf(SUMMARY, Buffer.from(JSON.stringify(summary)));
     yield* fileOf(REPLAY_FILE, replayTable);
     if (names.includes(RECORDS_FILE)) yield* recordsOf();
+    // The database follows the log, because a migration moves records from the log to the database.
+    const usage = join(folder, USAGE_FILE);
+    if (existsSync(usage)) yield* whileStable(usage, () => filesOf([USAGE_FILE]));
     for (const name of names)
       if (!written.has(name) && !name.startsWith(`${CONTENTS}/`)) yield* filesOf([name]);
   }

@@ -78,6 +78,7 @@ export class NodeRuntime {
       onFailed: (error) => events.onFailed(error),
       onUnwritten: ({ message: reason }) => log.warn({ reason }, 'cannot write the journal; retrying later'),
       onUnloadable: (model, reason) => log.warn({ model, reason }, 'cannot load a model; retrying'),
+      onMigrating: (progress) => log.info(progress),
       onPutBack: () => log.warn('the folder is a restored backup or a copy; rejoining as after an absence'),
     });
     const runtime: NodeRuntime = new NodeRuntime(live, log, events);

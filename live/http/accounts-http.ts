@@ -1,7 +1,8 @@
 /** Billing routes. Tariffs are public, an account is visible to its subscriber and operators, and the ledger to operators. */
+import { pipeline } from 'node:stream/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Express, Request, Response } from 'express';
 import { isOperator, recordsOf } from '../../core/economy/ledger/accounts.ts';
-import { billOf, billsOf, type Bill, type BillLine } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import {
   ledgerDocumentShape,
@@ -9,12 +10,13 @@ import {
   spendingShape,
   subscriptionShape,
   tariffShape,
-  useShape,
 } from '../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
-import { tokensOf, type Records } from '../../core/economy/ledger/records.ts';
-import { findKeepers, accountStatusOf } from '../../core/economy/usage/account-status.ts';
-import { gatewaysOf, recordsOfSubscriber } from '../../core/economy/usage/state.ts';
+import type { Records } from '../../core/economy/ledger/records.ts';
+import { findKeepers, accountStatusOf, historyOf } from '../../core/economy/usage/account-status.ts';
+import { summariseBill, summariseBills } from '../../core/economy/usage/charges.ts';
+import { gatewaysOf } from '../../core/economy/usage/state.ts';
+import { END_US } from '../../core/economy/usage/tables.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
@@ -26,6 +28,11 @@ import type { LiveNode } from '../node/live-node.ts';
 import type { Bookkeeper } from './bookkeeper.ts';
 import { nameOf, sendError } from './http-replies.ts';
 import type { Authenticator } from './authenticator.ts';
+import { itemise } from './itemised-bills.ts';
+
+/** With `?from=`, a response of `/v1/receipts` has at most this many receipts, unless they all belong to one month. */
+const PAGE_RECEIPTS = 20_000;
+const CHUNK_CHARACTERS = 1 << 17;
 
 export function routeAccounts(
   app: Express,
@@ -52,11 +59,19 @@ export function routeAccounts(
       answers.bill(subscriber, wallUs, month),
     ),
   );
-  app.get('/v1/receipts', (request, response) =>
-    answers.serve(authenticator, request, response, (subscriber, wallUs) =>
-      answers.receipts(subscriber, wallUs),
-    ),
-  );
+  app.get('/v1/receipts', (request, response) => {
+    const { from } = request.query;
+    if (from !== undefined && !/^\d{1,12}$/.test(String(from)))
+      return sendError(
+        response,
+        400,
+        'BAD_REQUEST',
+        'from: 0, or the `next` of the previous response, is expected',
+      );
+    return answers.serve(authenticator, request, response, (subscriber, wallUs) =>
+      answers.receipts(subscriber, wallUs, from === undefined ? null : Number(from)),
+    );
+  });
 }
 
 /** @param mayReadAll adds the ledger's documents and the bills, which are only for operators */
@@ -73,6 +88,18 @@ export async function describeLedger(
     balances: books === null ? null : Object.fromEntries(sumUpSubscribers(books.balances)),
     ...(mayReadAll ? { ...answers.documents(), bills } : {}),
   };
+}
+
+/** Joins pieces into chunks, and lets the node run after each chunk. */
+async function* inChunks(pieces: Iterable<string>): AsyncGenerator<string> {
+  let chunk = '';
+  for (const piece of pieces) {
+    if ((chunk += piece).length < CHUNK_CHARACTERS) continue;
+    yield chunk;
+    chunk = '';
+    await nextTurn();
+  }
+  yield chunk;
 }
 
 /** Sums all subscriber balances into one, so that the public cannot see individual accounts. */
@@ -132,12 +159,12 @@ class AccountAnswers {
   }
 
   /** Serves an account request if the caller is authorised and this gateway stores the account. */
-  serve(
+  async serve(
     authenticator: Authenticator,
     request: Request,
     response: Response,
-    tell: (subscriber: Peer, wallUs: number, month: number) => object,
-  ): void {
+    tell: (subscriber: Peer, wallUs: number, month: number) => Iterable<string>,
+  ): Promise<void> {
     const visit = authenticator.admitPerson(request, response);
     if (visit === null) return;
     const { node } = this.live.driver;
@@ -172,41 +199,52 @@ class AccountAnswers {
       const expected = parameters.billingMonthUs > 0 ? 'the number of a month' : 'a month such as 2026-12';
       return sendError(response, 400, 'BAD_REQUEST', `month: ${expected} is expected`);
     }
-    const about = { ...this.describe(), subscriber: this.live.ids.idOf(subscriber) };
-    response.json({ ...about, ...tell(subscriber, wallUs, month) });
+    try {
+      await pipeline(inChunks(tell(subscriber, wallUs, month)), response.type('json'));
+    } catch (error) {
+      // A client may leave before the end.
+      if ((error as NodeJS.ErrnoException).code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
+    }
   }
 
-  account(subscriber: Peer, wallUs: number): object {
-    const { subscription, ...stated } = accountStatusOf(this.live.driver.node, subscriber, wallUs);
-    return {
-      ...stated,
-      subscription: subscription === null ? null : this.toJson(subscriptionShape, subscription),
-    };
+  account(subscriber: Peer, wallUs: number): string[] {
+    const status = accountStatusOf(this.live.driver.node, subscriber, wallUs);
+    const subscription = status.subscription && this.toJson(subscriptionShape, status.subscription);
+    return [JSON.stringify({ ...this.about(subscriber), ...status, subscription })];
   }
 
   /** Returns a month's bill with the receipts that it is based on (R2-8). */
-  bill(subscriber: Peer, wallUs: number, month: number): object {
+  bill(subscriber: Peer, wallUs: number, month: number): Iterable<string> {
     const { node } = this.live.driver;
     const { parameters } = node.config;
-    const records = recordsOfSubscriber(node, subscriber);
-    const bill = billOf(records, parameters, subscriber, month);
-    const uses = bill?.lines.map(({ use }) => use) ?? [];
-    return {
-      ...this.signedAbout(records, subscriber),
-      receipts: this.listJson(useShape, uses),
-      bills: bill === null || startOfMonth(parameters, month) > wallUs ? [] : [billToJson(bill)],
-    };
+    const records = recordsOf(node);
+    const period = [startOfMonth(parameters, month), startOfMonth(parameters, month + 1)] as const;
+    const isBilled =
+      period[0] <= wallUs && summariseBill(historyOf(node, subscriber), records, parameters, month) !== null;
+    const fields = { ...this.about(subscriber), ...this.signedAbout(records, subscriber) };
+    return itemise(node, subscriber, { fields, period, months: isBilled ? [month] : [] });
   }
 
-  /** Returns the bills and receipts of all months. */
-  receipts(subscriber: Peer, wallUs: number): object {
+  /** Returns the bills and receipts of all months, or one page of whole months that starts with month `from`. */
+  receipts(subscriber: Peer, wallUs: number, from: number | null): Iterable<string> {
     const { node } = this.live.driver;
-    const records = recordsOfSubscriber(node, subscriber);
-    return {
-      ...this.signedAbout(records, subscriber),
-      receipts: this.listJson(useShape, records.uses.get(subscriber) ?? []),
-      bills: billsOf(records, node.config.parameters, subscriber, wallUs)?.map(billToJson) ?? [],
-    };
+    const { parameters } = node.config;
+    const [records, history] = [recordsOf(node), historyOf(node, subscriber)];
+    const first = from ?? 0;
+    const fromUs = startOfMonth(parameters, first);
+    const overflows = (month: number): boolean =>
+      month > first && history.totals(fromUs, startOfMonth(parameters, month + 1)).records > PAGE_RECEIPTS;
+    const next = from === null ? undefined : history.months(parameters).find(overflows);
+    const bills = summariseBills(history, records, parameters, wallUs) ?? [];
+    return itemise(node, subscriber, {
+      fields: { ...this.about(subscriber), ...this.signedAbout(records, subscriber), next },
+      period: [fromUs, next === undefined ? END_US : startOfMonth(parameters, next)],
+      months: bills.map(({ month }) => month).filter((month) => month >= first && month < (next ?? Infinity)),
+    });
+  }
+
+  private about(subscriber: Peer): object {
+    return { ...this.describe(), subscriber: this.live.ids.idOf(subscriber) };
   }
 
   /** Returns the operator-signed documents of an account. */
@@ -226,12 +264,4 @@ class AccountAnswers {
   private toJson(shape: Shape, value: unknown): unknown {
     return toJson(shape, value, (peer) => this.live.ids.idOf(peer));
   }
-}
-
-function billToJson({ month, fixedMicros, micros, roundingMicros, lines }: Bill): object {
-  return { month, fixedMicros, micros, roundingMicros, lines: lines.map(lineToJson) };
-}
-
-function lineToJson({ use, ...cost }: BillLine): object {
-  return { id: use.id, wallUs: use.wallUs, tokens: tokensOf(use), ...cost };
 }

@@ -1,10 +1,9 @@
-/** Computes a gateway's view of the ledger on demand. It yields often, because there may be a million usage records. */
+/** Computes a gateway's view of the ledger on demand. It yields often, because there may be many accounts. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
-import { billsOf } from '../../core/economy/billing/bill.ts';
 import { charge, deriveBooks, type Books, type Transaction } from '../../core/economy/billing/bookkeeping.ts';
-import { findKeepers } from '../../core/economy/usage/account-status.ts';
-import { recordsOfSubscriber } from '../../core/economy/usage/state.ts';
+import { findKeepers, historyOf } from '../../core/economy/usage/account-status.ts';
+import { summariseBills } from '../../core/economy/usage/charges.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 /** Bills and balances, computed from this gateway's usage records. */
@@ -62,7 +61,7 @@ export class Bookkeeper {
     for (const subscriber of records.subscriptions.keys()) {
       if (!findKeepers(node, subscriber).includes(node.self)) continue;
       kept++;
-      const own = billsOf(recordsOfSubscriber(node, subscriber), parameters, subscriber, wallUs);
+      const own = summariseBills(historyOf(node, subscriber), records, parameters, wallUs);
       isExact &&= own !== null;
       bills.push(...(own ?? []).map((bill) => charge(node.pure, parameters, bill, wallUs)));
       if (performance.now() < turnMs + TURN_MS) continue;

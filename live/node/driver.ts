@@ -1,4 +1,5 @@
 /** A live node's event loop. It feeds envelopes and real time to the core, and contains no protocol logic. */
+import type { Tables } from '../../core/feature/archive.ts';
 import { OBSERVER } from '../../core/kernel/peers.ts';
 import { NEVER_US, type Now } from '../../core/kernel/time.ts';
 import { decodeEnvelope, sizeOfEnvelope, Encoder } from '../../core/node/codec.ts';
@@ -13,6 +14,8 @@ import type { JournalStep } from '../devices/journal.ts';
 /** The driver's connections to the journal, devices and network. */
 export interface DriverHost {
   readonly journal: { append(step: JournalStep): void } | null;
+  /** The tables behind the node's archive. */
+  readonly tables: Tables;
   deviceOf(envelope: Envelope): Device;
   /** Sends an envelope to another node or a user. The envelope object is reused, so copy anything you keep. */
   send(envelope: Envelope, bytes: Uint8Array): void;
@@ -44,11 +47,20 @@ export class Driver {
   private alarmAtUs = NEVER_US;
   private isAlarmDue = false;
   private isRunning = false;
+  /** What the current step has read from the archive. Null between steps, when reads are not inputs of the core. */
+  private reads: Uint8Array[] | null = null;
 
   constructor(node: Node, surroundings: DriverHost) {
     this.node = node;
     this.surroundings = surroundings;
     this.encoder = new Encoder(node.pure);
+    node.archive = {
+      read: (shape, query) => {
+        const result = query(surroundings.tables);
+        this.reads?.push(this.encoder.document(shape, result));
+        return result;
+      },
+    };
   }
 
   get waiting(): number {
@@ -117,16 +129,19 @@ export class Driver {
     this.clocks.read(this.now);
     this.steps++;
     const outputs: Uint8Array[] = [];
+    const reads: Uint8Array[] = (this.reads = []);
     try {
       act();
       for (let i = 0; i < this.out.count; i++) outputs.push(this.encoder.envelope(this.out.at(i)));
     } catch (error) {
       this.isRunning = false;
-      journal?.append({ cause, now: this.now, input, outputs: [], broken: String(error) });
+      journal?.append({ cause, now: this.now, input, reads, outputs: [], broken: String(error) });
       this.surroundings.onBroken(error);
       return;
+    } finally {
+      this.reads = null;
     }
-    journal?.append({ cause, now: this.now, input, outputs, broken: null });
+    journal?.append({ cause, now: this.now, input, reads, outputs, broken: null });
     outputs.forEach((bytes, i) => this.act(this.out.at(i), bytes));
     this.out.clear();
     this.setAlarm();

@@ -43,6 +43,8 @@ export interface LiveNodeEvents {
   onFailed(error: Error): void;
   /** Called if the disk is a restored backup or a copy. The node rejoins as if after an absence, with a newer epoch. */
   onPutBack?(): void;
+  /** Reports the progress of converting a folder from an older stored format, which can take minutes. */
+  onMigrating?(progress: string): void;
   /** Called when the journal cannot be written, e.g. on a full disk. The node keeps running. */
   onUnwritten?(error: Error): void;
   onUnloadable?(model: string, reason: string): void;
@@ -103,7 +105,7 @@ export class LiveNode {
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;
   private readonly podContexts: PodContexts;
-  private readonly disk: Device;
+  private readonly disk: Disk;
   private readonly keys: Device;
   private readonly network: Device;
   private readonly acceleratorDevice: Device;
@@ -158,6 +160,15 @@ export class LiveNode {
       throw new Error(
         `${config.name}: maxPodBytes is ${maxPodBytes}; the limit in live mode is ${MAX_POD_BYTES}`,
       );
+    this.disk = new Disk(
+      folder,
+      this.ids,
+      this.contents,
+      (error) => this.fail(error),
+      () => this.events.onPutBack?.(),
+      () => this.room.doubt(),
+    );
+    this.disk.migrate((progress) => events.onMigrating?.(progress));
     const { count, number } = recordBoot(folder, Date.now() * 1_000);
     keepReserve(folder);
     this.room = new DiskSpace(folder);
@@ -186,14 +197,6 @@ export class LiveNode {
       },
     });
     this.boot = boot;
-    this.disk = new Disk(
-      folder,
-      this.ids,
-      this.contents,
-      (error) => this.fail(error),
-      () => this.events.onPutBack?.(),
-      () => this.room.doubt(),
-    );
     this.keys = new Keys(folder, this.identity, this.contents, (error) => this.fail(error));
     this.acceleratorDevice = new AcceleratorDevice({
       accelerator,
@@ -206,6 +209,7 @@ export class LiveNode {
     });
     this.driver = new Driver(createNode(self, nodeConfig, this.ids), {
       journal: this.journal,
+      tables: this.disk.usage,
       deviceOf: (envelope) => this.deviceOf(envelope),
       send: (envelope, bytes) => this.send(envelope, bytes),
       onNoted: (envelope, wallUs) => {
@@ -259,6 +263,7 @@ export class LiveNode {
     await nextTurn();
     this.http.closeAllConnections();
     await Promise.all([this.transport.close(), this.accelerator?.close()]);
+    this.disk.usage.close();
   }
 
   private send(envelope: Envelope, bytes: Uint8Array): void {

@@ -1,5 +1,7 @@
 /** Replays a live node's journal through the core, and compares the outputs. */
 import { readFileSync } from 'node:fs';
+import type { Archive } from '../../core/feature/archive.ts';
+import { decodeDocument } from '../../core/kernel/document-codec.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
@@ -190,6 +192,7 @@ class Replay {
       if (refusal !== null) return differ(entry.entry, 'input', 'an envelope', refusal);
     }
     const sent: Uint8Array[] = [];
+    this.node.archive = archiveOf(entry, this.ids);
     const broken = this.act(entry, envelope, sent);
     if (broken !== entry.broken)
       return differ(entry.entry, 'how the step ended', entry.broken ?? 'well', broken ?? 'well');
@@ -242,6 +245,19 @@ class Replay {
     const id = this.ids.idOf(peer);
     return this.names.get(id) ?? `${id.slice(0, 12)}…`;
   }
+}
+
+/** Returns an archive that answers a step's reads from the journal. */
+function archiveOf({ reads }: JournalEntry, ids: LiveIds): Archive {
+  let count = 0;
+  return {
+    read(shape) {
+      const result = reads?.[count++];
+      if (result === undefined)
+        throw new Error('the step reads usage records, but the journal has no such read');
+      return decodeDocument(Buffer.from(result, 'base64'), shape, ids)!;
+    },
+  };
 }
 
 const DEVICE_NAMES = ['', 'DISK', 'ACCELERATOR', 'OBSERVER', 'KEYS', 'NETWORK'];

@@ -18,6 +18,7 @@ import { createInvariants } from '../invariants/all.ts';
 import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
 import { sampleHealth } from '../invariants/support/node-conditions.ts';
 import { Lineage } from './lineage.ts';
+import { UsageTotalsCheck } from './usage-totals.ts';
 import { RestartConsistency } from './restart-determinism.ts';
 import type { Machine } from '../world/machine.ts';
 import { TRUTHS } from '../scenario/resolved-expectations.ts';
@@ -101,6 +102,8 @@ export class Checker implements Watcher {
   constructor(scenario: ResolvedScenario, isChecking = false) {
     const invariants = createInvariants(this.lineage, isChecking);
     if (scenario.calm !== undefined) invariants.push(new RestartConsistency(this.lineage));
+    if (scenario.calm !== undefined && scenario.clusters.some(({ economy }) => economy !== undefined))
+      invariants.push(new UsageTotalsCheck(this.lineage));
     invariants.push(...createExtensionInvariants(scenario, this.lineage));
     this.invariants = invariants.filter((one) => !isSuspended(scenario, one));
     this.calm = new RecoveryWatch(scenario);

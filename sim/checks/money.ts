@@ -4,7 +4,6 @@ import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { PURPOSES, type Purpose, type Use } from '../../core/economy/ledger/documents.ts';
 import { mergeUses, type Records } from '../../core/economy/ledger/records.ts';
-import type { Usage } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
@@ -15,6 +14,7 @@ import type { Treasurer } from '../people/treasurer.ts';
 import type { MoneyWitness } from '../scenario/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 import { findLifelines } from './lifelines.ts';
+import { usesAt } from '../invariants/economy/support/accounts.ts';
 import { INDEFINITE } from '../invariants/support/invariant.ts';
 
 /** One cluster's finances for one month. Amounts are in millionths of the currency. */
@@ -282,10 +282,8 @@ function usesOf({ machines, identities }: World, cluster: number, user: Peer): U
   return mergeUses(
     identities,
     machines.flatMap(({ cluster: home, node }) => {
-      const usage = home === cluster ? (node.features['usage'] as Usage | null) : null;
-      if (usage === null) return [];
-      const months = usage.accounts.get(node.pure.peerOf(id))?.months.values() ?? [];
-      const uses = [...months].flatMap((one) => [...one.values()]);
+      if (home !== cluster) return [];
+      const uses = [...usesAt(node, node.pure.peerOf(id)).values()];
       return uses.map((use) => ({
         ...use,
         subscriber: user,

@@ -54,9 +54,8 @@ function addMoney(facts: Facts, { features }: Node): void {
   const usage = features['usage'] as Usage | null;
   const settlement = features['settlement'] as Settlement | null;
   if (ledger !== null) facts.set('the ledger documents', listOf(ledger.documents.keys()));
-  for (const [subscriber, { months }] of usage?.accounts ?? [])
-    for (const [month, uses] of months)
-      facts.set(`the usage of subscriber ${subscriber} in month ${month}`, listOf(uses.keys()));
+  for (const [subscriber, { records }] of usage?.accounts ?? [])
+    if (records > 0) facts.set(`the number of usage records of subscriber ${subscriber}`, String(records));
   for (const [account, { batches, statements, settled, remittances }] of settlement?.accounts ?? []) {
     const entries = [...batches].map(([name, { length }]) => `${name}:${length}`);
     facts.set(`the usage entries of account ${account}`, listOf(entries));

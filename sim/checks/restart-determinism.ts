@@ -95,6 +95,7 @@ function bootFromDisk(world: World, machine: Machine): Node | null {
   const { self, given, pure } = machine.node;
   const now = world.stepper.clockOf(machine);
   const node = createNode(self, given, pure);
+  node.archive = machine.node.archive;
   const out = new Outbox();
   const bootCount = machine.bootCount + 1;
   boot(node, now, { bootCount, seedWords: [1, 2, 3, 4] }, out);

@@ -1,3 +1,4 @@
+import { isUsageKey } from '../../core/economy/usage/tables.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { DISK_FINE, DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
@@ -17,6 +18,7 @@ import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ModelCatalogue } from '../base/model-catalogue.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { archiveWrites, reopenArchive } from './archive.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { RecordInventory } from './record-inventory.ts';
 
@@ -112,12 +114,21 @@ export class SimulatedDisk {
   }
 }
 
+/** Prepares the disk for a boot. Corrupt usage records are lost. */
+export function mountDisk(machine: Machine): void {
+  reopenArchive(machine.node, () => {
+    const { platter } = machine;
+    const sound = platter.records.keys().filter((key) => !platter.isRotten(key));
+    return sound.map((key) => ({ key, record: platter.records.get(key)! }));
+  });
+}
+
 export function load(machine: Machine, { after }: Load): DeviceAnswer {
   const { platter } = machine;
   const { records } = platter;
   const keys = records
     .keys()
-    .filter((key) => key > after)
+    .filter((key) => key > after && !isUsageKey(key))
     .sort((left, right) => (left < right ? -1 : 1));
   const page = keys.slice(0, MAX_DISK_PAGE);
   const sound = page.filter((key) => !platter.isRotten(key));
@@ -157,7 +168,9 @@ export function completeWrite(world: World, machine: Machine, { n }: Envelope): 
   platter.writes = platter.writes.length === synced.length ? NONE : platter.writes.slice(at + 1);
   const lying = activeFaults(machine, 'lostWrite');
   for (const fault of lying) fault.affected++;
-  for (const { key, record } of at === 0 ? synced[0].writes : synced.flatMap(({ writes }) => writes)) {
+  const completed = at === 0 ? synced[0].writes : synced.flatMap(({ writes }) => writes);
+  archiveWrites(machine.node, completed);
+  for (const { key, record } of completed) {
     if (lying.length > 0 && !platter.unflushed.has(key))
       platter.unflushed.set(key, {
         record: platter.records.get(key) ?? null,

@@ -35,7 +35,9 @@ function copyWorld(world: World, watcher: Watcher | null): World {
   copier.share(world.library);
   for (const machine of world.machines) {
     copier.share(machine.wire);
-    copier.put(machine.node, cloneNode(machine.node));
+    const node = cloneNode(machine.node);
+    node.archive = copier.copy(node.archive);
+    copier.put(machine.node, node);
   }
   // Envelope bodies are immutable.
   for (const { want, answer, refused } of world.users.requests) {

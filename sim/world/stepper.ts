@@ -14,7 +14,7 @@ import { readClock, restartClock, WALL_EPOCH_US, worldUsAt } from '../base/clock
 import { BodySizes, measureEnvelope } from '../base/body-sizes.ts';
 import { BatchedAccelerators } from './batched-accelerators.ts';
 import { answerOf } from '../devices/devices.ts';
-import { completeWrite, losePower } from '../devices/disk.ts';
+import { completeWrite, losePower, mountDisk } from '../devices/disk.ts';
 import { completeKeys } from '../devices/keys.ts';
 import { haveSameVersion } from '../faults/node-faults.ts';
 import type { Machine } from './machine.ts';
@@ -65,6 +65,7 @@ export class Stepper {
       machine.diskLosses === 0 ? machine.bootCount + 1 : nextBootNumber(machine.bootCount, this.now.wallUs);
     const seedWords = seedWordsOf(world.roots.nodes, machine.key, machine.lives);
     machine.keepChain(machine.copyChain(this.chain).word(0x600d).integer(machine.bootCount));
+    mountDisk(machine);
     boot(machine.node, this.now, { bootCount: machine.bootCount, seedWords }, this.out);
     this.finishStep(machine, 0);
   }

@@ -249,6 +249,7 @@ describe('the journal of a live node', function () {
     const node = createNode(ids.peerOf(identity.id), readNodeConfig(config.node, ids), ids);
     const driver = new Driver(node, {
       journal,
+      tables: disk.usage,
       deviceOf: ({ to }) => (to === -1 ? disk : keys),
       send: ({ kind }) => void sent.push(nameOfKind(kind)),
       onNoted: () => undefined,

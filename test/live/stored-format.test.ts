@@ -62,9 +62,10 @@ describe('the stored format of a live node', () => {
     ] as const)
       it(`format ${format} is read completely, and upgraded without changing a record`, () => {
         writeFileSync(path, sample(format));
-        const log = new RecordLog(path, ids);
-        expect([log.records.size, log.corrupt.size]).to.deep.equal([count, 0]);
-        const records = [...log.records.values()].map(({ record }) => record);
+        const usage = new Map<string, DiskWrite>();
+        const log = new RecordLog(path, ids, { onUsage: (one) => usage.set(one.key, one) });
+        const records = [...log.records.values(), ...usage.values()].flatMap(({ record }) => record ?? []);
+        expect([records.length, log.corrupt.size]).to.deep.equal([count, 0]);
         const hashes = records.flatMap(
           ({ pod }) => pod?.copy?.versions.map(({ content }) => content.hash) ?? [],
         );
@@ -76,9 +77,9 @@ describe('the stored format of a live node', () => {
           expect(readDocument(ids, disk!, document), `a document of ${feature}`).not.to.equal(null);
         }
         log.append(write('new'));
-        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 3\n');
+        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 4\n');
         expect(read().slice(0, upgraded.length)).to.equal(upgraded);
-        expect(new RecordLog(path, ids).records.size).to.equal(count + 1);
+        expect(new RecordLog(path, ids).records).to.deep.equal(log.records);
         expect(listDamagedLogs(folder)).to.deep.equal([]);
       });
 
@@ -87,7 +88,7 @@ describe('the stored format of a live node', () => {
       writeFileSync(file, '{"format":1,"bootCount":7,"bootNumber":9000}');
       expect(recordBoot(folder, 0)).to.deep.equal({ count: 8, number: 9_001 });
       const fields = JSON.parse(read(file));
-      expect(fields).to.include({ format: 3, version: VERSION, boots: 8 });
+      expect(fields).to.include({ format: 4, version: VERSION, boots: 8 });
       // 0.1.0 requires an integer here before it opens the log, and prints any other value.
       expect(fields.bootCount).to.be.a('string').that.includes('needs Watershed 0.2.0 or later');
       expect(recordBoot(folder, 0).count).to.equal(9);
@@ -96,9 +97,9 @@ describe('the stored format of a live node', () => {
 
   describe('of a later release', () => {
     for (const [name, text, advice] of [
-      ['records.log', 'watershed records 4\nanything\n', 'the later release'],
+      ['records.log', 'watershed records 5\nanything\n', 'the later release'],
       ['records.log', 'watershed records 12 compressed', 'the later release'],
-      ['boot-count.json', '{"format":4,"version":"0.3.0","boots":1}', 'Watershed 0.3.0 or later'],
+      ['boot-count.json', '{"format":5,"version":"0.4.0","boots":1}', 'Watershed 0.4.0 or later'],
     ] as const)
       it(`is refused by node and launcher, and no file changes: ${JSON.stringify(text)}`, async () => {
         const own = join(folder, 'nodes', 'france.gateway');
@@ -112,7 +113,7 @@ describe('the stored format of a live node', () => {
           (federation) => federation.stop(),
           (error) => error.message,
         );
-        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 3');
+        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 4');
         expect(snapshot()).to.deep.equal(before);
       });
 

@@ -3,7 +3,7 @@ import { addCost, isExact, roundUp } from '../ledger/amounts.ts';
 import { dayOf, monthOf, startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Tariff, type Use } from '../ledger/documents.ts';
 import { isEnding, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
-import { addTokens, createMeter, totalOf, type BillTotal } from './meter.ts';
+import { addTokens, createMeter, totalOf, type BillTotal, type Meter } from './meter.ts';
 import { findTariff } from '../ledger/tariffs.ts';
 
 /** The charge for one usage record. Storage records have no tokens. */
@@ -27,6 +27,8 @@ export interface Bill extends BillTotal {
   readonly lines: readonly BillLine[];
 }
 
+export type BillSummary = Omit<Bill, 'lines'>;
+
 /** Returns the bill for one month, or null if a sum exceeds the safe integer range. */
 export function billOf(records: Records, billing: Billing, subscriber: Peer, month: number): Bill | null {
   const all = records.uses.get(subscriber) ?? [];
@@ -45,8 +47,22 @@ function chargeMonth(
   const tariff = findFirstTariff(records, billing, subscriber, month);
   const fixedMicros = tariff?.fixedMicros ?? 0;
   const meter = createMeter();
+  const lines = uses.map(createLinePricer(records, billing, subscriber, meter));
+  const { micros, roundingMicros } = totalOf(meter, fixedMicros);
+  const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
+  if (!isExact(micros) || !isExact(tokens)) return null;
+  return { subscriber, month, tariff, fixedMicros, lines, micros, roundingMicros };
+}
+
+/** Returns a function that prices one month's usage records, which it must get in order, and adds them to the meter. */
+export function createLinePricer(
+  records: Records,
+  billing: Billing,
+  subscriber: Peer,
+  meter: Meter,
+): (use: Use) => BillLine {
   let [day, lifelines] = [-1, 0];
-  const lines = uses.map((use): BillLine => {
+  return (use) => {
     const tokens = tokensOf(use);
     const current = findTariff(records.tariffs, use.wallUs);
     const subscription = subscriptionAt(records, subscriber, use.wallUs);
@@ -68,15 +84,11 @@ function chargeMonth(
     const prepaidTokens = meter.prepaidTokens - prepaidBefore;
     const meteredTokens = tokens - prepaidTokens;
     return { use, freeTokens: 0, prepaidTokens, meteredTokens, micros: roundUp(meter.cost) - before };
-  });
-  const { micros, roundingMicros } = totalOf(meter, fixedMicros);
-  const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
-  if (!isExact(micros) || !isExact(tokens)) return null;
-  return { subscriber, month, tariff, fixedMicros, lines, micros, roundingMicros };
+  };
 }
 
 /** Returns the tariff that sets the month's fixed charge. The charge is not prorated. */
-function findFirstTariff(
+export function findFirstTariff(
   { tariffs, subscriptions }: Records,
   billing: Billing,
   subscriber: Peer,
@@ -92,6 +104,20 @@ function findFirstTariff(
   return null;
 }
 
+/** Lists the months for which a subscriber has a bill, up to a date. */
+export function billedMonthsOf(
+  records: Records,
+  billing: Billing,
+  subscriber: Peer,
+  untilWallUs: number,
+): number[] {
+  const subscriptions = records.subscriptions.get(subscriber) ?? [];
+  if (subscriptions.length === 0 || records.tariffs.length === 0) return [];
+  const first = monthOf(billing, Math.max(subscriptions[0].fromWallUs, records.tariffs[0].fromWallUs));
+  const last = monthOf(billing, Math.min(untilWallUs, subscriptions.at(-1)!.untilWallUs - 1));
+  return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+}
+
 /** Returns all of a subscriber's bills up to a date, including the unfinished month. Null on overflow. */
 export function billsOf(
   records: Records,
@@ -99,8 +125,6 @@ export function billsOf(
   subscriber: Peer,
   untilWallUs: number,
 ): Bill[] | null {
-  const subscriptions = records.subscriptions.get(subscriber) ?? [];
-  if (subscriptions.length === 0 || records.tariffs.length === 0) return [];
   const byMonth = new Map<number, Use[]>();
   for (const use of records.uses.get(subscriber) ?? []) {
     const month = monthOf(billing, use.wallUs);
@@ -108,10 +132,8 @@ export function billsOf(
     if (others === undefined) byMonth.set(month, [use]);
     else others.push(use);
   }
-  const first = Math.max(subscriptions[0].fromWallUs, records.tariffs[0].fromWallUs);
-  const last = Math.min(untilWallUs, subscriptions.at(-1)!.untilWallUs - 1);
   const bills: Bill[] = [];
-  for (let month = monthOf(billing, first); month <= monthOf(billing, last); month++) {
+  for (const month of billedMonthsOf(records, billing, subscriber, untilWallUs)) {
     const bill = chargeMonth(records, billing, subscriber, month, byMonth.get(month) ?? []);
     if (bill === null) return null;
     bills.push(bill);
@@ -127,7 +149,21 @@ export function balanceOf(
   untilWallUs: number,
   paidUntilWallUs = untilWallUs,
 ): number | null {
-  const bills = billsOf(records, billing, subscriber, untilWallUs);
+  return balanceAfter(
+    billsOf(records, billing, subscriber, untilWallUs),
+    records,
+    subscriber,
+    paidUntilWallUs,
+  );
+}
+
+/** Like `balanceOf`, for bills that have already been computed. */
+export function balanceAfter(
+  bills: readonly BillTotal[] | null,
+  records: Records,
+  subscriber: Peer,
+  paidUntilWallUs: number,
+): number | null {
   if (bills === null) return null;
   const rebates = records.spendings.filter(({ purpose }) => PURPOSES[purpose] === 'rebate');
   const credits = [...records.payments, ...rebates].filter(

@@ -1,6 +1,6 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { isExact, shareOf } from '../ledger/amounts.ts';
-import { billsOf, type Bill } from './bill.ts';
+import { billsOf, type BillSummary } from './bill.ts';
 import { startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Payment, type Spending } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
@@ -90,7 +90,7 @@ export function reversedTransactions(pure: Pure, { reversed }: Records): Transac
 export function charge(
   pure: Pure,
   billing: Billing,
-  bill: Bill,
+  bill: BillSummary,
   untilWallUs: number,
   account = accountOf(pure, bill.subscriber),
 ): Transaction {
@@ -127,7 +127,7 @@ export function splitBill({ micros, roundingMicros }: BillTotal, tariff: TariffT
   return { income, renewal, jobs, levy, rounding: micros - income - renewal - jobs - levy };
 }
 
-function entriesOf(bill: Bill, debtor: string): Entry[] {
+function entriesOf(bill: BillSummary, debtor: string): Entry[] {
   const { micros, tariff } = bill;
   if (tariff === null || micros === 0) return [];
   const { income, renewal, jobs, levy, rounding } = splitBill(bill, tariff);

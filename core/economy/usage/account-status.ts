@@ -1,13 +1,16 @@
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
+import { derived } from '../../kernel/shape.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID, type Priority } from '../../schema/priority.ts';
-import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
-import { balanceOf } from '../billing/bill.ts';
+import { recordsOf, subscriptionOf, tariffAt } from '../ledger/accounts.ts';
+import { balanceAfter } from '../billing/bill.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import type { Subscription } from '../ledger/documents.ts';
 import { subscriptionAt } from '../ledger/records.ts';
 import { findTariff } from '../ledger/tariffs.ts';
-import { gatewaysOf, keepersOf, recordsOfSubscriber, requestsOf, type Usage } from './state.ts';
+import { summariseBills } from './charges.ts';
+import type { History } from './history.ts';
+import { gatewaysOf, keepersOf, readHistory, type Usage } from './state.ts';
 
 /** An account's status, as computed by a keeper (a gateway that stores the subscriber's usage records). */
 export interface AccountStatus {
@@ -36,17 +39,26 @@ export function findKeepers(node: Node, subscriber: Peer): Peer[] {
   return keepersOf({ node }, gatewaysOf({ node }), subscriber);
 }
 
+/** Returns a subscriber's usage records for a reader outside the core. It is valid until the node's next step. */
+export function historyOf(node: Node, subscriber: Peer): History {
+  return readHistory(node, subscriber, derived<History>(), (history) => history);
+}
+
 export function accountStatusOf(node: Node, subscriber: Peer, wallUs: number): AccountStatus {
   const { parameters } = node.config;
-  const records = recordsOfSubscriber(node, subscriber);
+  const [records, history] = [recordsOf(node), historyOf(node, subscriber)];
   const day = dayOf(parameters, wallUs);
-  const today = records.uses.get(subscriber)!.filter((use) => dayOf(parameters, use.wallUs) === day);
-  const used = today.reduce((sum, use) => sum + requestsOf(use), 0);
+  const used = history.requestsOn(parameters, day);
   const usage = node.features['usage'] as Usage | null;
   const lifelines = findTariff(records.tariffs, wallUs)?.lifelineRequests ?? 0;
   return {
     subscription: subscriptionAt(records, subscriber, wallUs),
-    balanceMicros: balanceOf(records, parameters, subscriber, wallUs),
+    balanceMicros: balanceAfter(
+      summariseBills(history, records, parameters, wallUs),
+      records,
+      subscriber,
+      wallUs,
+    ),
     isInArrears: usage?.accounts.get(subscriber)?.isInArrears === true,
     lifelinesLeft: Math.max(0, lifelines - used),
     nextDayWallUs: startOfDay(parameters, day + 1),

@@ -37,7 +37,8 @@ import {
   insertUse,
   usageOf,
   usageShape,
-  writeUse,
+  noteStored,
+  restoreAccounts,
   type Pending,
   type Usage,
   type UsageStep,
@@ -86,10 +87,8 @@ export const usage: Feature<Usage, Use> = {
       ...{ body: usesPageShape, class: REPLICATION, costUs: 10 },
     },
   ],
-  onRestored(step, _, use) {
-    insertUse(step, use);
-  },
   onReady(step) {
+    restoreAccounts(step);
     if (step.state !== null) startRounds(step);
   },
   nextWakeUs: nextReplicationUs,
@@ -116,6 +115,7 @@ export const usage: Feature<Usage, Use> = {
   },
   onKept(step, n, isKept) {
     const { node } = step;
+    if (isKept) noteStored(usageOf(step), n);
     const { writes, pending } = usageOf(step);
     const write = writes.get(n);
     if (write === undefined) return;
@@ -175,10 +175,9 @@ function sign(step: UsageStep, use: Use, pending: Pending | null): void {
 function store(step: UsageStep, use: Use): void {
   const { self } = step.node;
   startRounds(step);
-  const kept = insertUse(step, use);
-  if (kept !== null) writeUse(step, kept, self);
+  if (insertUse(step, use, self)) return;
   // This gateway has already answered the same request.
-  else if (isOnDisk(step, use)) releaseHeldAnswer(step, use.id, self);
+  if (isOnDisk(step, use)) releaseHeldAnswer(step, use.id, self);
 }
 
 /** Releases the held answer and sends the receipt, now that `holder` has the usage record on disk. */

@@ -1,18 +1,21 @@
-import { compareTexts } from '../../kernel/texts.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { integer, list, optional, peer, record, shared, type Of } from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { isOperator } from '../ledger/accounts.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
-import { gatewaysOf, keepersOf, type UsageStep } from './state.ts';
+import { monthOf, startOfMonth, type Billing } from '../billing/calendar.ts';
+import { gatewaysOf, keepersOf, listUses, type UsageStep } from './state.ts';
+import { END_US, keyAt, keyOfUse } from './tables.ts';
 
 /** Paged reads of a node's usage records. Subscribers see their own, and operators see all. */
 export const USES_QUERY = kindOf('DISCOVER', 11);
 export const USES_PAGE = kindOf('RESPONSE', 30);
 
 const MAX_PAGE = 16;
-/** A cursor: the last record of the previous page. */
+/** The length limit of a cursor's `id`, which holds an archive key. The key of a hashed id is shorter. */
+const MAX_CURSOR = 128;
+/** A cursor: the `next` of the previous page, or a month and an empty id to start at that month. */
 const cursorShape = record({ subscriber: peer, month: integer, id: documentId });
 type Cursor = Readonly<Of<typeof cursorShape>>;
 export const usesQueryShape = record({
@@ -57,24 +60,27 @@ export function pageFrom(
   return { uses, next: null, keepers };
 }
 
-/** Yields usage records ordered by subscriber, month and id. */
+/** Yields usage records ordered by subscriber, date and id. */
 function* usesAfter(
   { node, state }: UsageStep,
   subscribers: readonly Peer[],
   after: Cursor | null,
 ): Generator<[Cursor, Use]> {
-  const { pure } = node;
+  const { pure, config } = node;
+  // This fills a page and shows whether another follows, even if all pending records are hidden.
+  const limit = MAX_PAGE + 1 + (state?.pending.size ?? 0);
   const inOrder = [...subscribers].sort((left, right) => pure.rank(left) - pure.rank(right));
   const first = after === null ? -1 : pure.rank(after.subscriber);
   for (const subscriber of inOrder.filter((one) => pure.rank(one) >= first)) {
-    const isFirst = subscriber === after?.subscriber;
-    const months = state?.accounts.get(subscriber)?.months ?? new Map<number, Map<string, Use>>();
-    for (const month of [...months.keys()].sort((left, right) => left - right)) {
-      if (isFirst && month < after.month) continue;
-      const uses = months.get(month)!;
-      for (const id of [...uses.keys()].sort(compareTexts))
-        if (!isFirst || month > after.month || id > after.id)
-          yield [{ subscriber, month, id }, uses.get(id)!];
+    const from = subscriber === after?.subscriber ? keyAfter(config.parameters, after) : '';
+    for (const use of listUses(node, subscriber, { from, before: keyAt(END_US), limit })) {
+      const month = monthOf(config.parameters, use.wallUs);
+      yield [{ subscriber, month, id: keyOfUse(use).slice(0, MAX_CURSOR) }, use];
     }
   }
+}
+
+function keyAfter(billing: Billing, { month, id }: Cursor): string {
+  if (id !== '') return `${id}\0`;
+  return keyAt(month > monthOf(billing, END_US) ? END_US : startOfMonth(billing, month));
 }

@@ -1,4 +1,5 @@
 import type { Peer } from '../../kernel/peers.ts';
+import { flag } from '../../kernel/shape.ts';
 import type { AnsweredRequest, Ranking } from '../../requests/node.ts';
 import { hasBegun, type Search } from '../../requests/search-state.ts';
 import { refusal } from '../../base/request-outcome.ts';
@@ -6,21 +7,14 @@ import { DEADLINE_EXCEEDED, OVERLOADED } from '../../schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../schema/priority.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
-import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
-import { balanceOf } from '../billing/bill.ts';
+import { recordsOf, subscriptionOf, tariffAt } from '../ledger/accounts.ts';
+import { balanceAfter } from '../billing/bill.ts';
 import { minorUnitOf } from '../billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../ledger/names.ts';
-import {
-  accountOf,
-  findUse,
-  isKeeper,
-  recordsOfSubscriber,
-  requestsOf,
-  usageOf,
-  type Account,
-  type UsageStep,
-} from './state.ts';
 import { because } from '../../wording/reason.ts';
+import { accountOf, findUse, isKeeper, readHistory, usageOf, type Account, type UsageStep } from './state.ts';
+import { summariseBills } from './charges.ts';
+import { requestsOf } from './totals.ts';
 
 /** Assigns a request's priority, or rejects it (R2-5). Returns null if no tariff is in force. */
 export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking | null {
@@ -83,13 +77,16 @@ export function isInArrears(step: UsageStep, subscriber: Peer, account: Account)
   const { node, now } = step;
   const { parameters } = node.config;
   const dayUs = startOfDay(parameters, 1);
-  if (account.months.size === 0) return account.isInArrears;
+  if (account.records === 0) return account.isInArrears;
   if (now.wallUs < account.judgedWallUs + dayUs / CHECKS_PER_DAY) return account.isInArrears;
   account.judgedWallUs = now.wallUs;
   if (!isKeeper(step, subscriber)) return account.isInArrears;
   const untilWallUs = now.wallUs - parameters.arrearsNoticeUs;
-  const known = recordsOfSubscriber(node, subscriber, untilWallUs);
-  const coin = minorUnitOf(known.tariffs.at(-1)?.tariff.currency ?? '');
-  account.isInArrears = (balanceOf(known, parameters, subscriber, untilWallUs, now.wallUs) ?? 0) <= -coin;
+  const records = recordsOf(node);
+  const coin = minorUnitOf(records.tariffs.at(-1)?.tariff.currency ?? '');
+  account.isInArrears = readHistory(node, subscriber, flag, (history) => {
+    const bills = summariseBills(history, records, parameters, untilWallUs, untilWallUs + 1);
+    return (balanceAfter(bills, records, subscriber, now.wallUs) ?? 0) <= -coin;
+  });
   return account.isInArrears;
 }

@@ -1,12 +1,10 @@
 import { compareTexts } from '../../kernel/texts.ts';
-import { Digest } from '../../kernel/digest.ts';
-import { sumUp } from '../../kernel/growing-map.ts';
 import { append } from '../../kernel/lists.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { flag, integer, list, peer, record, shared, text, upTo, type Of } from '../../kernel/shape.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
-import { dayOf } from '../billing/calendar.ts';
+import { dayOf, monthOf, startOfMonth } from '../billing/calendar.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
 import { isInArrears } from './quotas.ts';
@@ -18,34 +16,42 @@ import {
   gatewaysOf,
   isKeeper,
   keepersOf,
-  requestsOf,
+  listUses,
+  readHistory,
   insertUse,
   usageOf,
-  writeUse,
-  type Account,
+  type Resend,
   type Usage,
   type UsageStep,
 } from './state.ts';
+import { keyAt, keyOfUse } from './tables.ts';
+import { requestsOf } from './totals.ts';
 
 /**
  * Each usage record is replicated to the subscriber's two keepers, which are gateways (R2-10). The node that created it
  * retries until both acknowledge the write. Periodic anti-entropy between keepers repairs lost disks, restored backups
  * and new keepers.
+ *
+ * A month that differs is resent a page at a time, newest record first, until the checksums agree. A crash or an outage
+ * leaves out recent records, so its repair does not resend the whole month (R2-11).
  */
 export const USES_PUSH = kindOf('REPLICATE', 7);
 export const USES_ACK = kindOf('REPLICATE', 8);
 export const USES_SYNC = kindOf('DISCOVER', 15);
 
-/** Batching delay. AGAIN_US is the retry interval, and ROUND_US the anti-entropy interval. */
+/** Batching delay. RETRY_US is the retry interval, and ROUND_US the anti-entropy interval. */
 const BATCH_US = 1_000_000;
 const RETRY_US = 5_000_000;
 const ROUND_US = 60_000_000;
+/** While a month is being resent, the delay between an acknowledgement and the next page. */
+const PAGE_US = 250_000;
 /** Anti-entropy skips records newer than this: a request lasts up to 60 s, and clocks differ by up to 30 s. */
 const SETTLED_US = 120_000_000;
 
 const MAX_PUSHED = 16;
 /** Maximum messages sent to one keeper at once. */
 const MAX_MESSAGES = 8;
+const MAX_IN_FLIGHT = MAX_MESSAGES * MAX_PUSHED;
 const ACCOUNTS_A_ROUND = 64;
 const MAX_COMPARED = 256;
 
@@ -61,7 +67,9 @@ export const usesAckShape = record({
 });
 export type UsesAck = Readonly<Of<typeof usesAckShape>>;
 
-const monthShape = record({ subscriber: peer, month: integer, sum: text(16) });
+const checksumShape = text(16);
+const monthsShape = list(integer, Infinity);
+const monthShape = record({ subscriber: peer, month: integer, sum: checksumShape });
 export const usesSyncShape = record({
   /** The checksums exclude usage records dated after this time. */
   untilWallUs: integer,
@@ -119,12 +127,48 @@ function pushFresh(step: UsageStep, usage: Usage): void {
     }
     for (const keeper of lacking) if (keeper !== self) append(missing, keeper, use);
   }
+  for (const subscriber of [...usage.resends.keys()].sort(
+    (left, right) => rankOf(step, left) - rankOf(step, right),
+  ))
+    resendPages(step, subscriber, keepersOf(step, gateways, subscriber), missing);
   for (const keeper of [...missing.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right))) {
-    const uses = missing.get(keeper)!.slice(0, MAX_MESSAGES * MAX_PUSHED);
+    const uses = missing.get(keeper)!.slice(0, MAX_IN_FLIGHT);
     for (let i = 0; i < uses.length; i += MAX_PUSHED)
       step.send(USES_PUSH, keeper, { uses: uses.slice(i, i + MAX_PUSHED) });
   }
-  usage.nextBringUs = usage.fresh.size === 0 ? NEVER_US : step.now.monoUs + RETRY_US;
+  usage.nextBringUs = usage.fresh.size + usage.resends.size === 0 ? NEVER_US : step.now.monoUs + RETRY_US;
+}
+
+/** Queues the next records of the months that are being resent, as far as the keepers' lists in `missing` have room. */
+function resendPages(
+  step: UsageStep,
+  subscriber: Peer,
+  keepers: readonly Peer[],
+  missing: Map<Peer, Use[]>,
+): void {
+  const { node } = step;
+  const { resends, fresh } = usageOf(step);
+  const months = resends.get(subscriber)!;
+  const others = keepers.filter((keeper) => keeper !== node.self);
+  if (others.length === 0) months.clear();
+  for (const [month, { before, pages }] of [...months].sort(([left], [right]) => right - left)) {
+    const limit = MAX_IN_FLIGHT - Math.max(...others.map((keeper) => missing.get(keeper)?.length ?? 0));
+    if (limit <= 0) return;
+    // Keepers compare the month again after 1, 2, 4, … pages.
+    if (pages > 0 && (pages & (pages - 1)) === 0 && keepers.includes(node.self)) {
+      const untilWallUs = step.now.wallUs - SETTLED_US;
+      sendChecksums(step, others[0], [sumOf(step, subscriber, month, untilWallUs)], untilWallUs, 0);
+    }
+    const from = keyAt(startOfMonth(node.config.parameters, month));
+    const page = listUses(node, subscriber, { from, before, limit, isReversed: true });
+    for (const use of page) {
+      if (!fresh.has(use.id)) for (const keeper of others) append(missing, keeper, use);
+      queueForKeepers(step, use, [node.self]);
+    }
+    if (page.length < limit) months.delete(month);
+    else months.set(month, { before: keyOfUse(page.at(-1)!), pages: pages + 1 });
+  }
+  if (months.size === 0) resends.delete(subscriber);
 }
 
 function rankOf({ node }: UsageStep, peer: Peer): number {
@@ -138,19 +182,16 @@ export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): vo
   startRounds(step);
   const stored: Use[] = [];
   for (const use of uses) {
+    if (use.subscriber < 0) continue;
     if (!pure.verify(use.gateway, nameOf(pure, 'use', use), use.signature)) continue;
-    const kept = usage.uses < config.parameters.maxUses ? insertUse(step, use) : null;
-    if (kept !== null) writeUse(step, kept, from);
-    else if (isOnDisk(step, use)) stored.push(use);
+    const isNew = usage.unstored.size < config.parameters.maxUses && insertUse(step, use, from);
+    if (!isNew && isOnDisk(step, use)) stored.push(use);
   }
   sendAck(step, from, stored);
 }
 
 export function isOnDisk(step: UsageStep, use: Use): boolean {
-  const isWriting = [...usageOf(step).writes.values()].some(
-    (write) => write.use.id === use.id && !write.isKept,
-  );
-  return !isWriting && findUse(step, use) !== undefined;
+  return !usageOf(step).unstored.has(use.id) && findUse(step, use) !== undefined;
 }
 
 /** Handles a finished write of a received record. Acknowledges when all of that sender's writes are done. */
@@ -200,13 +241,17 @@ function countUnacked(step: UsageStep, subscriber: Peer, day: number, member: Pe
 export function onUsesAck(step: UsageStep, { uses, accounts }: UsesAck, from: Peer): void {
   const usage = usageOf(step);
   for (const { id, tokens } of uses) noteHolder(step, id, tokens, from);
+  if (usage.resends.size > 0) usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + PAGE_US);
   for (const { subscriber, day, requests, isInArrears } of accounts) {
     const account = accountOf(usage, subscriber);
     // A keeper counts its own records. Adding the other keeper's count could count some twice.
     if (day < account.day || isKeeper(step, subscriber)) continue;
     account.day = day;
     // The local count is a lower bound, because `fresh` omits records being written and the keeper may have lost data.
-    account.requests = Math.max(requests + countFresh(step, subscriber, day, from), countOwn(step, account));
+    account.requests = Math.max(
+      requests + countFresh(step, subscriber, day, from),
+      countOwn(step, subscriber, day),
+    );
     account.isInArrears = isInArrears;
   }
 }
@@ -221,13 +266,14 @@ function countFresh(step: UsageStep, subscriber: Peer, day: number, keeper: Peer
   return count;
 }
 
-/** Counts this node's records for the account's latest day. */
-function countOwn({ node }: UsageStep, { months, day }: Account): number {
-  let count = 0;
-  for (const uses of months.values())
-    for (const use of uses.values())
-      if (dayOf(node.config.parameters, use.wallUs) === day) count += requestsOf(use);
-  return count;
+/** Counts this node's records for a day. */
+function countOwn({ node }: UsageStep, subscriber: Peer, day: number): number {
+  return readHistory(node, subscriber, integer, (history) => history.requestsOn(node.config.parameters, day));
+}
+
+/** Lists the months for which this node has records of a subscriber. */
+function monthsOf({ node }: UsageStep, subscriber: Peer): number[] {
+  return readHistory(node, subscriber, monthsShape, (history) => history.months(node.config.parameters));
 }
 
 /** Runs anti-entropy for the next batch of accounts, and hands over accounts that belong to other keepers. */
@@ -239,10 +285,10 @@ function syncAccounts(step: UsageStep, usage: Usage): void {
   const inOrder = [...usage.accounts.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right));
   const from = usage.roundFrom === null ? 0 : Math.max(0, inOrder.indexOf(usage.roundFrom));
   for (const subscriber of inOrder.slice(from, from + ACCOUNTS_A_ROUND)) {
-    const { months } = usage.accounts.get(subscriber)!;
     const keepers = keepersOf(step, gateways, subscriber);
-    for (const month of [...months.keys()].sort((left, right) => left - right)) {
-      if (!keepers.includes(self)) pushMonth(step, months.get(month)!, untilWallUs);
+    if (keepers.every((keeper) => keeper === self)) continue;
+    for (const month of monthsOf(step, subscriber)) {
+      if (!keepers.includes(self)) resendMonth(step, subscriber, month, untilWallUs);
       else
         for (const keeper of keepers)
           if (keeper !== self) append(told, keeper, sumOf(step, subscriber, month, untilWallUs));
@@ -267,48 +313,62 @@ function sendChecksums(
 
 /** Handles another keeper's checksums. For each month that differs, both keepers resend their records. */
 export function onUsesSync(step: UsageStep, { untilWallUs, months, step: at }: UsesSync, from: Peer): void {
-  const differing = months
-    .map(({ subscriber, month, sum }) => ({ sum, own: sumOf(step, subscriber, month, untilWallUs) }))
-    .filter(({ sum, own }) => own.sum !== sum)
-    .map(({ own }) => own);
-  for (const { subscriber, month } of differing)
-    pushMonth(step, step.state?.accounts.get(subscriber)?.months.get(month), untilWallUs);
-  if (at === 0) sendChecksums(step, from, differing, untilWallUs, 1);
+  const replies: UsesSync['months'] = [];
+  for (const { subscriber, month, sum } of months) {
+    const own = sumOf(step, subscriber, month, untilWallUs);
+    if (own.sum !== sum) resendMonth(step, subscriber, month, untilWallUs);
+    // Replying with an equal checksum lets the other keeper stop resending too.
+    if (own.sum !== sum || endResend(step, subscriber, month, untilWallUs, from)) replies.push(own);
+  }
+  if (at === 0) sendChecksums(step, from, replies, untilWallUs, 1);
 }
 
-function pushMonth(step: UsageStep, uses: ReadonlyMap<string, Use> | undefined, untilWallUs: number): void {
-  for (const use of uses?.values() ?? [])
-    if (use.wallUs <= untilWallUs) queueForKeepers(step, use, [step.node.self]);
+/** Returns the period of a month that ends with `untilWallUs` at the latest. */
+function periodOf({ node }: UsageStep, month: number, untilWallUs: number): [fromUs: number, endUs: number] {
+  const { parameters } = node.config;
+  const endUs = untilWallUs + 1;
+  if (month > monthOf(parameters, untilWallUs)) return [endUs, endUs];
+  return [startOfMonth(parameters, month), Math.min(endUs, startOfMonth(parameters, month + 1))];
+}
+
+/** Starts to resend a month's records up to a date to their keepers, unless that is already in progress. */
+function resendMonth(step: UsageStep, subscriber: Peer, month: number, untilWallUs: number): void {
+  const period = periodOf(step, month, untilWallUs);
+  if (readHistory(step.node, subscriber, flag, (history) => history.totals(...period).records === 0)) return;
+  const usage = usageOf(step);
+  const months = usage.resends.get(subscriber) ?? new Map<number, Resend>();
+  if (!months.has(month))
+    usage.resends.set(subscriber, months.set(month, { before: keyAt(period[1]), pages: 0 }));
+  usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + BATCH_US);
+}
+
+/** Stops resending a month if the other keeper has all its remaining records. Returns true if it stopped. */
+function endResend(
+  step: UsageStep,
+  subscriber: Peer,
+  month: number,
+  untilWallUs: number,
+  other: Peer,
+): boolean {
+  const months = step.state?.resends.get(subscriber);
+  const before = months?.get(month)?.before;
+  if (before === undefined || before > keyAt(untilWallUs + 1)) return false;
+  const keepers = keepersOf(step, gatewaysOf(step), subscriber);
+  return keepers.includes(step.node.self) && keepers.includes(other) && months!.delete(month);
 }
 
 function sumOf(
-  { state }: UsageStep,
+  step: UsageStep,
   subscriber: Peer,
   month: number,
   untilWallUs: number,
 ): UsesSync['months'][number] {
-  const uses = state?.accounts.get(subscriber)?.months.get(month);
-  const { total, terms } = uses === undefined ? beginSum() : sumUp(uses, beginSum, addToSum);
-  const sum = Object.assign(new Digest(), total);
-  // Records arrive roughly in date order, so those after `untilWallUs` are near the end.
-  for (let i = terms.length - 1; i >= 0 && terms[i].latestWallUs > untilWallUs; i--)
-    if (terms[i].wallUs > untilWallUs) sum.subtract(terms[i].high, terms[i].low);
-  return { subscriber, month, sum: sum.hex() };
-}
-
-/** A cached checksum of a month, with one term per record in arrival order, so that rounds need not rehash it. */
-interface MonthSum {
-  readonly total: Digest;
-  readonly terms: { high: number; low: number; wallUs: number; latestWallUs: number }[];
-}
-
-function beginSum(): MonthSum {
-  return { total: new Digest(), terms: [] };
-}
-
-function addToSum({ total, terms }: MonthSum, { signature, wallUs }: Use): void {
-  // The signature covers the whole record, so hashing it is enough.
-  const { high, low } = new Digest().text(signature);
-  total.add(high, low);
-  terms.push({ high, low, wallUs, latestWallUs: Math.max(wallUs, terms.at(-1)?.latestWallUs ?? 0) });
+  const period = periodOf(step, month, untilWallUs);
+  const sum = readHistory(
+    step.node,
+    subscriber,
+    checksumShape,
+    (history) => history.totals(...period).checksum,
+  );
+  return { subscriber, month, sum };
 }

@@ -1,19 +1,33 @@
 import { Digest } from '../../kernel/digest.ts';
-import { GrowingMap } from '../../kernel/growing-map.ts';
 import { sortFew } from '../../kernel/lists.ts';
 import type { Peer } from '../../kernel/peers.ts';
-import { flag, integer, list, optional, peer, record, shared, table, type Of } from '../../kernel/shape.ts';
+import {
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  shared,
+  table,
+  text,
+  type Of,
+  type Shape,
+} from '../../kernel/shape.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import { liveMembersOf } from '../../membership/members.ts';
 import type { Step } from '../../feature/feature.ts';
-import { recordsOf } from '../ledger/accounts.ts';
-import { dayOf, monthOf } from '../billing/calendar.ts';
+import type { KeyRange } from '../../feature/archive.ts';
+import { dayOf } from '../billing/calendar.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
-import { mergeUse, mergeUses, tokensOf, type Records } from '../ledger/records.ts';
+import { mergeUse } from '../ledger/records.ts';
+import { History } from './history.ts';
+import { between, END_US, UsageTables } from './tables.ts';
+import { requestsOf } from './totals.ts';
 
 const accountShape = record({
-  /** Usage records, stored or being written, by month and id. */
-  months: table(integer, table(documentId, shared(useShape))),
+  /** The number of usage records at this node, stored or being written. */
+  records: integer,
   /** The latest day with usage. `requests` is the number of requests known for that day. */
   day: integer,
   requests: integer,
@@ -42,9 +56,20 @@ const freshShape = record({ use: shared(useShape), heldBy: list(peer, MAX_HOLDER
 /** A pending write. `from` is the sender, or this node. One sender's writes are acknowledged together. */
 const writeShape = record({ use: shared(useShape), from: peer, isKept: flag });
 
+/** The latest write or deletion of a record, until the disk completes it. `n` is the write id. */
+const unstoredShape = record({ use: shared(useShape), isDropped: flag, n: integer });
+
+/** The records below the archive key `before` remain to be resent, after `pages` pages. */
+const resendShape = record({ before: text(160), pages: integer });
+export type Resend = Of<typeof resendShape>;
+
+/** The usage feature's memory. Stored records are not part of it: they are read from the archive (R2-11). */
 export const usageShape = record({
   accounts: table(peer, accountShape),
   uses: integer,
+  unstored: table(documentId, unstoredShape),
+  /** The months that are being resent to their keepers, by subscriber and month. */
+  resends: table(peer, table(integer, resendShape)),
   /** Keyed by signing request id. */
   signing: table(integer, signingShape),
   pending: table(documentId, pendingShape),
@@ -66,6 +91,8 @@ export function usageOf(step: UsageStep): Usage {
   return (step.state ??= {
     accounts: new Map(),
     uses: 0,
+    unstored: new Map(),
+    resends: new Map(),
     signing: new Map(),
     pending: new Map(),
     fresh: new Map(),
@@ -80,55 +107,86 @@ export function usageOf(step: UsageStep): Usage {
 export function accountOf({ accounts }: Usage, subscriber: Peer): Account {
   let account = accounts.get(subscriber);
   if (account === undefined) {
-    account = { months: new Map(), day: 0, requests: 0, isInArrears: false, judgedWallUs: 0 };
+    account = { records: 0, day: 0, requests: 0, isInArrears: false, judgedWallUs: 0 };
     accounts.set(subscriber, account);
   }
   return account;
 }
 
-/** Finds a usage record by id. It searches every month, because gateways date a retried request differently. */
-export function findUse(
-  { state }: UsageStep,
-  { subscriber, id }: Pick<Use, 'subscriber' | 'id'>,
-): Use | undefined {
-  for (const uses of state?.accounts.get(subscriber)?.months.values() ?? []) {
-    const use = uses.get(id);
-    if (use !== undefined) return use;
-  }
-  return undefined;
+/** Runs a query on one subscriber's usage records. The query must follow the rules of `Archive`. */
+export function readHistory<T>(
+  { archive, features, pure }: UsageStep['node'],
+  subscriber: Peer,
+  result: Shape<T>,
+  query: (history: History) => T,
+): T {
+  const unstored = (features['usage'] as Usage | null)?.unstored.values();
+  return archive.read(result, (tables) =>
+    query(new History(new UsageTables(tables, pure), subscriber, unstored)),
+  );
 }
 
-/** Merges in a usage record (R2-7). Returns null if this node already has it or a version that supersedes it. */
-export function insertUse(step: UsageStep, use: Use): Use | null {
+const usesShape = list(useShape, Infinity);
+
+export function listUses(node: UsageStep['node'], subscriber: Peer, range: KeyRange): Use[] {
+  return readHistory(node, subscriber, usesShape, (history) => history.list(range));
+}
+
+const restoredShape = list(
+  record({ subscriber: peer, records: integer, day: integer, requests: integer }),
+  Infinity,
+);
+
+/** Restores each account's counters from the archive's totals. */
+export function restoreAccounts(step: UsageStep): void {
+  const { archive, pure, config } = step.node;
+  const restored = archive.read(restoredShape, (tables) => {
+    const stored = new UsageTables(tables, pure);
+    return stored.subscribers().flatMap((subscriber) => {
+      const history = new History(stored, subscriber);
+      return history.list({ ...between(0, END_US, 1), isReversed: true }).map((latest) => {
+        const day = dayOf(config.parameters, latest.wallUs);
+        const { records } = history.totals(0, END_US);
+        return { subscriber, records, day, requests: history.requestsOn(config.parameters, day) };
+      });
+    });
+  });
+  for (const { subscriber, ...counters } of restored) {
+    Object.assign(accountOf(usageOf(step), subscriber), counters);
+    usageOf(step).uses += counters.records;
+  }
+}
+
+const foundShape = optional(useShape);
+
+/** Finds a usage record by id, whatever its date, because gateways date a retried request differently. */
+export function findUse(
+  { node, state }: UsageStep,
+  { subscriber, id }: Pick<Use, 'subscriber' | 'id'>,
+): Use | undefined {
+  const unstored = state?.unstored.get(id);
+  if (unstored?.isDropped === true) return undefined;
+  const use =
+    unstored?.use ?? node.archive.read(foundShape, (tables) => new UsageTables(tables, node.pure).find(id));
+  return use?.subscriber === subscriber ? use : undefined;
+}
+
+/** Merges in a usage record and writes it (R2-7). Returns false if this node has it or a version that supersedes it. */
+export function insertUse(step: UsageStep, use: Use, from: Peer): boolean {
   const usage = usageOf(step);
   const { pure, config } = step.node;
   const account = accountOf(usage, use.subscriber);
   const known = findUse(step, use);
-  const kept = known === undefined ? use : mergeUse(pure, known, use);
-  if (kept === known) return null;
-  const month = monthOf(config.parameters, kept.wallUs);
-  if (known === undefined) usage.uses++;
-  else {
+  if (known === undefined) {
+    usage.uses++;
+    account.records++;
+  } else {
+    if (mergeUse(pure, known, use) === known) return false;
     countRequests(account, dayOf(config.parameters, known.wallUs), -requestsOf(known));
-    if (monthOf(config.parameters, known.wallUs) !== month) removeUse(step, account, known);
   }
-  let uses = account.months.get(month);
-  if (uses === undefined) account.months.set(month, (uses = new GrowingMap()));
-  uses.set(use.id, kept);
-  countRequests(account, dayOf(config.parameters, kept.wallUs), requestsOf(kept));
-  return kept;
-}
-
-function removeUse({ node }: UsageStep, { months }: Account, { id, wallUs }: Use): void {
-  const month = monthOf(node.config.parameters, wallUs);
-  const uses = months.get(month)!;
-  uses.delete(id);
-  if (uses.size === 0) months.delete(month);
-}
-
-/** A cancelled record has no tokens and does not count as a request. */
-export function requestsOf(use: Use): number {
-  return tokensOf(use) > 0 ? 1 : 0;
+  countRequests(account, dayOf(config.parameters, use.wallUs), requestsOf(use));
+  usage.writes.set(writeUse(step, use, false), { use, from, isKept: false });
+  return true;
 }
 
 function countRequests(account: Account, day: number, more: number): void {
@@ -144,26 +202,33 @@ export function retractUse(step: UsageStep, use: Use): void {
   dropUse(step, use);
 }
 
-/** Writes a usage record, replacing any stored or pending version. */
-export function writeUse(step: UsageStep, use: Use, from: Peer): void {
-  const { writes } = usageOf(step);
-  forgetWrites(writes, use.id);
-  writes.set(step.keep(use.id, use), { use, from, isKept: false });
+/** Writes or deletes a usage record, replacing any stored or pending version. Returns the write id. */
+function writeUse(step: UsageStep, use: Use, isDropped: boolean): number {
+  const { writes, unstored } = usageOf(step);
+  // A superseded write may never be reported as complete.
+  const superseded = unstored.get(use.id);
+  if (superseded !== undefined) writes.delete(superseded.n);
+  const n = step.keep(use.id, isDropped ? null : use);
+  unstored.set(use.id, { use, isDropped, n });
+  return n;
 }
 
-/** Forgets the pending writes of a usage record, because a superseded write may never be reported as complete. */
-function forgetWrites(writes: Usage['writes'], id: string): void {
-  for (const [n, { use, isKept }] of writes) if (use.id === id && !isKept) writes.delete(n);
+/** Removes a completed write from memory. The archive now shows its effect. */
+export function noteStored({ unstored }: Usage, n: number): void {
+  for (const [id, write] of unstored) {
+    if (write.n !== n) continue;
+    unstored.delete(id);
+    return;
+  }
 }
 
 export function dropUse(step: UsageStep, use: Use): void {
   const usage = usageOf(step);
   const held = findUse(step, use);
   if (held === undefined) return;
-  removeUse(step, accountOf(usage, use.subscriber), held);
+  accountOf(usage, use.subscriber).records--;
   usage.uses--;
-  forgetWrites(usage.writes, use.id);
-  step.keep(use.id, null);
+  writeUse(step, held, true);
 }
 
 /** Returns the keepers of a subscriber's usage records: two live gateways by rendezvous hashing, or else this node. */
@@ -189,17 +254,4 @@ export function gatewaysOf({ node }: Pick<UsageStep, 'node'>): Peer[] {
 
 export function isKeeper(step: Pick<UsageStep, 'node'>, subscriber: Peer): boolean {
   return keepersOf(step, gatewaysOf(step), subscriber).includes(step.node.self);
-}
-
-/** Returns the ledger records together with one subscriber's usage records up to a date. */
-export function recordsOfSubscriber(
-  node: UsageStep['node'],
-  subscriber: Peer,
-  untilWallUs = NEVER_US,
-): Records {
-  const usage = node.features['usage'] as Usage | null;
-  const uses: Use[] = [];
-  for (const month of usage?.accounts.get(subscriber)?.months.values() ?? [])
-    for (const use of month.values()) if (use.wallUs <= untilWallUs) uses.push(use);
-  return { ...recordsOf(node), uses: new Map([[subscriber, mergeUses(node.pure, uses)]]) };
 }

@@ -170,6 +170,7 @@ function findUntimed(node: Node): string | null {
     return 'to compare ledgers';
   const usage = features['usage'] as Usage | null;
   if (usage === null) return null;
-  if (usage.fresh.size > 0 && usage.nextBringUs === NEVER_US) return 'to replicate usage records';
+  if (usage.fresh.size + usage.resends.size > 0 && usage.nextBringUs === NEVER_US)
+    return 'to replicate usage records';
   return usage.uses > 0 && usage.nextRoundUs === NEVER_US ? 'to compare usage records' : null;
 }

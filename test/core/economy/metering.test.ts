@@ -5,7 +5,7 @@ import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { mergeUses, tokensOf } from '../../../core/economy/ledger/records.ts';
 import { USES_QUERY, USES_PAGE, type UsesPage } from '../../../core/economy/usage/queries.ts';
 import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
-import type { Usage } from '../../../core/economy/usage/state.ts';
+import { usesAt } from '../../../sim/invariants/economy/support/accounts.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
@@ -68,11 +68,7 @@ describe('the use of an answer', () => {
     }
     rig.advance(30 * SECOND_US);
     expect(new Set(receiptsOf(rig).map(({ wallUs }) => wallUs)).size).to.equal(GATEWAYS.length);
-    const held = GATEWAYS.flatMap((name) =>
-      [...(rig.node(name).features['usage'] as Usage).accounts.get(rig.peer('ann'))!.months.values()].flatMap(
-        (uses) => [...uses.values()],
-      ),
-    );
+    const held = GATEWAYS.flatMap((name) => [...usesAt(rig.node(name), rig.peer('ann')).values()]);
     const [counted] = mergeUses(rig.cast, receiptsOf(rig));
     expect(held, 'one at each keeper').to.deep.equal([counted, counted]);
   });

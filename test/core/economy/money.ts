@@ -1,4 +1,4 @@
-import { MAX_BLOCKS, PURPOSES } from '../../../core/economy/ledger/documents.ts';
+import { MAX_BLOCKS, PURPOSES, useShape } from '../../../core/economy/ledger/documents.ts';
 import type {
   LedgerDocument,
   Payment,
@@ -10,6 +10,8 @@ import type {
 } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
+import { writeDocument } from '../../../core/kernel/document-codec.ts';
+import { recordOf, type DiskEntry } from '../../../core/schema/disk-records.ts';
 import { Cast } from '../../cast.ts';
 
 export const cast = new Cast(['ann', 'ben', 'cid', 'gateway', 'other gateway']);
@@ -64,6 +66,12 @@ export function useOf(subscriber: number, date: string, tokens: number, changes:
   };
   const use = { id: `${date} ${tokens}`, ...terms, gateway: GATEWAY, signature: '', ...changes };
   return { ...use, signature: cast.sign(use.gateway, nameOf(cast, 'use', use)) };
+}
+
+/** Returns the write that stores a usage record. */
+export function writeOf(use: Use, ids = cast): DiskEntry {
+  const feature = { feature: 'usage', document: writeDocument(ids, useShape, use) };
+  return { key: `usage/${use.id}`, record: recordOf({ feature }) };
 }
 
 export function documentOf(one: Partial<LedgerDocument>): LedgerDocument {

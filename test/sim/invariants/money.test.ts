@@ -5,6 +5,9 @@ import { LEDGER_SYNC } from '../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import type { Usage } from '../../../core/economy/usage/state.ts';
+import { UsageTotalsCheck } from '../../../sim/checks/usage-totals.ts';
+import { archiveOf } from '../../../sim/devices/archive.ts';
+import { usesAt } from '../../../sim/invariants/economy/support/accounts.ts';
 import { USES_ACK } from '../../../core/economy/usage/replication.ts';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
 import { ASK, REFUSED, RUN } from '../../../core/schema/kinds.ts';
@@ -165,14 +168,28 @@ describe('what is promised about money', () => {
     expectToSee(judge(), /has \d+ ledger records in memory but \d+ on its disk$/);
     records.set(`ledger/${name}`, record);
     const invariant = judge();
-    const { months } = [...usageOf(first).accounts.values()].find((one) => one.months.size > 0)!;
-    const [month] = months.values();
-    const [[id, use]] = [...month!] as [[string, Use]];
-    month!.set(id, { ...use, contextTokens: 1e6 });
+    const uses = [...archiveOf(first.node)!.uses.values()].find(({ size }) => size > 0)!;
+    const [[id, use]] = [...uses] as [[string, Use]];
+    uses.set(id, { ...use, contextTokens: 1e6 });
     first.lives++;
     expectToSee(judge(invariant), /records more tokens for a request after a restart$/);
     first.lives--;
-    month!.set(id, use);
+    uses.set(id, use);
+  });
+
+  it('totals-true reports receipts and bills that differ from the records on disk', () => {
+    const { uses } = archiveOf(first.node)!;
+    const judge = (change: Partial<Use>): Invariant => {
+      const [invariant, before] = [new UsageTotalsCheck(new Lineage()), [...uses]];
+      for (const [user, own] of before)
+        uses.set(user, new Map([...own].map(([id, use]) => [id, { ...use, ...change }])));
+      for (let i = 0; i < 10 * uses.size; i++) invariant.onTick(world);
+      for (const [user, own] of before) uses.set(user, own);
+      return invariant;
+    };
+    expect(judge({}).violated).to.equal(0);
+    expectToSee(judge({ signature: 'another' }), /receipts of an account, which differ/);
+    expectToSee(judge({ contextTokens: 1e6 }), /from an account's totals, but/);
   });
 
   it('money-copied sees a use that lies on one disk, and that nobody brings to another', () => {
@@ -208,10 +225,8 @@ describe('what is promised about money', () => {
   it('priorities-true sees who is better or worse protected than the account says', () => {
     const dayOf = ({ wallUs }: Use): number => Math.floor(wallUs / 5e6);
     const isBeyond = ({ from, to, body }: Envelope): boolean => {
-      const { day, months } = usageOf(world.machines[from]!).accounts.get(to)!;
-      const ofDay = [...months.values()].flatMap((month) =>
-        [...month.values()].filter((use) => dayOf(use) === day),
-      );
+      const { day } = usageOf(world.machines[from]!).accounts.get(to)!;
+      const ofDay = [...usesAt(world.machines[from]!.node, to).values()].filter((use) => dayOf(use) === day);
       return ofDay.length > 2 && dayOf(body as Use) === day;
     };
     const { from, to, ...asked } = heard.find((one) => one.kind === RECEIPT && isBeyond(one))!;

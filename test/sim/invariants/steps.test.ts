@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Usage } from '../../../core/economy/usage/state.ts';
+import { archiveOf } from '../../../sim/devices/archive.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { World } from '../../../sim/world/world.ts';
@@ -19,9 +19,7 @@ describe('what agents do', () => {
   it('is counted step by step, or steps-counted says so', () => {
     const breachesWith = (harm: (uses: Map<string, unknown>) => void): string[] => {
       const onStep = ({ nowUs }: World, { node }: Machine): void => {
-        const usage = node.features['usage'] as Usage | null;
-        if (nowUs < 40_000_000 || usage === null) return;
-        for (const { months } of usage.accounts.values()) for (const uses of months.values()) harm(uses);
+        if (nowUs >= 40_000_000) for (const uses of archiveOf(node)?.uses.values() ?? []) harm(uses);
       };
       const { checker } = simulate(load(STORY), { watchers: [{ onStep }] });
       const { checked, breaches } = checker.invariants.find(({ name }) => name === 'steps-counted')!;

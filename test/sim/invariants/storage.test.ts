@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Use } from '../../../core/economy/ledger/documents.ts';
 import { accountStatusOf } from '../../../core/economy/usage/account-status.ts';
-import type { Usage } from '../../../core/economy/usage/state.ts';
+import { archiveOf } from '../../../sim/devices/archive.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { World } from '../../../sim/world/world.ts';
@@ -52,11 +52,9 @@ describe('what lies in pods', () => {
       [(use: Use): Use => ({ ...use, mibHours: 1 }), /is metered 1 MiB-hours for a day/],
     ] as const) {
       const onStep = ({ nowUs }: World, { node }: Machine): void => {
-        const usage = node.features['usage'] as Usage | null;
-        if (nowUs < 75_000_000 || usage === null) return;
-        for (const { months } of usage.accounts.values())
-          for (const uses of months.values())
-            for (const use of [...uses.values()].slice(0, 1)) uses.set(changed(use).id, changed(use));
+        if (nowUs < 75_000_000) return;
+        for (const uses of archiveOf(node)?.uses.values() ?? [])
+          for (const use of [...uses.values()].slice(-1)) uses.set(changed(use).id, changed(use));
       };
       const { breaches } = simulate(load(STORY), { watchers: [{ onStep }] }).checker.invariants.find(
         ({ name }) => name === 'storage-counted',

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { PURPOSES } from '../../../core/economy/ledger/documents.ts';
 import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
-import type { Usage } from '../../../core/economy/usage/state.ts';
+import { archiveOf } from '../../../sim/devices/archive.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { load, TOWN } from '../scenario-text.ts';
@@ -26,10 +26,8 @@ describe('operators who keep money', () => {
     expect(tariffs.map(({ tariff }) => tariff.fixedMicros)).to.deep.equal([5_000_000]);
     expect(subscriptions.size).to.be.within(10, 30);
     expect(accountsIn(world)).to.deep.equal(Array(3).fill(subscriptions.size));
-    const used = world.machines.flatMap(({ node: { features } }) =>
-      [...(features['usage'] as Usage).accounts.values()].flatMap(({ months }) =>
-        [...months.values()].flatMap((uses) => [...uses.keys()]),
-      ),
+    const used = world.machines.flatMap((machine) =>
+      [...archiveOf(machine.node)!.uses.values()].flatMap((uses) => [...uses.keys()]),
     );
     const answers = world.users.requests.filter(({ code, user }) => code === 0 && subscriptions.has(user));
     expect(answers.length).to.be.above(20);

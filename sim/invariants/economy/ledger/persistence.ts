@@ -6,7 +6,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
-import { tokensOf, usesOf } from '../support/accounts.ts';
+import { tokensOf, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 import { flatMap } from '../../support/lists.ts';
 
@@ -74,12 +74,14 @@ export class LedgerPersistenceCheck extends InternalCheck {
     const settlement = features['settlement'] as Settlement | null;
     if (ledger === null && usage === null && settlement === null) return;
     this.checked++;
+    if (usage !== null && usage.unstored.size > 0)
+      this.violate(world, `${machine.spec.name} keeps usage records in memory after writing them`);
     const { records } = machine.platter;
-    const users = [...(usage?.accounts.values() ?? [])];
+    const users = [...(usage?.accounts ?? [])];
     const accounts = [...(settlement?.accounts.values() ?? [])];
     const known = {
       ledger: ledger?.documents.size ?? 0,
-      usage: sumOf(users, ({ months }) => sumOf([...months.values()], ({ size }) => size)),
+      usage: sumOf(users, ([, account]) => account.records),
       entries: sumOf(accounts, ({ batches }) => batches.size),
       statement: sumOf(accounts, ({ statements }) => statements.length),
       items: sumOf(accounts, ({ settled }) => sumOf([...settled.values()], (pages) => pages.length)),
@@ -107,7 +109,12 @@ export class LedgerPersistenceCheck extends InternalCheck {
         world,
         `${machine.spec.name} has ${count} ${sort} records in memory but ${written.get(sort) ?? 0} on its disk`,
       );
-    this.compare(world, machine, counts, flatMap(users, usesOf));
+    this.compare(
+      world,
+      machine,
+      counts,
+      flatMap(users, ([user]) => [...usesAt(machine.node, user).values()]),
+    );
   }
 
   /** Checks that a restart does not increase the tokens recorded for a request. */

@@ -8,7 +8,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
-import { RECEIPT } from '../support/accounts.ts';
+import { RECEIPT, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
 /** The message in which a node acknowledges that usage records are on its disk. */
@@ -61,7 +61,7 @@ export class LedgerReplicationCheck extends InternalCheck {
     // A record that was forwarded and erased in the meantime is no longer in memory either.
     const isUnkept = ({ id }: UsesAck['uses'][number]): boolean =>
       !platter.records.has(`usage/${id}`) &&
-      [...accounts.values()].some(({ months }) => [...months.values()].some((month) => month.has(id)));
+      [...accounts.keys()].some((subscriber) => usesAt(node, subscriber).has(id));
     if (uses.some(isUnkept))
       this.violate(world, `${spec.name} acknowledges a usage record that is not on its disk`);
   }

@@ -1,8 +1,10 @@
 import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/documents.ts';
-import type { Account } from '../../../../core/economy/usage/state.ts';
+import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { DecidedTariffs } from '../../../../core/schema/config.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
+import type { Node } from '../../../../core/node/node-state.ts';
+import { archiveOf } from '../../../devices/archive.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
@@ -96,10 +98,19 @@ export function dayOf({ scenario }: Pick<World, 'scenario'>, wallUs: number): nu
   return Math.floor(wallUs / (scenario.parameters.billingDayUs || DAY_US));
 }
 
-export function usesOf(account: Account | undefined): Use[] {
-  const uses: Use[] = [];
-  for (const month of account?.months.values() ?? []) for (const use of month.values()) uses.push(use);
-  return uses;
+const NO_USES: ReadonlyMap<string, Use> = new Map();
+
+/** Returns a subscriber's usage records at a node by id, including those that are being written. Peers are the node's own. */
+export function usesAt(node: Node, subscriber: Peer): ReadonlyMap<string, Use> {
+  const stored = archiveOf(node)?.uses.get(subscriber) ?? NO_USES;
+  let amended: Map<string, Use> | null = null;
+  for (const { use, isDropped } of (node.features['usage'] as Usage | null)?.unstored.values() ?? []) {
+    if (use.subscriber !== subscriber) continue;
+    amended ??= new Map(stored);
+    if (isDropped) amended.delete(use.id);
+    else amended.set(use.id, use);
+  }
+  return amended ?? stored;
 }
 
 export function tokensOf({ contextTokens, generatedTokens }: Use): number {

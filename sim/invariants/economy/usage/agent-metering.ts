@@ -1,10 +1,9 @@
-import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { KnownAccounts, usesOf } from '../support/accounts.ts';
+import { KnownAccounts, usesAt } from '../support/accounts.ts';
 
 /** Time for a usage record to reach the gateways that store it. */
 const TOLD_US = 15_000_000;
@@ -63,8 +62,7 @@ export class AgentMeteringCheck extends Guarantee {
   private check(world: World, members: readonly Machine[], { owner, steps, owedUs }: Done): void {
     const ids = new Set(
       members.flatMap((machine) => {
-        const usage = machine.node.features['usage'] as Usage | null;
-        const uses = usesOf(usage?.accounts.get(ownPeerOf(world, machine, owner)));
+        const uses = [...usesAt(machine.node, ownPeerOf(world, machine, owner)).values()];
         return uses.flatMap(({ id, mibHours }) => (mibHours === null ? [id] : []));
       }),
     );

@@ -21,7 +21,7 @@ import {
   PAID,
   PRIORITIES,
   tokensOf,
-  usesOf,
+  usesAt,
   type Terms,
 } from '../support/accounts.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
@@ -245,14 +245,13 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const [documents, tariffs] = [ledger.documents.size, this.accounts.tariffsOf(machine).length];
     for (const [peer, account] of usage.accounts) {
       const user = worldPeerOf(world, machine, peer);
-      if (account.months.size === 0 || !subscribers.has(user)) continue;
+      if (account.records === 0 || !subscribers.has(user)) continue;
       let [uses, tokens, usesOfDay] = [0, 0, 0];
-      for (const month of account.months.values())
-        for (const use of month.values()) {
-          uses++;
-          tokens += tokensOf(use);
-          if (tokensOf(use) > 0 && dayOf(world, use.wallUs) === account.day) usesOfDay++;
-        }
+      for (const use of usesAt(machine.node, peer).values()) {
+        uses++;
+        tokens += tokensOf(use);
+        if (tokensOf(use) > 0 && dayOf(world, use.wallUs) === account.day) usesOfDay++;
+      }
       if (isCountExact && account.requests > usesOfDay)
         this.violate(
           world,
@@ -270,7 +269,13 @@ export class PriorityAssignmentCheck extends InternalCheck {
   private checkArrears(world: World, machine: Machine, user: Peer, account: Account): void {
     this.checked++;
     const peer = ownPeerOf(world, machine, user);
-    const owes = this.isOwing(world, machine, peer, usesOf(account), account.judgedWallUs);
+    const owes = this.isOwing(
+      world,
+      machine,
+      peer,
+      [...usesAt(machine.node, peer).values()],
+      account.judgedWallUs,
+    );
     if (owes === account.isInArrears) return;
     const who = world.identities.names[user];
     this.violate(
@@ -321,21 +326,21 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
   const account = accountOf(world, machine, user);
   const day = dayOf(world, world.stepper.clockOf(machine).wallUs);
   const ownIds = world.payers.useIdsOf(request);
-  const months = [...(account?.months.values() ?? [])];
+  const origin = ownPeerOf(world, machine, user);
+  const uses = usesAt(machine.node, origin);
   let used = 0;
   // A gateway no longer counts days that are over.
-  for (const uses of account?.day === day ? months : [])
+  if (account?.day === day)
     for (const use of uses.values()) {
       // A retry may already have a usage record.
       if (ownIds.includes(use.id) || tokensOf(use) === 0 || dayOf(world, use.wallUs) !== day) continue;
       if (++used >= enough) return used;
     }
-  const origin = ownPeerOf(world, machine, user);
   for (const search of machine.node.gateway?.searcher.searches.entries() ?? []) {
     if (search.origin !== origin || search.originBoot !== 0 || search.n === n) continue;
     const ids = world.payers.useIdsOf({ user, n: search.n, want: search.want });
     // An answer that is waiting for the disk already has a usage record.
-    const hasUse = ids.some((id) => months.some((uses) => uses.has(id) && tokensOf(uses.get(id)!) > 0));
+    const hasUse = ids.some((id) => uses.has(id) && tokensOf(uses.get(id)!) > 0);
     // A search that began before the gateway knew of a tariff has no timestamp, so it may or may not be counted.
     if (search.acceptedWallUs !== null && dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
   }

@@ -11,7 +11,7 @@ import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
 import { REPAIR_US } from '../../support/disk-losses.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { KnownAccounts } from '../support/accounts.ts';
+import { KnownAccounts, usesAt } from '../support/accounts.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { HOUR_US } from '../../support/constants.ts';
 
@@ -184,12 +184,9 @@ function podsOf({ podOwners }: World, cluster: number): OwnedPod[] {
 function usesOf(world: World, cluster: number, user: number, day: number): Use[] {
   const { billingDayUs } = world.scenario.parameters;
   return world.machines.flatMap((machine) => {
-    const usage = machine.cluster === cluster ? (machine.node.features['usage'] as Usage | null) : null;
-    const months = usage?.accounts.get(ownPeerOf(world, machine, user))?.months.values() ?? [];
-    return [...months].flatMap((uses) =>
-      [...uses.values()].filter(
-        ({ wallUs, mibHours }) => mibHours !== null && Math.floor(wallUs / billingDayUs) === day,
-      ),
+    if (machine.cluster !== cluster) return [];
+    return [...usesAt(machine.node, ownPeerOf(world, machine, user)).values()].filter(
+      ({ wallUs, mibHours }) => mibHours !== null && Math.floor(wallUs / billingDayUs) === day,
     );
   });
 }

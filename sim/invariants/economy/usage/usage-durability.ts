@@ -1,5 +1,4 @@
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
-import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { UserRequest } from '../../../people/users.ts';
@@ -7,7 +6,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isAlive, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
 import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK } from '../../support/invariant.ts';
-import { RECEIPT } from '../support/accounts.ts';
+import { RECEIPT, usesAt } from '../support/accounts.ts';
 
 /** Number of receipts and requests checked per second, in rotation. */
 const A_TICK = 8;
@@ -104,10 +103,7 @@ export class UsageDurabilityCheck extends Guarantee {
       gateways.every((one) => healthyForUs(world, one) >= TAKEN_BACK_US && one.anchorUs < askedUs);
     if (!isQuiet) return;
     const held = gateways.flatMap((gateway) => {
-      const usage = gateway.node.features['usage'] as Usage | null;
-      const months = usage?.accounts.get(ownPeerOf(world, gateway, user))?.months.values() ?? [];
-      const uses = [...months].flatMap((month) => [...month.values()]);
-      return uses
+      return [...usesAt(gateway.node, ownPeerOf(world, gateway, user)).values()]
         .filter(({ id }) => world.payers.useIdsOf(request).includes(id))
         .map((use) => ({ gateway, use }));
     });

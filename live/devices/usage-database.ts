@@ -1,0 +1,234 @@
+/**
+ * The LMDB file that holds a live node's usage records, in the tables of core/economy/usage/tables.ts.
+ *
+ * LMDB does not overwrite the pages that it frees. Pod data and keys must be erasable, so they are never stored here.
+ */
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, existsSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname } from 'node:path';
+import { crc32 } from 'node:zlib';
+import type * as Lmdb from 'lmdb';
+import { applyUsageWrites } from '../../core/economy/usage/tables.ts';
+import type { KeyRange, WritableTables } from '../../core/feature/archive.ts';
+import type { Ids } from '../../core/kernel/peers.ts';
+import type { DiskWrite } from '../../core/schema/disk-records.ts';
+import { isFull, syncFile, syncFolder, writeOnceDurably } from '../base/durable-file.ts';
+import { withReserve } from './reserve.ts';
+
+type Database = Lmdb.RootDatabase<Buffer, Buffer>;
+
+/** LMDB has no checksums, so each value starts with a CRC-32 of its key and data. */
+const CHECK_BYTES = 4;
+/** Enough for LMDB's table of readers. */
+const LOCK_BYTES = 16 * 1024;
+/** After a failed write, the disk counts as full if the file cannot grow by this much. */
+const PROBE_BYTES = 64 * 1024;
+/** Cached values are saved with the next write. Until then, at most this many stay in memory. */
+const MAX_CACHED = 50_000;
+
+export class UsageDatabase implements WritableTables {
+  private readonly path: string;
+  private readonly isDurable: boolean;
+  private readonly cached = new Map<string, string>();
+  private database: Database | null = null;
+
+  /** The file is opened on first use, and created by the first write. A draft is not durable until `publishDraft`. */
+  constructor(path: string, isDurable = true) {
+    this.path = path;
+    this.isDurable = isDurable;
+  }
+
+  get(table: string, key: string): string | undefined {
+    const name = `${table}/${key}`;
+    if (this.cached.has(name)) return this.cached.get(name);
+    const bytes = Buffer.from(name);
+    return this.read((database) => {
+      const value = database.getBinary(bytes);
+      return value && decodeRow(bytes, value);
+    });
+  }
+
+  scan(table: string, { from, before, limit, isReversed = false }: KeyRange): string[] {
+    const [low, high] = [Buffer.from(`${table}/${from}`), Buffer.from(`${table}/${before}`)];
+    const range = isReversed
+      ? { start: high, end: low, reverse: true, exclusiveStart: true, inclusiveEnd: true, limit }
+      : { start: low, end: high, limit };
+    const rows = this.read((database) =>
+      Array.from(database.getRange(range), ({ key, value }) => decodeRow(key, value)),
+    );
+    return rows ?? [];
+  }
+
+  cache(table: string, key: string, value: string): void {
+    if (this.cached.size < MAX_CACHED) this.cached.set(`${table}/${key}`, value);
+  }
+
+  /** Only for `write`, which supplies the transaction. */
+  put(table: string, key: string, value: string | null): void {
+    this.putRow(`${table}/${key}`, value);
+  }
+
+  /** Applies the writes atomically, and syncs them. If it throws, nothing has changed; `isFull` recognises a full disk. */
+  write(ids: Ids, writes: readonly DiskWrite[]): void {
+    if (this.database === null && !existsSync(this.path)) this.create();
+    const database = this.open();
+    try {
+      database.transactionSync(() => {
+        applyUsageWrites(this, ids, writes);
+        for (const [name, value] of this.cached) this.putRow(name, value);
+      });
+    } catch (error) {
+      // LMDB reports a partial write as EIO, so its error code does not identify a full disk.
+      checkGrowth(this.path);
+      throw /^(No space left|Disk quota|File too large)/.test((error as Error).message)
+        ? Object.assign(error as Error, { code: 'ENOSPC' })
+        : this.explain(error);
+    }
+    this.cached.clear();
+  }
+
+  close(): void {
+    // Closing is synchronous, because all transactions are.
+    void this.database?.close();
+    this.database = null;
+  }
+
+  /** A crash must not leave a partly initialised file, so the file is made as a draft. */
+  private create(): void {
+    if (!this.isDurable) return checkGrowth(this.path);
+    const draft = openDraft(this.path);
+    try {
+      draft.create();
+      draft.open();
+    } finally {
+      draft.close();
+    }
+    publishDraft(this.path);
+  }
+
+  private open(): Database {
+    if (this.database !== null) return this.database;
+    try {
+      if (this.isDurable && statSync(this.path).size === 0) throw new Error('it is empty');
+      this.database = openFile(this.path, { noSync: !this.isDurable });
+      // Reading past the end of a truncated file would kill the process, whereas LMDB reports a page of zeros as damage.
+      const { lastPageNumber, pageSize } = this.database.getStats() as Record<
+        'lastPageNumber' | 'pageSize',
+        number
+      >;
+      const sizeBytes = (lastPageNumber + 1) * pageSize;
+      if (statSync(this.path).size < sizeBytes) truncateSync(this.path, sizeBytes);
+      return this.database;
+    } catch (error) {
+      throw this.explain(error);
+    }
+  }
+
+  private read<T>(query: (database: Database) => T): T | undefined {
+    if (this.database === null && !existsSync(this.path)) return undefined;
+    try {
+      return query(this.open());
+    } catch (error) {
+      throw this.explain(error);
+    }
+  }
+
+  private putRow(name: string, value: string | null): void {
+    const key = Buffer.from(name);
+    if (value === null) this.database!.removeSync(key);
+    else this.database!.putSync(key, encodeRow(key, value));
+  }
+
+  private explain(error: unknown): unknown {
+    const { code, message } = error as { code?: unknown; message: string };
+    if (isFull(error) || message.includes(this.path)) return error;
+    // Positive codes come from the operating system, and negative ones from LMDB's own checks.
+    if (typeof code === 'number' && code > 0) return new Error(`${this.path}: ${message}`);
+    return new Error(
+      `${this.path} is damaged (${message}). Restore a backup, or move the file away and start the node, ` +
+        'which then fetches the usage records that other gateways have.',
+    );
+  }
+}
+
+function encodeRow(key: Buffer, value: string): Buffer {
+  const row = Buffer.allocUnsafe(CHECK_BYTES + value.length);
+  row.write(value, CHECK_BYTES, 'latin1');
+  row.writeUInt32BE(crc32(row.subarray(CHECK_BYTES), crc32(key)));
+  return row;
+}
+
+function decodeRow(key: Buffer, row: Buffer): string {
+  if (row.readUInt32BE() !== crc32(row.subarray(CHECK_BYTES), crc32(key))) throw new Error('wrong checksum');
+  return row.toString('latin1', CHECK_BYTES);
+}
+
+function openFile(path: string, options: Lmdb.RootDatabaseOptions): Database {
+  // Loaded on demand, because most commands and many nodes never store a usage record.
+  const { open } = createRequire(import.meta.url)('lmdb') as typeof Lmdb;
+  // LMDB would create a sparse lock file and map it, which kills the process with SIGBUS on a full disk.
+  if (!existsSync(lockOf(path)))
+    withReserve(dirname(path), () => writeOnceDurably(lockOf(path), Buffer.alloc(LOCK_BYTES), 0o600));
+  // With `overlappingSync`, a commit could return before it is durable.
+  return open({
+    path,
+    noSubdir: true,
+    encoding: 'binary',
+    keyEncoding: 'binary',
+    overlappingSync: false,
+    ...options,
+  });
+}
+
+/** Throws the file system's error if the file cannot grow. It creates a missing file, for its owner only. */
+function checkGrowth(path: string): void {
+  appendFileSync(path, '', { mode: 0o600 });
+  const { size } = statSync(path);
+  try {
+    appendFileSync(path, randomBytes(PROBE_BYTES));
+  } finally {
+    truncateSync(path, size);
+  }
+}
+
+const lockOf = (path: string): string => `${path}-lock`;
+const draftOf = (path: string): string => `${path}.new`;
+
+/** Starts an empty database that `publishDraft` will move to `path`. */
+export function openDraft(path: string): UsageDatabase {
+  discardDraft(path);
+  return new UsageDatabase(draftOf(path), false);
+}
+
+export function discardDraft(path: string): void {
+  for (const file of [draftOf(path), lockOf(draftOf(path))]) rmSync(file, { force: true });
+}
+
+/** Makes a closed draft durable, and moves it into place. */
+export function publishDraft(path: string): void {
+  syncFile(draftOf(path));
+  renameSync(draftOf(path), path);
+  discardDraft(path);
+  syncFolder(dirname(path));
+}
+
+/**
+ * Runs `copy` while no writer may reuse a page of the database. A copy of the file that is read from start to end is then
+ * consistent, even if the node is running. LMDB's own backup works in the same way, but needs space for a second file.
+ */
+export function* whileStable<T>(path: string, copy: () => Iterable<T>): Generator<T> {
+  // A database without a lock file is not open. Creating that file as another user would lock out the node.
+  const database = existsSync(lockOf(path)) ? openFile(path, { readOnly: true }) : null;
+  const transaction = database?.useReadTransaction();
+  try {
+    // The library takes its snapshot at the first read.
+    database?.get(Buffer.from('n/'), { transaction: transaction! });
+    yield* copy();
+    if (database === null && existsSync(lockOf(path)))
+      throw new Error(`${path}: the node started during the backup; repeat the backup`);
+  } finally {
+    transaction?.done();
+    void database?.close();
+  }
+}
