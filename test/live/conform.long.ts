@@ -10,17 +10,15 @@ import { JOIN } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { ConformError } from '../../live/conform/conform-access.ts';
 import { openLiveWire, type LiveWire } from '../../live/conform/conform-wire.ts';
-import { writeEmbeddingModel } from '../../live/devices/embedding-model.ts';
 import { layOut, PUBLISHER_FOLDER } from '../../live/pilot/layout.ts';
-import { createHttp } from '../../live/http/http.ts';
-import { LiveNode } from '../../live/node/live-node.ts';
+import type { LiveNode } from '../../live/node/live-node.ts';
 import { testConformance } from '../../sim/conform/conform.ts';
 import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
 import type { NetworkFilter } from '../../sim/malice/malice.ts';
 import { ended, ADVERSARIES, type Lair } from '../conformance/adversaries.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import { freePort } from '../free-port.ts';
-import { configIn } from './local-nodes.ts';
+import { startHere } from './local-nodes.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const TYPES = ['gateway', 'index', 'bridge', 'compute', 'pod-host'];
@@ -32,6 +30,8 @@ type Disguise = (lair: Lair) => NetworkFilter;
 
 interface Town {
   readonly target: LiveNode;
+  /** The target's user URL, as `watershed live` prints it. */
+  readonly url: string;
   readonly folder: string;
   close(): Promise<void>;
 }
@@ -41,32 +41,21 @@ async function openTown(names: readonly string[], create: Disguise | null): Prom
   const folder = makeFolder();
   const pilot = pilotOf(names.map((name) => pilotNode(name, 'eu/fr', TYPES, [MODEL])));
   const scenario = { ...pilot, parameters: { ...pilot.parameters, trialUs: TRIAL_US } };
-  const path = join(folder, 'model.onnx');
-  await writeEmbeddingModel(path, 1);
-  const nodes: LiveNode[] = [];
-  for (const { folder: own } of await layOut(scenario, { folder })) {
-    const failed = (error: unknown): never => {
-      throw error;
-    };
-    const node = await LiveNode.open(
-      own,
-      { ...configIn(own), models: [{ name: MODEL, path }] },
-      { onNoted: () => undefined, onFailed: failed },
-    );
-    node.handler = createHttp(node, null, null, failed);
-    nodes.push(node);
-  }
+  const prepared = await layOut(scenario, { folder });
+  const failed: Error[] = [];
+  const hosts = await Promise.all(prepared.map((one) => startHere(one, failed)));
+  const nodes = hosts.map(({ runtime }) => runtime!.live);
   if (create !== null) disguise(nodes[0]!, create);
-  for (const node of nodes) node.start();
   const knowEachOther = (): boolean =>
     nodes.every(
       ({ driver: { node } }) => node.phase === READY && node.membership?.table.liveCount === names.length,
     );
   const close = async (): Promise<void> => {
-    await Promise.all(nodes.map((node) => node.stop()));
+    await Promise.all(hosts.map((host) => host.stop()));
     removeFolder(folder);
+    expect(failed).to.deep.equal([]);
   };
-  if (await until(knowEachOther, 60_000)) return { target: nodes[0]!, folder, close };
+  if (await until(knowEachOther, 60_000)) return { target: nodes[0]!, url: prepared[0]!.url, folder, close };
   await close();
   return expect.fail('the nodes did not form a cluster');
 }
@@ -76,6 +65,9 @@ function disguise({ driver, transport, ids, contents }: LiveNode, create: Disgui
   const falsify = ({ hash, sizeBytes }: Ref): Ref =>
     contents.put(Buffer.from(`not ${hash} `.padEnd(sizeBytes).slice(0, sizeBytes)))!;
   const guise = create({ region: 'eu/fr', falsify });
+  // The transport would drop a stranger's lookup before the disguise could answer it.
+  const standingOf = transport.standingOf.bind(transport);
+  transport.standingOf = (id) => (standingOf(id) === 'stranger' ? 'tester' : standingOf(id));
   const send = transport.send.bind(transport);
   transport.send = (envelope, bytes) => {
     const { kind, body } = envelope;
@@ -108,11 +100,11 @@ async function examineTwice(town: Town, hands: Hands): Promise<ConformanceReport
   return first;
 }
 
-async function examineAt({ target, folder, close }: Town, hands: Hands): Promise<ConformanceReport> {
+async function examineAt({ url, folder, close }: Town, hands: Hands): Promise<ConformanceReport> {
   let wire: LiveWire | null = null;
   try {
     wire = await openLiveWire({
-      address: `127.0.0.1:${target.port}`,
+      address: url,
       host: '127.0.0.1',
       operators: hands.operators.map((one) => join(folder, one)),
       publisher: hands.publisher === null ? null : join(folder, hands.publisher),
@@ -182,7 +174,7 @@ describe('R9-1: five suites run against any node, live', function () {
     const report = await exams.get('no operator')!;
     const told = formatReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
-    expect(told).to.include('the tester has 0 of 1 required operator keys; add them with --operator');
+    expect(told).to.include('the tester has no invitation').and.include('✓ exposes Prometheus metrics');
     expect(told).to.include('not tested, because the test node has not been admitted');
   });
 
@@ -216,8 +208,8 @@ describe('R9-1: five suites run against any node, live', function () {
 describe('watershed conform, where the test itself meets an obstacle', function () {
   this.timeout(300_000);
 
-  function conform({ target, folder, close }: Town, ...words: string[]) {
-    const args = [CLI, 'conform', `127.0.0.1:${target.port}`, '--json', ...words];
+  function conform({ url, folder, close }: Town, ...words: string[]) {
+    const args = [CLI, 'conform', new URL(url).host, '--json', ...words];
     return new Promise<{ code: unknown; out: string; err: string }>((resolve) => {
       execFile(process.execPath, args, { cwd: folder }, (error, out, err) =>
         resolve({ code: error?.code ?? 0, out, err }),
@@ -238,7 +230,7 @@ describe('watershed conform, where the test itself meets an obstacle', function 
         return true;
       },
     }));
-    const { code, out, err } = await conform(town);
+    const { code, out, err } = await conform(town, '--host', '127.0.0.1', '--operator', ...ALL.operators);
     expect([code, out.length]).to.deep.equal([64, 0]);
     expect(err).to.include('--host');
   });
@@ -264,7 +256,10 @@ describe('watershed conform, where the test itself meets an obstacle', function 
         .some((one) => one?.address === '::1')
     )
       this.skip();
-    expect((await conform(await openTown(['france/one'], null), '--host', '::1')).code).to.equal(2);
+    expect(
+      (await conform(await openTown(['france/one'], null), '--host', '::1', '--operator', ...ALL.operators))
+        .code,
+    ).to.equal(2);
   });
 
   it('comes to its end if the connection for metrics breaks', async () => {
@@ -272,7 +267,7 @@ describe('watershed conform, where the test itself meets an obstacle', function 
     const serve = town.target.handler!;
     town.target.handler = (request, response) =>
       request.url === '/metrics' ? void response.destroy() : serve(request, response);
-    const { out, err } = await conform(town);
-    expect(out, err).to.include('the connection closed');
+    const { out, err } = await conform(town, '--operator', ...ALL.operators);
+    expect(out, err).to.include('invalid sample: (socket hang up)');
   });
 });
