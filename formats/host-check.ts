@@ -9,6 +9,8 @@ export interface Site {
   readonly names: readonly string[] | null;
   /** True behind a declared reverse proxy, which may rewrite the Host header. */
   readonly isProxied?: boolean;
+  /** Public origins of the listener, for a proxy that does not pass on the browser's host and port. */
+  readonly origins?: readonly string[];
   /** The setting that lists the names, for error messages. */
   readonly setting?: string;
 }
@@ -34,13 +36,15 @@ export function isHostAllowed({ headers: { host }, socket }: Arrival, known: rea
 /** Returns the reason for refusing a cross-site or DNS-rebinding request from a browser, or null. */
 export function findSiteFault(
   { headers: { origin, host } }: Pick<Arrival, 'headers'>,
-  { names, isProxied = false, setting }: Site,
+  { names, isProxied = false, origins = [], setting }: Site,
 ): string | null {
-  if (origin !== undefined) {
+  if (origin !== undefined && !origins.includes(origin)) {
     const from = URL.canParse(origin) ? new URL(origin) : null;
     const isPublicName = isProxied && from?.protocol === 'https:' && names?.includes(from.host) === true;
     if (from === null || (from.host !== host && !isPublicName))
-      return 'cross-origin requests are not allowed';
+      return isProxied && from !== null
+        ? `cross-origin requests are not allowed; if ${from.origin} is this node's proxy, add it to users.origins`
+        : 'cross-origin requests are not allowed';
   }
   if (names === null || isOwnHost(host, names)) return null;
   const remedy = setting === undefined ? '' : `, or add the name to ${setting}`;

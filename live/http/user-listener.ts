@@ -103,9 +103,11 @@ export class UserListener {
 
   get site(): Site {
     if (this.isAnonymous) return { names: [hostname()] };
+    const { hostnames, origins = [], proxy } = this.config;
     return {
-      names: this.config.hostnames,
-      isProxied: this.config.proxy !== undefined,
+      names: [...hostnames, ...origins.map((origin) => new URL(origin).hostname)],
+      origins,
+      isProxied: proxy !== undefined,
       setting: 'users.hostnames',
     };
   }

@@ -30,12 +30,22 @@ const hostname = z
     'expected a host name such as ai.example.org, without a scheme, port or wildcard',
   );
 
+const origin = z
+  .string()
+  .refine(
+    (text) => /^https:\/\/[^/?#@*]+\/?$/i.test(text) && URL.canParse(text),
+    'expected an origin such as https://ai.example.org:8443, without a path or wildcard',
+  )
+  .transform((text) => new URL(text).origin);
+
 export const usersSchema = z
   .strictObject({
     host: z.string().min(1).default('0.0.0.0'),
     port: z.number().int().min(0).max(65_535).default(7443),
     /** The names and addresses by which clients reach the port. Requests for other names are refused. */
     hostnames: z.array(hostname).default([]),
+    /** The URLs at which browsers reach a reverse proxy that rewrites the Host header. */
+    origins: z.array(origin).optional(),
     /** PEM files, relative to the node's folder. */
     certificateFile: z.string().min(1).optional(),
     keyFile: z.string().min(1).optional(),

@@ -18,13 +18,19 @@ const HEADERS = {
 };
 const LOG_IN = 'To log in, run this command with your operator key, and open the link that it prints:';
 
-/** The token is in the link's fragment, so it reaches no access log, and a link preview cannot use it up. */
+/**
+ * The token is in the link's fragment, so it reaches no access log, and a link preview cannot use it up.
+ * This is not a module, because browsers request modules with an Origin header, and it must report a refused origin.
+ */
 const LOGIN_SCRIPT = `const body = location.hash.slice(1);
 history.replaceState(null, '', location.pathname);
 addEventListener('hashchange', () => location.reload());
-const response = await fetch('session', { method: 'POST', body });
-if (response.ok) location.replace('./');
-else document.querySelector('h1').textContent = 'This link has expired or was already used';
+fetch('session', { method: 'POST', body }).then(async (response) => {
+  if (response.ok) return location.replace('./');
+  const { detail = 'HTTP ' + response.status } = await response.json().catch(() => ({}));
+  document.querySelector('h1').textContent =
+    response.status === 401 ? 'This link has expired or was already used' : 'The login failed: ' + detail;
+});
 `;
 
 export class DashboardRoutes {
@@ -105,7 +111,7 @@ function sendPage(response: Response, title: string, isLogin: boolean): void {
 <meta name="color-scheme" content="light dark">
 <link rel="icon" href="data:,">
 <title>Watershed</title>
-${isLogin ? '<script type="module" src="login.js"></script>' : ''}
+${isLogin ? '<script defer src="login.js"></script>' : ''}
 <h1>${title}</h1>
 <p>${LOG_IN}</p>
 <pre>watershed cluster dashboard --gateway URL --key FOLDER</pre>

@@ -132,6 +132,18 @@ describe('the origin of a request', () => {
     expect(isAllowed('127.0.0.1:7443', 'https://other.example', true)).to.equal(false);
   });
 
+  it('may be a configured origin, with exactly its port', () => {
+    const { origins = [] } = usersSchema.parse({ origins: ['https://AI.example.org:8443/'] });
+    const faultOf = (origin: string) =>
+      findSiteFault({ headers: { host: '127.0.0.1', origin } }, { names: [], isProxied: true, origins });
+    expect(faultOf('https://ai.example.org:8443')).to.equal(null);
+    expect(faultOf('https://ai.example.org:9443')).to.contain('add it to users.origins');
+    for (const text of ['ai.example.org', 'https://*.example.org', 'https://ai.example.org/ai', 'null'])
+      expect(usersSchema.safeParse({ origins: [text] }).error?.message, text).to.contain(
+        'expected an origin',
+      );
+  });
+
   it('is not local if a proxy has forwarded it', () => {
     const isLocal = (headers: object) =>
       isDirectlyLocal({ headers, socket: { remoteAddress: '127.0.0.1' } } as never);
