@@ -89,6 +89,23 @@ groups:
           summary: 'More than 10 % of the inference requests at {{ $labels.instance }} fail.'
           remedy: Run `watershed cluster dashboard`, and open the traces of the failed requests.
 
+      - alert: WatershedKeysUnverified
+        # The other reasons, such as a revoked key, are caused by the client.
+        expr: increase(watershed_key_refusals_total{reason="unverified"}[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} refuses API keys, because it cannot confirm that they are still valid.'
+          remedy: Run `watershed node status DIR`, and restore the connection to the other members.
+
+      - alert: WatershedModelUnavailable
+        expr: watershed_models_unavailable > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} runs without {{ $value }} of its models.'
+          remedy: Run `watershed node status DIR` for the cause.
+
       - alert: WatershedPodsUnderReplicated
         expr: watershed_pods_short > 0
         for: 30m

@@ -73,6 +73,20 @@ export function addNodeCommands(program: CliCommand): void {
     });
 
   node
+    .add(
+      'update-model',
+      "Move a model to the hub's newest commit",
+      'A node keeps the commit that it first loaded until you run this command. A local model is read again. The node must be running, and pauses while it loads its models.',
+    )
+    .argument('<dir>', "the node's folder")
+    .argument('<name>', "the model's name in node.yaml")
+    .examples('node update-model ./paris acme/embed')
+    .action(async (folder: string, name: string) => {
+      const { updateModel } = await import('./update-model.ts');
+      process.exitCode = await updateModel(folder, name);
+    });
+
+  node
     .add('backup', "Write an encrypted backup of a node's folder", 'The node can keep running.')
     .argument('<dir>', "the node's folder")
     .argument('<file>', 'file to write, or - for stdout')

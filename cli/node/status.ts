@@ -52,6 +52,11 @@ function print(found: NodeStatus): void {
     console.log(`  ${escapeControls(cells.join('  '))}`.trimEnd());
     if (member.roles.length > 0) console.log(`    ${member.roles.join(', ')}`);
   }
+  if (found.models.length > 0) console.log('\nModels:');
+  for (const model of found.models)
+    printLine(
+      `  ${escapeControls(model.name)}: ${model.state}${model.commit === null ? '' : `, commit ${model.commit}`}`,
+    );
   if (expiries.length > 0) console.log('\nExpiry dates:');
   for (const expiry of expiries) {
     const left = daysLeft(expiry) < 0 ? 'expired' : counted(daysLeft(expiry), 'day');

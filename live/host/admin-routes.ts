@@ -16,6 +16,13 @@ export function createAdminApp(host: AdminHost): Express {
     async (_request, response) => void response.json(await runtimeOf(host).operations.feed.readMoney()),
   );
   app.post('/vouch', async ({ body }, response) => void response.json(await vouch(runtimeOf(host), body)));
+  app.post('/update-model', async ({ body }, response) => {
+    if (runtimeOf(host).live.config.launch !== undefined)
+      throw new AdminError(
+        'this node belongs to `watershed live`; restart that command to change its models',
+      );
+    response.json(await host.models!.update(String((body as { name?: unknown }).name)));
+  });
   routeClusterAdmin(app, host);
   routeOrders(app, host);
   app.use(({ method, path }) => {

@@ -21,6 +21,7 @@ export interface Problem {
     | 'port'
     | 'clock'
     | 'disk'
+    | 'model'
     | 'expiry'
     | 'release';
   readonly message: string;
@@ -56,6 +57,7 @@ export function diagnose(facts: Facts): Problem[] {
     checkReachability,
     checkClocks,
     checkDisk,
+    checkModels,
     checkExpiries,
     checkUpkeep,
   ];
@@ -235,6 +237,25 @@ function* checkExpiries({ expiries }: Facts): Generator<Problem> {
         `${what} expires on ${date}, in ${days} ${days === 1 ? 'day' : 'days'}.`,
         remedy,
       );
+  }
+}
+
+function* checkModels({ folder, report }: Facts): Generator<Problem> {
+  for (const { name, state, problem } of report?.models ?? []) {
+    if (state === 'loading')
+      yield warning(
+        'model',
+        `Model ${name} is still downloading or loading.`,
+        "If this persists, read the node's log.",
+      );
+    if (problem === null) continue;
+    yield error(
+      'model',
+      `Model ${name} is unavailable: ${problem.replace(/\s*\n\s*/g, ' ')}`,
+      state === 'missing'
+        ? 'The node keeps trying. Restart it if you change node.yaml or its environment.'
+        : `Correct node.yaml and restart, or repair the model and run: watershed node update-model ${folder} ${name}`,
+    );
   }
 }
 

@@ -88,7 +88,7 @@ ${section(
 # here or published in the cluster.
 models:
 ${models.join('')}  # acme/chat-v1: /srv/models/chat # a folder or an .onnx file
-  # acme/chat-v2: hf:OWNER/NAME # downloaded when the node starts
+  # acme/chat-v2: hf:OWNER/NAME # downloaded once; see node update-model
   # acme/chat-v3: published # follows the cluster's stable version
   # acme/chat-v4: remote # other nodes run it
   # acme/embed-v1: built-in # a small embedding model for tests

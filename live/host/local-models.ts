@@ -1,54 +1,79 @@
-/** Finds or downloads the files of the models that node.yaml pins to this node. */
-import { mkdirSync } from 'node:fs';
+/** Finds or downloads the files of one model in node.yaml, and records the commits of hub models. */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { Logger } from 'pino';
-import type { ModelFile } from '../devices/accelerator.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import { writeDurably } from '../base/durable-file.ts';
 import { hashFnv1a32, writeEmbeddingModel } from '../devices/embedding-model.ts';
+import { BUILT_IN } from '../folder/settings-schema.ts';
+import { pathIn } from '../folder/settings.ts';
 import type { ModelLocation } from '../models/archive.ts';
-import { ModelFault } from '../models/file-names.ts';
+import { COMMIT } from '../models/hub-client.ts';
+import type { Commits, HubOptions } from '../models/hub-model.ts';
 import { isHubSource } from '../models/hub-settings.ts';
 import { openLocalModel } from '../models/local-model.ts';
 import { locateModel } from '../models/model-files.ts';
-import { BUILT_IN, PUBLISHED, REMOTE } from '../folder/settings-schema.ts';
-import { pathIn, SETTINGS_FILE, SettingsError, type NodeSettings } from '../folder/settings.ts';
 
 /** The subfolder for generated models and for copies. The node can rebuild its contents. */
 const MODELS_FOLDER = 'models';
+const PINS_FILE = 'model-pins.json';
 
-/** Throws SettingsError if a model's files are unusable, and HubFault if a download fails. */
-export async function locatePinnedModels(
+const pinsSchema = z.record(
+  z.string(),
+  z.object({ source: z.string(), commits: z.record(z.string(), z.string().regex(COMMIT)) }),
+);
+
+export interface ListedModel {
+  readonly name: string;
+  readonly source: string;
+  readonly file?: string | undefined;
+}
+
+export interface FoundModel {
+  readonly location: ModelLocation;
+  /** Only a hub model has these. `commit` is that of its own repository. */
+  readonly commit?: string;
+  readonly commits?: Commits;
+}
+
+/** A hub model is taken at its pinned commits, unless `options.resolve` is `newest`. */
+export async function findModel(
   folder: string,
-  { models }: NodeSettings,
-  log: Logger,
-  signal: AbortSignal,
-): Promise<ModelFile[]> {
-  const locate = async (name: string, source: string, file?: string): Promise<ModelLocation> => {
-    if (isHubSource(source)) {
-      const { fetchHubModel } = await import('../models/hub-model.ts');
-      return fetchHubModel(source, {
-        file,
-        signal,
-        confirm: ({ bytes, licence }) => log.info({ model: name, source, bytes, licence }, 'downloading'),
-        onNote: (note) => log.info({ model: name }, note),
-      });
-    }
-    mkdirSync(join(folder, MODELS_FOLDER), { recursive: true });
-    const own = resolve(folder, MODELS_FOLDER, `${name.replaceAll('/', '_')}.${hashFnv1a32(name)}`);
-    if (source !== BUILT_IN)
-      return locateModel(await openLocalModel(pathIn(folder, source), file), own, signal);
-    await writeEmbeddingModel(`${own}.onnx`, hashFnv1a32(name));
-    return { path: `${own}.onnx` };
-  };
-  const found: ModelFile[] = [];
-  for (const [name, { source, file }] of Object.entries(models)) {
-    if (source === PUBLISHED || source === REMOTE) continue;
-    try {
-      found.push({ name, ...(await locate(name, source, file)) });
-    } catch (error) {
-      if (!(error instanceof ModelFault)) throw error;
-      const problem = error.message.replace('with --file', 'with `file:`');
-      throw new SettingsError(`${join(folder, SETTINGS_FILE)}: model ${name}: ${problem}`);
-    }
+  { name, source, file }: ListedModel,
+  options: HubOptions,
+): Promise<FoundModel> {
+  const { signal } = options;
+  if (isHubSource(source)) {
+    const { downloadHubModel } = await import('../models/hub-model.ts');
+    const pin = readPins(folder)[name];
+    const commits = pin?.source === source && options.resolve !== 'newest' ? pin.commits : undefined;
+    const model = await downloadHubModel(source, { ...options, file, commits });
+    const location = await locateModel(model, model.copies, signal);
+    return { location, commit: model.origin!.commit, commits: model.commits };
   }
-  return found;
+  mkdirSync(join(folder, MODELS_FOLDER), { recursive: true });
+  const own = resolve(folder, MODELS_FOLDER, `${name.replaceAll('/', '_')}.${hashFnv1a32(name)}`);
+  if (source !== BUILT_IN)
+    return { location: await locateModel(await openLocalModel(pathIn(folder, source), file), own, signal) };
+  await writeEmbeddingModel(`${own}.onnx`, hashFnv1a32(name));
+  return { location: { path: `${own}.onnx` } };
+}
+
+export function pinModel(folder: string, { name, source }: ListedModel, commits: Commits): void {
+  const pins = readPins(folder);
+  if (isDeepStrictEqual(pins[name], { source, commits })) return;
+  writeDurably(
+    join(folder, PINS_FILE),
+    `${JSON.stringify({ ...pins, [name]: { source, commits } }, null, 2)}\n`,
+  );
+}
+
+function readPins(folder: string): z.output<typeof pinsSchema> {
+  const path = join(folder, PINS_FILE);
+  const text = existsSync(path) ? readFileSync(path, 'utf8') : '{}';
+  try {
+    return pinsSchema.parse(JSON.parse(text));
+  } catch {
+    throw new Error(`${path} is damaged; restore it from a backup, or delete it to pin the models anew`);
+  }
 }

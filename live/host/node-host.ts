@@ -14,7 +14,7 @@ import type { AdminHost } from './admin-host.ts';
 import { createAdminApp } from './admin-routes.ts';
 import { listenAdmin } from '../folder/admin-socket.ts';
 import { DOCUMENTS_FILE, readDocuments } from '../folder/documents.ts';
-import { locatePinnedModels } from './local-models.ts';
+import { PinnedModels } from './pinned-models.ts';
 import { liveConfigOf } from '../folder/node-config.ts';
 import { NodeRuntime, type RuntimeEvents } from './runtime.ts';
 import { readSettings, SETTINGS_FILE, type NodeSettings } from '../folder/settings.ts';
@@ -34,16 +34,18 @@ export class NodeHost implements AdminHost {
   readonly identity: Identity;
   readonly log: Logger;
   runtime: NodeRuntime | null = null;
+  models: PinnedModels | null = null;
   /** The settings in effect. */
   settings: NodeSettings;
   private readonly onFailed: (error: Error) => void;
   private readonly launcher: Launcher | undefined;
   private readonly stopping = new AbortController();
+  private readonly stopped = once(this.stopping.signal, 'abort');
   private readonly release: () => void;
   private closeAdmin = (): void => undefined;
   private metrics: MetricsListener | null = null;
   private poll: NodeJS.Timeout | undefined;
-  /** Settles when the attempt to open the runtime has ended. */
+  /** Settles when all attempts to open the runtime have ended. They run one after another. */
   private opening: Promise<unknown> = Promise.resolve();
 
   /** Locks the folder. `onFailed` is called if the node stops on an error after `start`. */
@@ -136,30 +138,68 @@ export class NodeHost implements AdminHost {
 
   private boot(): Promise<void> {
     clearInterval(this.poll);
-    const opened = this.open();
+    const opened = this.prepare();
     this.opening = opened.catch(() => undefined);
     return opened;
   }
 
-  private async open(): Promise<void> {
-    const { folder, identity, log, launcher, onFailed } = this;
+  private async prepare(): Promise<void> {
+    const { folder, log } = this;
+    const { signal } = this.stopping;
+    this.settings = readSettings(folder);
+    const models: PinnedModels = new PinnedModels(this.settings, {
+      folder,
+      log,
+      signal,
+      reboot: () => this.reboot(models),
+    });
+    this.models = models;
+    await models.prepare();
+    await this.open(models);
+  }
+
+  /** Boots the core again if its models have changed. The settings in effect stay, whatever node.yaml says now. */
+  private reboot(models: PinnedModels): Promise<void> {
+    const { signal } = this.stopping;
+    const rebooted = this.opening.then(async () => {
+      const { runtime } = this;
+      if (!models.hasChanged || runtime === null || runtime.live.isDraining || signal.aborted) return;
+      this.log.info('restarting to load a model');
+      await this.drain(signal);
+      this.runtime = null;
+      await runtime.stop();
+      await this.open(models);
+    });
+    return (this.opening = rebooted.catch((error: Error) =>
+      signal.aborted ? undefined : this.onFailed(error),
+    ));
+  }
+
+  private async open(pinned: PinnedModels): Promise<void> {
+    const { folder, identity, log, launcher, onFailed, settings } = this;
     const { signal } = this.stopping;
     const ids = new LiveIds([]);
-    const settings = readSettings(folder);
     const documents = readDocuments(folder, ids);
     if (documents === null) throw new Error(`${join(folder, DOCUMENTS_FILE)} is missing`);
-    const models = await locatePinnedModels(folder, settings, log, signal);
-    const config = liveConfigOf({ folder, identity, settings, documents, ids, models }, launcher?.launch);
-    signal.throwIfAborted();
-    const runtime = await NodeRuntime.open(folder, config, log, { ...launcher, onFailed });
-    this.settings = settings;
+    const runtime = await pinned.load((models, unavailableModels) => {
+      signal.throwIfAborted();
+      // A scenario depends on all of its models, so `live` does not start without one.
+      if (launcher !== undefined && unavailableModels > 0)
+        throw new Error(
+          pinned
+            .report()
+            .flatMap(({ problem }) => problem ?? [])
+            .join('\n'),
+        );
+      const config = liveConfigOf({ folder, identity, settings, documents, ids, models }, launcher?.launch);
+      return NodeRuntime.open(folder, { ...config, unavailableModels }, log, { ...launcher, onFailed });
+    });
     this.runtime = runtime;
-    const stopped = signal.aborted ? null : once(signal, 'abort');
-    await Promise.race([launcher?.onListening(runtime), stopped]);
+    await Promise.race([launcher?.onListening(runtime), this.stopped]);
     if (signal.aborted) return;
     runtime.live.start();
     // A node with a full disk may never finish booting, and must still stop.
-    await Promise.race([runtime.booted, stopped]);
+    await Promise.race([runtime.booted, this.stopped]);
   }
 }
 

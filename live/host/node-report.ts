@@ -15,6 +15,7 @@ import { readinessOf, type Readiness } from '../node/readiness.ts';
 import type { AdminHost } from './admin-host.ts';
 import { readDocuments } from '../folder/documents.ts';
 import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
+import type { ModelReport } from './pinned-models.ts';
 
 export interface MemberReport {
   readonly id: string;
@@ -45,6 +46,8 @@ export interface NodeReport {
   /** The other members. */
   readonly members: readonly MemberReport[];
   readonly expiries: readonly Expiry[];
+  /** The hub and local models. Absent if the node is down or runs 0.2.0. */
+  readonly models?: readonly ModelReport[];
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -57,7 +60,11 @@ const NO_CLUSTER: NodeReport = {
 
 export function reportRunning(host: AdminHost): NodeReport {
   const { runtime, folder, identity } = host;
-  const own = { pid: process.pid, staleSettings: host.findStaleSettings() };
+  const own = {
+    pid: process.pid,
+    models: host.models?.report() ?? [],
+    staleSettings: host.findStaleSettings(),
+  };
   if (runtime === null) return { ...reportStored(folder, identity), ...own };
   const { live } = runtime;
   const { node } = live.driver;

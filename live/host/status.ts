@@ -9,6 +9,7 @@ import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnos
 import type { Expiry } from './expiry.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
 import { reportStored, type NodeReport } from './node-report.ts';
+import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
 import {
   OLD_CONFIG_FILE,
@@ -32,6 +33,7 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   /** `down`, `unresponsive`, `waiting` (for a cluster), or a phase of `Readiness`. */
   readonly state: string;
   readonly members: readonly ProbedMember[];
+  readonly models: readonly ModelReport[];
   readonly expiries: readonly Expiry[];
   readonly disk: Facts['disk'];
   readonly problems: readonly Problem[];
@@ -100,6 +102,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     cluster: report?.cluster ?? null,
     pid: report?.pid ?? null,
     ...{ address, state, members, expiries, disk },
+    models: report?.models ?? [],
     problems: [...problems, ...diagnose(facts)],
   };
 }

@@ -40,6 +40,8 @@ export interface LiveConfig {
   readonly provider: Provider;
   /** The files of the models that this node runs. */
   readonly models: readonly ModelFile[];
+  /** The number of models in node.yaml whose files are missing or cannot be loaded. */
+  readonly unavailableModels?: number;
   /** Threads for each model on the CPU. The default is 1. */
   readonly cpuThreads?: number;
   /** The OpenAI-compatible servers that compute some of this node's models. */

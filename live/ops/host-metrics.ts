@@ -85,6 +85,9 @@ export function addHostMetrics(
       ],
     ],
   );
+  gauge('watershed_models_unavailable', 'Hub and local models in node.yaml that are not loaded', [], () => [
+    [live.config.unavailableModels ?? 0],
+  ]);
   gauge('watershed_members_known', 'Members that this node knows, including itself', [], () => [
     [readinessOf(live).members.known],
   ]);

@@ -45,6 +45,10 @@ tests:
       - { series: 'watershed_questions_total{instance="good",outcome="OK"}', values: 0+50x400 }
       - { series: 'watershed_questions_total{instance="good",outcome="OVERLOADED"}', values: 0+1x400 }
       - { series: 'watershed_questions_total{instance="good",outcome="CANCELLED"}', values: 0+50x400 }
+      - { series: 'watershed_key_refusals_total{instance="bad",reason="unverified"}', values: 0+1x400 }
+      - { series: 'watershed_key_refusals_total{instance="good",reason="revoked"}', values: 0+9x400 }
+      - { series: 'watershed_models_unavailable{instance="bad"}', values: 1x400 }
+      - { series: 'watershed_models_unavailable{instance="good"}', values: 0x390 1x9 }
       - { series: 'watershed_pods_short{instance="bad"}', values: 2x400 }
       - { series: 'watershed_pods_short{instance="good"}', values: 0x390 2x9 }
       - { series: 'watershed_pods_missing{instance="bad",node="lyon"}', values: 1x400 }
@@ -66,6 +70,8 @@ tests:
           - { labels: '{alertname="WatershedRequestsFailing",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedPodsUnderReplicated",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedDeletionStuck",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedKeysUnverified",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedModelUnavailable",instance="bad"}', value: 1 }
     alert_rule_test:
       - alertname: WatershedExpiresSoon
         eval_time: 400m
