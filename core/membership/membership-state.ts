@@ -1,6 +1,6 @@
 import { NOBODY } from '../kernel/peers.ts';
 import { NEVER_US } from '../kernel/time.ts';
-import { added, flag, integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
+import { flag, integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
 import { GossipQueue } from './gossip.ts';
 import { outagesShape } from './health.ts';
 import { MemberTable } from './member-table.ts';
@@ -79,7 +79,7 @@ export const membershipShape = record({
   /** The number of failed attempts to reach any other member. */
   joinTries: integer,
   /** Oldest first. Null if there is none. */
-  testers: added(list(testerShape, MAX_TESTERS)),
+  testers: optional(list(testerShape, MAX_TESTERS)),
 });
 export type Membership = Of<typeof membershipShape>;
 

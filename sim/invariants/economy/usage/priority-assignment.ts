@@ -341,8 +341,7 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
     const ids = world.payers.useIdsOf({ user, n: search.n, want: search.want });
     // An answer that is waiting for the disk already has a usage record.
     const hasUse = ids.some((id) => uses.has(id) && tokensOf(uses.get(id)!) > 0);
-    // A search that began before the gateway knew of a tariff has no timestamp, so it may or may not be counted.
-    if (search.acceptedWallUs !== null && dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
+    if (dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
   }
   return used;
 }
