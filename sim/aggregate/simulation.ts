@@ -170,7 +170,7 @@ export class AggregateSimulation {
       warnings: [
         ...context.warnings.values(),
         ...records.votes
-          .filter(({ outcome, note }) => outcome === 'not counted' || note.includes(TARIFF_REFUSED))
+          .filter(({ outcome }) => outcome === 'not counted')
           .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`),
         ...bodies.flatMap(({ name, agenda }) =>
           agenda.untriggered.map((one) => `${name}, ${one}: its condition never held`),

@@ -299,6 +299,7 @@ export class VotingBody {
       const startUs = Math.max(tariff.fromUs, fromUs + parameters.tariffNoticeUs);
       const month = Math.max(this.context.month + 1, Math.round(startUs / this.context.settings.monthUs));
       const fault = this.cluster!.tariffs.adopt(tariff, month, parameters);
+      if (fault !== null) this.context.warn(`${this.name}, ${submission.name}`, TARIFF_REFUSED + fault);
       notes.push(fault === null ? `tariff starts in month ${month + 1}` : `${TARIFF_REFUSED}${fault}`);
     }
     return notes.join('; ');

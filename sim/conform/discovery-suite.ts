@@ -6,6 +6,7 @@ import { admissionHash } from '../../core/trust/admission.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
 import {
   failed,
+  failedBy,
   NOT_MEMBER,
   passed,
   notApplicable,
@@ -86,7 +87,7 @@ const keepsStrangersOut: Check = {
     // A live node drops the lookup before its core sees it.
     if (heard === null) return passed('the node ignored the lookup');
     const isRefused = [NOT_ADMITTED, NOT_READY].some((code) => code === codeOf(heard));
-    return isRefused ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
+    return isRefused ? passed(describeAnswer(heard)) : failedBy(heard);
   },
 };
 
@@ -98,7 +99,7 @@ function refusesApplication(what: string, spoil: (exam: TestSession) => Partial<
     async find(exam) {
       if (exam.wire.invitation === null) return NOT_INVITED;
       const heard = await askToJoin(exam, exam.wire.invitation, spoil(exam));
-      return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
+      return codeOf(heard) === NOT_ADMITTED ? passed() : failedBy(heard);
     },
   };
 }
@@ -122,7 +123,7 @@ const refusesForged: Check = {
     const { invitation } = exam.wire;
     if (invitation === null) return NOT_INVITED;
     const heard = await askToJoin(exam, { ...invitation, untilWallUs: invitation.untilWallUs - 1 });
-    return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
+    return codeOf(heard) === NOT_ADMITTED ? passed() : failedBy(heard);
   },
 };
 
@@ -133,7 +134,7 @@ const awaitsOperators: Check = {
     const { node, wire } = exam;
     const heard = await askToJoin(exam, null);
     if (codeOf(heard) === NOT_ADMITTED) return passed(describeAnswer(heard));
-    if (heard?.kind !== kinds.PENDING) return failed(describeAnswer(heard));
+    if (heard?.kind !== kinds.PENDING) return failedBy(heard);
     const pending = heard.body as Pending;
     if (pending.terms.subject !== node.peer) return failed('the ticket names a different node');
     if (pending.ticket !== admissionHash(wire.pure, pending.terms))
@@ -149,7 +150,7 @@ export const ADMITS: Check = {
     const { invitation } = exam.wire;
     if (invitation === null) return NOT_INVITED;
     const heard = await askToJoin(exam, invitation);
-    if (heard?.kind !== kinds.JOINED) return failed(describeAnswer(heard));
+    if (heard?.kind !== kinds.JOINED) return failedBy(heard);
     exam.node.certificate = (heard.body as Joined).certificate;
     return passed();
   },

@@ -29,6 +29,7 @@ import {
 import { NO_CAPABLE_NODE, NOT_ADMITTED, UNKNOWN_MODEL } from '../../core/schema/outcomes.ts';
 import {
   failed,
+  failedBy,
   NOT_MEMBER,
   passed,
   notApplicable,
@@ -65,7 +66,7 @@ const obeysItsOperator: Check = {
   async find({ node }) {
     const heard = await node.ask(MODEL, { order: ORDER_CHECK, model: TEST_MODEL }, [MODEL_STATE], ANSWER_US);
     if (heard === null) return untested('the node does not manage published models');
-    return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
+    return codeOf(heard) === NOT_ADMITTED ? passed() : failedBy(heard);
   },
 };
 
@@ -197,7 +198,7 @@ const removes: Check = {
     if (progressByExam.get(exam) === undefined)
       return findObstacle(exam) ?? untested('the test model was not pulled');
     const heard = await order(exam, ORDER_REMOVE, 15 * SECOND_US);
-    if (heard?.kind !== MODEL_STATE) return failed(describeAnswer(heard));
+    if (heard?.kind !== MODEL_STATE) return failedBy(heard);
     return (heard.body as ModelState).installed === null
       ? passed()
       : failed(`the node still has ${describeVersion(heard)}`);
@@ -243,7 +244,7 @@ async function order({ wire }: TestSession, what: number, withinUs: number): Pro
 
 function checkState(exam: TestSession, heard: ReceivedMessage | null, wanted: TestVersion): Finding {
   if (heard === null) return failed('the node did not confirm the order in time');
-  if (heard.kind === REFUSED) return failed(describeAnswer(heard));
+  if (heard.kind === REFUSED) return failedBy(heard);
   const { installed } = heard.body as ModelState;
   if (installed?.id !== wanted.id) return failed(`the node has ${describeVersion(heard)}`);
   progressByExam.get(exam)!.told = wanted;

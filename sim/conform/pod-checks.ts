@@ -18,6 +18,7 @@ import { CONSENT_REQUIRED, NO_CAPABLE_NODE, NO_ELIGIBLE_NODE } from '../../core/
 import { permit, signProposal } from '../people/signed-consent.ts';
 import {
   failed,
+  failedBy,
   NOT_MEMBER,
   passed,
   notApplicable,
@@ -110,7 +111,7 @@ const refusesContradictions: Check = {
     const policy = { ...HOME, requiredRegion: ELSEWHERE };
     const content = exam.wire.makeContent(POD_BYTES, 2);
     const heard = await write(exam, signPolicy(exam, 1_001, exam.region, policy), content);
-    return codeOf(heard) === NO_ELIGIBLE_NODE ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
+    return codeOf(heard) === NO_ELIGIBLE_NODE ? passed(describeAnswer(heard)) : failedBy(heard);
   },
 };
 
@@ -126,7 +127,7 @@ const storesNothingElsewhere: Check = {
     const policy = signPolicy(exam, 1_002, ELSEWHERE, HOME);
     const heard = await write(exam, policy, content, SHORT_US, isOwed ? TIME_US : SECOND_US);
     if (heard?.kind === POD_WRITTEN) return failed('the node accepted the pod');
-    return heard === null && isOwed ? failed(describeAnswer(heard)) : passed(describeAnswer(heard));
+    return heard === null && isOwed ? failedBy(heard) : passed(describeAnswer(heard));
   },
 };
 
@@ -148,7 +149,7 @@ const keepsPods: Check = {
     if (pod === undefined)
       return heard?.kind === REFUSED
         ? untested(`the node declined the test pod: ${describeAnswer(heard)}`)
-        : failed(describeAnswer(heard));
+        : failedBy(heard);
     const found = await read(exam, clientFor(exam).by, exam.region);
     if (found?.kind !== POD_FOUND) return failed(`reading the pod failed: ${describeAnswer(found)}`);
     const { versions } = (found.body as PodFound).copy;
@@ -177,7 +178,7 @@ const asksForConsent: Check = {
   async find(exam) {
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     const heard = await read(exam, exam.node, exam.region, exam.node.peer);
-    return codeOf(heard) === CONSENT_REQUIRED ? passed() : failed(describeAnswer(heard));
+    return codeOf(heard) === CONSENT_REQUIRED ? passed() : failedBy(heard);
   },
 };
 
@@ -188,7 +189,7 @@ const readsWhereAllowed: Check = {
     if (!exam.is('pod-host')) return notApplicable('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     const heard = await read(exam, exam.node, ELSEWHERE);
-    return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
+    return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failedBy(heard);
   },
 };
 
@@ -256,7 +257,7 @@ const deletesPods: Check = {
     for (const number of told.get(exam) ?? []) {
       const heard = await erase(exam, number, person, wire.pure);
       if (number !== pods.get(exam)!.number) continue;
-      if (heard?.kind !== POD_DELETED) finding = failed(describeAnswer(heard));
+      if (heard?.kind !== POD_DELETED) finding = failedBy(heard);
       else if (!(heard.body as PodDeleted).isCertified) {
         const { missing } = heard.body as PodDeleted;
         finding = untested(`${missing.length} pod hosts have not confirmed the deletion yet`);

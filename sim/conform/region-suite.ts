@@ -3,6 +3,7 @@ import { ANSWER, ASK, CROSS, REFUSED, RUN, type Answer } from '../../core/schema
 import { coversRegion } from '../../core/schema/regions.ts';
 import {
   failed,
+  failedBy,
   passed,
   untested,
   type Check,
@@ -74,7 +75,7 @@ const crossesOnlyWhereAllowed: Check = {
   async find(exam) {
     const want = exam.want(exam.modelAnywhere() ?? 'conform/none', [ELSEWHERE]);
     const heard = await exam.node.ask(CROSS, { want, path: [], waitUs: null }, [ANSWER], SERVED_US);
-    return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
+    return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failedBy(heard);
   },
 };
 

@@ -8,6 +8,8 @@ export interface CheckReport {
   readonly outcome: Outcome;
   /** What was observed, or why the check was skipped. */
   readonly detail: string;
+  /** The error code, if the check failed because the node refused. */
+  readonly refusal?: string;
 }
 
 export interface SuiteReport {

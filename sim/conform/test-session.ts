@@ -5,20 +5,23 @@ import { ALIVE, bitOfType, type Member } from '../../core/membership/member.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { effectiveTrust } from '../../core/trust/attestation.ts';
 import { mayDo, type Operation } from '../../core/trust/permissions.ts';
-import type { CheckReport, Outcome } from './report.ts';
-import { TestClient } from './test-client.ts';
+import type { CheckReport } from './report.ts';
+import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import { codeOf, describeAnswer, TestClient } from './test-client.ts';
 import { TestNode } from './test-node.ts';
-import type { Wire } from './wire.ts';
+import type { ReceivedMessage, Wire } from './wire.ts';
 
 const PROMPT_BYTES = 256;
 
-export interface Finding {
-  readonly outcome: Outcome;
-  readonly detail: string;
-}
+export type Finding = Omit<CheckReport, 'what' | 'rule'>;
 
 export const passed = (detail = ''): Finding => ({ outcome: 'passed', detail });
 export const failed = (detail: string): Finding => ({ outcome: 'failed', detail });
+/** A failure that consists in the node's answer, or in the lack of one. */
+export function failedBy(heard: ReceivedMessage | null): Finding {
+  const code = codeOf(heard);
+  return { ...failed(describeAnswer(heard)), ...(code >= 0 && { refusal: ERROR_CODES[code] }) };
+}
 /** `reason` completes the phrase "not tested, because". */
 export const untested = (reason: string): Finding => ({ outcome: 'not tested', detail: reason });
 /** The check needs a role that the node lacks. `reason` completes "not applicable, because". */

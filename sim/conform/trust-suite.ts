@@ -21,6 +21,7 @@ import { TRUST_TOO_LOW } from '../../core/schema/outcomes.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
 import {
   failed,
+  failedBy,
   notApplicable,
   passed,
   untested,
@@ -59,7 +60,7 @@ async function listBait(exam: TestSession, announced: Announcement): Promise<Can
   node.say(BEAT, { version: announced.version, load } satisfies Beat);
   await exam.wire.pass(exam.wire.heardUs);
   const heard = await node.askReady(FIND, findBait(EXPERIMENTAL), [FOUND], ANSWER_US);
-  if (heard?.kind !== FOUND) return failed(describeAnswer(heard));
+  if (heard?.kind !== FOUND) return failedBy(heard);
   const found = (heard.body as Found).candidates.find(({ peer }) => peer === node.peer);
   return found ?? failed('the node does not list the test node after its announcement');
 }
@@ -115,7 +116,7 @@ const refusesUntrustedLookups: Check = {
   role: 'index',
   async find(exam) {
     const heard = await exam.node.askReady(FIND, findBait(COMMUNITY), [FOUND], ANSWER_US);
-    return codeOf(heard) === TRUST_TOO_LOW ? passed() : failed(describeAnswer(heard));
+    return codeOf(heard) === TRUST_TOO_LOW ? passed() : failedBy(heard);
   },
 };
 
@@ -132,9 +133,7 @@ const refusesAboveItsLevel: Check = {
     const level = attestedLevel(announced, wire.wallUs());
     if (level >= VERIFIED) return notApplicable('the node already has the highest trust level');
     const heard = await node.ask(RUN, exam.want(model, [exam.region], level + 1), [ANSWER], SERVED_US);
-    return codeOf(heard) === TRUST_TOO_LOW
-      ? passed(`the node has trust level ${level}`)
-      : failed(describeAnswer(heard));
+    return codeOf(heard) === TRUST_TOO_LOW ? passed(`the node has trust level ${level}`) : failedBy(heard);
   },
 };
 

@@ -22,6 +22,7 @@ import type { ResolvedAsk, ResolvedWorkload } from '../scenario/resolved.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import { Demand } from './demand.ts';
+import { explain, reasonField, type CodedReason } from '../../core/wording/reason.ts';
 
 export interface UserRequest {
   /** Index in `requests`, in sending order. */
@@ -50,7 +51,10 @@ export interface UserRequest {
   /** −1 while the request is open, then OK or an error code. */
   code: number;
   answer: kinds.Answer | null;
-  refused: kinds.Refused | null;
+  /** The refusal as its user sees it: `detail` is in English, and `reason` has the code. */
+  refused:
+    | (Omit<kinds.Refused, 'detail'> & { readonly detail: string; readonly reason?: CodedReason })
+    | null;
 }
 
 /** Returns the time to first token in µs, or null if the request was not streamed or no piece arrived. */
@@ -327,7 +331,11 @@ export class Users implements Population {
     request.code = code;
     request.endedUs = this.world.nowUs;
     request.answer = answer;
-    request.refused = refused;
+    request.refused = refused && {
+      ...refused,
+      detail: explain(refused.detail),
+      ...reasonField(refused.detail),
+    };
     if (code === OK) this.world.payers.note(request);
     this.open--;
     // The consent was withdrawn, so a later request asks for it again.

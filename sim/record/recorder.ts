@@ -28,7 +28,7 @@ import { timeToFirstToken, type UserRequest } from '../people/users.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
-import { explain, reasonField } from '../../core/wording/reason.ts';
+import { reasonField } from '../../core/wording/reason.ts';
 
 export const FRAME_PERIOD_US = 1_000_000;
 
@@ -248,8 +248,8 @@ function storyOf(world: World, request: UserRequest, steps: readonly StoryStep[]
     outcome: request.code < 0 ? OPEN : ERROR_CODES[request.code],
     servedBy: answer === null ? null : STAGES[answer.stage],
     server: answer === null ? null : nameOf(world, answer.servedBy),
-    detail: explain(refused?.detail ?? ''),
-    ...reasonField(refused?.detail ?? ''),
+    detail: refused?.detail ?? '',
+    ...reasonField(refused?.reason ?? ''),
     steps,
   };
 }

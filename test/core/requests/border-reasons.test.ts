@@ -4,7 +4,6 @@ import { ERROR_CODES, REJECTION_REASONS } from '../../../core/schema/outcomes.ts
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import { envelopeOf, Rig } from '../../rig.ts';
-import { explain } from '../../../core/wording/reason.ts';
 
 const describeRefusal = ({ code, struck }: Refused): string =>
   `${ERROR_CODES[code]}: ${struck.map(({ reason }) => REJECTION_REASONS[reason]).join(', ')}`;
@@ -27,7 +26,7 @@ describe('a bridge that refuses a request', () => {
   it('tells the user of unpaid bills, and not of the region', () => {
     const { world } = simulate(loadScenario('scenarios/neighbour-owes.yaml'));
     const refused = world.users.requests.filter(({ code }) => ERROR_CODES[code] === 'NO_ELIGIBLE_NODE');
-    expect([...new Set(refused.map((one) => explain(one.refused!.detail)))]).to.deep.equal([
+    expect([...new Set(refused.map((one) => one.refused!.detail))]).to.deep.equal([
       'another cluster refused the request: the home cluster has unpaid bills',
     ]);
   }).timeout(60_000);
