@@ -20,7 +20,7 @@ const FIXED_TEXTS = new Map<ReasonCode, string>([
   ['already-recorded', 'it is known'],
   // A client tries its next gateway.
   ['gateway-region', 'the gateway lies where the policy of the pod allows nothing'],
-  ['reader-region', 'whoever is given it lies where the policy of the pod allows nothing'],
+  ['reader-region', 'the reader lies where the policy of the pod allows nothing'],
   // `conform` suggests another address for its tester.
   ['address-unreachable', 'not reached at the address that it gives: '],
   // A gateway takes OpenAI's error code from the prefix.

@@ -2,7 +2,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_BEGUN, AGENT_STATES } from '../../core/schema/agent-plan.ts';
-import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
+import { ERROR_CODES, STAGES, REJECTION_CODES } from '../../core/schema/outcomes.ts';
 import { CHANGES } from '../../core/governance/documents/changes.ts';
 import { OUTCOMES, PASSED } from '../../core/governance/documents/documents.ts';
 import { ORDER_KINDS } from '../scenario/orders/order-schema.ts';
@@ -18,7 +18,7 @@ const TABLES = {
   event: kinds.NOTES,
   'not taken in': REFUSALS,
   refused: ERROR_CODES,
-  'passed over': REJECTION_REASONS,
+  'passed over': REJECTION_CODES,
   served: STAGES,
   'pod host': kinds.PLACEMENTS,
   'deletion waits': kinds.ABSENCES,
@@ -32,10 +32,10 @@ type Table = keyof typeof TABLES;
 /** Branches that no simulated run can reach, with the reason for each. */
 export const UNREACHABLE: Readonly<Record<string, string>> = {
   'refused: OK': 'OK is not an error',
-  'passed over: no strike': 'it means that no candidate was rejected',
-  'passed over: accelerator failed': 'nodes report this as a rejection',
-  'passed over: not an answer for this node type': 'it only reserves its number on the wire',
-  'passed over: upstream server not allowed': 'simulated nodes have no upstream servers',
+  'passed over: rejected-none': 'it means that no candidate was rejected',
+  'passed over: rejected-accelerator': 'nodes report this as a rejection',
+  'passed over: rejected-node-type': 'it only reserves its number on the wire',
+  'passed over: rejected-upstream': 'simulated nodes have no upstream servers',
   'refused: INTERNAL': 'it indicates a defect',
   'message: REPLICATE/model-stock': 'simulated publishers put versions on disks before the run',
   'message: DEVICE/content-false': 'simulated contents have no bytes that could be corrupted',

@@ -116,6 +116,10 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     }
     const unknown = await call('POST', '', { ...SHORT, steps: [{ model: 'unheard-of', text: 'x' }] });
     expect([unknown.status, unknown.body['code']]).to.deep.equal([404, 'UNKNOWN_MODEL']);
+    expect(unknown.body).to.deep.include({
+      detail: 'the federation knows no model unheard-of',
+      reason: { code: 'unknown-model', args: ['unheard-of'] },
+    });
     const elsewhere = await call('POST', '', { ...SHORT, steps, regions: ['americas'] });
     expect([elsewhere.status, elsewhere.body['code']]).to.deep.equal([403, 'NO_ELIGIBLE_NODE']);
     expect((await call('GET', '')).body['agents']).to.deep.equal([]);

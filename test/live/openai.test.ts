@@ -200,6 +200,7 @@ describe('the OpenAI API of a gateway', function () {
       ],
       ...Array.from({ length: 12 }, (): [typeof tooLong, string] => [tooLong, 'context_length_exceeded']),
     ];
+    expect((await errorOf(tooLong())).error).to.nested.include({ 'reason.code': 'context-length-exceeded' });
     for (const [call, code] of cases) {
       const error = await errorOf(call());
       expect(error, error.message).to.include({ status: 400, code, type: 'invalid_request_error' });

@@ -187,7 +187,7 @@ describe('who has access to a pod over HTTP', function () {
     await until(async () => (await agents.look(agent)).state !== 'begun', 20_000);
     const { state, used, detail } = await agents.look(agent);
     expect([state, used]).to.deep.equal(['failed', []]);
-    expect(detail).to.match(/policy does not allow the \w+’s region/);
+    expect(detail).to.match(/the reader lies where the policy of the pod allows nothing/);
   });
 
   itLong('R6.2-1: many pods are told in pages, and all at once to who asks for no page', async () => {

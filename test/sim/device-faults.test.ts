@@ -36,7 +36,7 @@ import {
   withFaults,
 } from './harmed-world.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
-import { codeOf } from '../../core/wording/reason.ts';
+import { explain, codeOf } from '../../core/wording/reason.ts';
 
 describe('disks', () => {
   it('write in the order in which they are asked: what is large and comes first does not undo what is small', () => {
@@ -267,7 +267,7 @@ describe('harm to accelerators', () => {
     const fault: ResolvedFault = { kind: 'outOfMemory', ...at(10) };
     const alone = inferredOf(withFaults(fault));
     const failed = alone.inferred.filter(({ answer }) => answer === null);
-    expect(new Set(failed.map(({ error }) => error))).to.deep.equal(new Set(['out of memory']));
+    expect(new Set(failed.map(({ error }) => explain(error)))).to.deep.equal(new Set(['out of memory']));
     expect(alone.world.faults.counts[0].affected).to.equal(failed.length);
     expect(outcomesOf(alone.world, 10, 40)).to.deep.equal(['NO_CAPABLE_NODE']);
     const extra = tinyNode('france/other', 'france', 'eu/fr', ['compute'], ['a']);

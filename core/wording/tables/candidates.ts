@@ -1,6 +1,6 @@
 /** The wording of reasons about the nodes that routing, placement or a deletion considered. */
 export const CANDIDATES = {
-  'rejected-none': 'no strike',
+  'rejected-none': 'not rejected',
   'rejected-model': 'does not offer the model',
   'rejected-memory': 'too little memory for the model',
   'rejected-trust': 'trust too low',
