@@ -43,15 +43,19 @@ export function lockFolder(folder: string, watchMs = WATCH_MS): () => void {
   return keepTouching(path, own);
 }
 
-function keepTouching(path: string, own: string): () => void {
-  held.add(path);
-  const timer = setInterval(() => {
+/** Updates this process's locks. Work that blocks the event loop for seconds must call it, or they look abandoned. */
+export function touchLocks(): void {
+  for (const path of held)
     try {
       utimesSync(path, new Date(), new Date());
     } catch {
       // Another process removed the lock and now owns the folder.
     }
-  }, TOUCH_MS);
+}
+
+function keepTouching(path: string, own: string): () => void {
+  held.add(path);
+  const timer = setInterval(touchLocks, TOUCH_MS);
   timer.unref();
   return () => {
     clearInterval(timer);

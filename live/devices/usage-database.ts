@@ -26,6 +26,8 @@ const LOCK_BYTES = 16 * 1024;
 const PROBE_BYTES = 64 * 1024;
 /** Cached values are saved with the next write. Until then, at most this many stay in memory. */
 const MAX_CACHED = 50_000;
+/** Address space for growth. When the file outgrows its mapping, LMDB adds a larger one and keeps the old one resident. */
+const SPARE_MAP_BYTES = 2 ** 30;
 
 export class UsageDatabase implements WritableTables {
   private readonly path: string;
@@ -144,7 +146,8 @@ export class UsageDatabase implements WritableTables {
     const { code, message } = error as { code?: unknown; message: string };
     if (isFull(error) || message.includes(this.path)) return error;
     // Positive codes come from the operating system, and negative ones from LMDB's own checks.
-    if (typeof code === 'number' && code > 0) return new Error(`${this.path}: ${message}`);
+    if (typeof code === 'number' ? code > 0 : /^(E[A-Z]+|MODULE_NOT_FOUND)$/.test(String(code)))
+      return new Error(`${this.path}: ${message}`);
     return new Error(
       `${this.path} is damaged (${message}). Restore a backup, or move the file away and start the node, ` +
         'which then fetches the usage records that other gateways have.',
@@ -174,6 +177,7 @@ function openFile(path: string, options: Lmdb.RootDatabaseOptions): Database {
   return open({
     path,
     noSubdir: true,
+    mapSize: statSync(path).size + SPARE_MAP_BYTES,
     encoding: 'binary',
     keyEncoding: 'binary',
     overlappingSync: false,
@@ -193,7 +197,7 @@ function checkGrowth(path: string): void {
 }
 
 const lockOf = (path: string): string => `${path}-lock`;
-const draftOf = (path: string): string => `${path}.new`;
+export const draftOf = (path: string): string => `${path}.new`;
 
 /** Starts an empty database that `publishDraft` will move to `path`. */
 export function openDraft(path: string): UsageDatabase {

@@ -13,6 +13,7 @@ import type { Ids } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import type { DiskWrite } from '../../core/schema/disk-records.ts';
 import { isFull } from '../base/durable-file.ts';
+import { touchLocks } from '../base/folder-lock.ts';
 import { RecordLog } from './record-log.ts';
 import { RECORDS_FILE, USAGE_FILE } from './stored-format.ts';
 import { discardDraft, openDraft, publishDraft, UsageDatabase } from './usage-database.ts';
@@ -20,6 +21,13 @@ import { discardDraft, openDraft, publishDraft, UsageDatabase } from './usage-da
 const BATCH_WRITES = 10_000;
 const REPORT_EVERY = 100_000;
 const DAY_US = 24 * HOUR_US;
+
+let steps = 0;
+
+/** The migration blocks the timer that keeps the folder locked. */
+function keepLock(): void {
+  if (++steps % 1_000 === 0) touchLocks();
+}
 
 /** Reads a folder's record log. On return, the database durably holds all usage records that the log contains. */
 export function readAndMigrate(folder: string, ids: Ids, report: (progress: string) => void): RecordLog {
@@ -31,6 +39,7 @@ export function readAndMigrate(folder: string, ids: Ids, report: (progress: stri
     const batch: DiskWrite[] = [];
     let count = 0;
     const onUsage = (write: DiskWrite): void => {
+      keepLock();
       if (count++ % REPORT_EVERY === 0) report(`moving usage records to ${USAGE_FILE}: ${count - 1} done`);
       if (batch.push(write) === BATCH_WRITES) database.write(ids, batch.splice(0));
     };
@@ -64,6 +73,7 @@ export function readAndMigrate(folder: string, ids: Ids, report: (progress: stri
 function hasAllRecords(tables: UsageTables, logPath: string, ids: Ids): boolean {
   const differing = new Set<string>();
   const onUsage = (write: DiskWrite): void => {
+    keepLock();
     const stored = tables.findDocument(idInKey(write.key));
     if (stored === undefined ? useIn(ids, write) === null : stored === write.record?.feature?.document)
       differing.delete(write.key);
@@ -78,6 +88,7 @@ function hasTrueTotals(tables: UsageTables): boolean {
     const history = new History(tables, subscriber);
     const days = new Map<number, Totals>();
     for (const use of history.walk(between(0, END_US, BATCH_WRITES))) {
+      keepLock();
       const dayUs = use.wallUs - (use.wallUs % DAY_US);
       days.set(dayUs, (days.get(dayUs) ?? new Totals()).add(Totals.of(use)));
     }

@@ -1,9 +1,11 @@
 /** The launcher's handle on one node process. */
 import { fork, type ChildProcess } from 'node:child_process';
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findProgram } from '../base/fresh-build.ts';
+import { USAGE_FILE } from '../devices/stored-format.ts';
+import { draftOf } from '../devices/usage-database.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 import type { PreparedNode } from './layout.ts';
 
@@ -69,17 +71,18 @@ export class NodeChild {
   /** Resolves to the next message of this type. Rejects if the process exits first or the timeout expires. */
   waitFor<T extends FromNode['type']>(type: T): Promise<Extract<FromNode, { type: T }>> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(
-        () => end(new Error(`${this.name}: not ${type} within ${START_MS} ms`)),
-        START_MS,
-      );
+      const timer = setInterval(() => {
+        // Migrating many usage records takes minutes, and would start over after a timeout.
+        if (!existsSync(draftOf(join(this.folder, USAGE_FILE))))
+          end(new Error(`${this.name}: not ${type} within ${START_MS} ms`));
+      }, START_MS);
       const onMessage = (message: FromNode): void => {
         if (message.type === type) end(message as Extract<FromNode, { type: T }>);
       };
       const onExit = (): void =>
         end(new Error(`${this.name} did not start: ${this.failure ?? this.stderrTail()}`));
       const end = (result: Error | Extract<FromNode, { type: T }>): void => {
-        clearTimeout(timer);
+        clearInterval(timer);
         this.child.off('message', onMessage).off('exit', onExit);
         if (result instanceof Error) reject(result);
         else resolve(result);

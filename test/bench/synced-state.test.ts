@@ -35,6 +35,15 @@ describe('a simulated power cut', () => {
     expect(files()).to.deep.equal({ log: 'old to' });
   });
 
+  it('leaves a mix of old and new sectors in a file that was changed in place', () => {
+    fs.writeFileSync(at('log'), 'o'.repeat(1_024));
+    state.record(at('log'));
+    fs.writeFileSync(at('log'), 'n'.repeat(1_024));
+    const rolls = [0, 0, 1];
+    state.cutPower(folder, () => rolls.shift()!);
+    expect(files()).to.deep.equal({ log: 'o'.repeat(512) + 'n'.repeat(512) });
+  });
+
   it('reverts a rename to the original inode if the folder was not synced', () => {
     const { ino } = fs.statSync(at('log'));
     fs.writeFileSync(at('aside'), 'new');

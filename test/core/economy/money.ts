@@ -9,6 +9,7 @@ import type {
   Use,
 } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
+import type { Pure } from '../../../core/kernel/peers.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 import { writeDocument } from '../../../core/kernel/document-codec.ts';
 import { recordOf, type DiskEntry } from '../../../core/schema/disk-records.ts';
@@ -69,7 +70,7 @@ export function useOf(subscriber: number, date: string, tokens: number, changes:
 }
 
 /** Returns the write that stores a usage record. */
-export function writeOf(use: Use, ids = cast): DiskEntry {
+export function writeOf(use: Use, ids: Pure = cast): DiskEntry {
   const feature = { feature: 'usage', document: writeDocument(ids, useShape, use) };
   return { key: `usage/${use.id}`, record: recordOf({ feature }) };
 }

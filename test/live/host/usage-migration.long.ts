@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { replayJournal } from '../../../live/node/replay.ts';
 import { AgedGateway } from '../aged-gateway.ts';
@@ -73,5 +75,17 @@ describe('a gateway with a year of usage records in stored format 3', function (
     );
     expect(readFileSync(journal, 'utf8').includes('"reads":[')).to.equal(true);
     expect(replayJournal(journal).verdict).to.equal('equal');
+  });
+
+  it('holds an answer while the database cannot be written, and sends it afterwards', async () => {
+    const limitTo = (bytes: string) =>
+      execFileSync('prlimit', ['--pid', `${gateway.host.process!.pid}`, `--fsize=${bytes}:`]);
+    await gateway.start();
+    await gateway.ask(0);
+    limitTo('8192');
+    const answered = gateway.ask(0).then(() => 'answered');
+    expect(await Promise.race([answered, sleep(2_000, 'held')])).to.equal('held');
+    limitTo('unlimited');
+    await answered;
   });
 });
