@@ -4,7 +4,7 @@ import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { DecidedTariffs } from '../../../../core/schema/config.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Node } from '../../../../core/node/node-state.ts';
-import { archiveOf } from '../../../devices/archive.ts';
+import type { SimulatedArchive } from '../../../devices/archive.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
@@ -102,7 +102,7 @@ const NO_USES: ReadonlyMap<string, Use> = new Map();
 
 /** Returns a subscriber's usage records at a node by id, including those that are being written. Peers are the node's own. */
 export function usesAt(node: Node, subscriber: Peer): ReadonlyMap<string, Use> {
-  const stored = archiveOf(node)?.uses.get(subscriber) ?? NO_USES;
+  const stored = (node.archive as Partial<SimulatedArchive>).uses?.get(subscriber) ?? NO_USES;
   let amended: Map<string, Use> | null = null;
   for (const { use, isDropped } of (node.features['usage'] as Usage | null)?.unstored.values() ?? []) {
     if (use.subscriber !== subscriber) continue;
