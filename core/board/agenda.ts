@@ -1,5 +1,5 @@
 /** Lists the items that need operators' signatures, and drafts their batches. It runs on the operator's machine. */
-import { MAX_ADMITTED } from '../documents/documents.ts';
+import { MAX_ADMITTED, MAX_PARTNERS } from '../documents/documents.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { peeringHash } from '../peering/peering.ts';
 import type { Genesis } from '../schema/admission-documents.ts';
@@ -62,11 +62,7 @@ export class Agenda {
     const offers = relationsOf(board).flatMap(({ open }) => (open?.isOurs === false ? [open.terms] : []));
     const drafts = [
       ...board.applications.map((card) => this.draftAdmission(card, choices)),
-      ...(isRenewed
-        ? [this.draftRenewal()]
-        : this.isRecordStale
-          ? [this.draft({ record: this.recordWith([]) })]
-          : []),
+      ...(isRenewed ? [this.draftRenewal()] : this.isRecordStale ? [this.draftRecord()] : []),
       ...offers.map((terms) => this.draft({ peerings: [terms] })),
     ].map((terms) => this.itemOf(terms, []));
     // Two operators may have drafted different batches for one item. The batch hash then distinguishes them.
@@ -82,13 +78,40 @@ export class Agenda {
   get renewalReason(): string | null {
     const { board } = this;
     const grants = board.members.map(({ grant }) => grant);
-    const sinceWallUs = presentSinceWallUs(board.authority);
-    if (grants.some(({ certificate }) => certificate.fromWallUs < sinceWallUs))
-      return 'the operators have changed';
+    if (Object.values(this.inherited).some(({ length }) => length > 0)) return 'the operators have changed';
     const isOld = grants.some(({ certificate, attestations }) =>
       [certificate, ...attestations].some((one) => isDue(one, board.wallUs)),
     );
     return isOld || this.duePeerings.length > 0 ? 'documents are past half their lifetime' : null;
+  }
+
+  /**
+   * The documents in effect that date from before the latest change of operators. A renewal signs them again, because
+   * a node or a partner that has missed one of them no longer accepts its signatures.
+   */
+  get inherited(): Pick<BatchTerms, 'admissions' | 'peerings' | 'revocations'> {
+    const { ids, authority, complete, members } = this.board;
+    const sinceWallUs = presentSinceWallUs(authority);
+    const current = complete.map(({ terms }) => terms).filter(({ fromWallUs }) => fromWallUs >= sinceWallUs);
+    const offered = current.flatMap(({ peerings }) => peerings.map((one) => peeringHash(ids, one)));
+    const relations = relationsOf(this.board);
+    const offers = relations.flatMap(({ ownOffers, peering }) =>
+      [ownOffers.find(({ terms }) => terms.version === peering?.version), ownOffers.at(-1)].flatMap(
+        (one) => one?.terms ?? [],
+      ),
+    );
+    const revoked = relations.flatMap(({ ownRevocations }) => ownRevocations.map(({ peering }) => peering));
+    return {
+      admissions: members
+        .map(({ grant }) => grant)
+        .filter(({ certificate }) => certificate.fromWallUs < sinceWallUs),
+      peerings: [...new Map(offers.map((one) => [peeringHash(ids, one), one]))].flatMap(([hash, one]) =>
+        offered.includes(hash) ? [] : [one],
+      ),
+      revocations: [...new Set(revoked)].filter(
+        (hash) => !current.some(({ revocations }) => revocations.includes(hash)),
+      ),
+    };
   }
 
   /** The time at which the first of the cluster's documents expires, or null if it has none. */
@@ -143,7 +166,7 @@ export class Agenda {
   /** Classifies a batch by its contents, so that a short code never selects a batch that does more than the code says. */
   private kindOf(terms: BatchTerms): Item['kind'] {
     const { admissions, record, peerings, revocations } = terms;
-    const { grants, cards } = this.board;
+    const { ids, complete, grants, cards } = this.board;
     const count = admissions.length + peerings.length + revocations.length + (record === null ? 0 : 1);
     if (revocations.length === count) return 'ending';
     if (peerings.length === 1 && count === 1) return 'peering';
@@ -156,17 +179,22 @@ export class Agenda {
       known.some((card) => card.node === peer && card.address === address && isBridge(card)),
     );
     const isTooLong = terms.untilWallUs - terms.fromWallUs > this.admissionUs + WALL_SKEW_BOUND_US;
-    if (revocations.length > 0 || !isRecordPlain || isTooLong) return 'other';
-    if (applicants.length > 0)
-      return admissions.length === 1 && peerings.length === 0 ? 'admission' : 'other';
-    if (admissions.length === 0) return peerings.length === 0 ? 'record' : 'other';
+    if (!isRecordPlain || isTooLong) return 'other';
+    const isLocal = peerings.length + revocations.length === 0;
+    if (applicants.length > 0) return admissions.length === 1 && isLocal ? 'admission' : 'other';
+    if (admissions.length === 0) return isLocal ? 'record' : 'other';
     const isUnchanged = ({ subject, trust, runBy }: Admission): boolean =>
       grants.get(subject)!.trust === trust && grants.get(subject)!.runBy === runBy;
     const current = relationsOf(this.board).flatMap(({ peering, revocation }) =>
       peering === null || revocation !== null ? [] : [this.essenceOf(peering)],
     );
+    const offered = complete.flatMap((one) => one.terms.peerings).map((one) => peeringHash(ids, one));
     const isRenewal =
-      admissions.every(isUnchanged) && peerings.every((one) => current.includes(this.essenceOf(one)));
+      admissions.every(isUnchanged) &&
+      peerings.every(
+        (one) => current.includes(this.essenceOf(one)) || offered.includes(peeringHash(ids, one)),
+      ) &&
+      revocations.every((hash) => complete.some((one) => one.terms.revocations.includes(hash)));
     return isRenewal ? 'renewal' : 'other';
   }
 
@@ -177,8 +205,8 @@ export class Agenda {
   }
 
   /** Returns false for a batch that later batches or decisions have made pointless. */
-  private hasEffect({ admissions, record, peerings, revocations, fromWallUs }: BatchTerms): boolean {
-    const { grants, authority, record: current } = this.board;
+  hasEffect({ admissions, record, peerings, revocations, fromWallUs }: BatchTerms): boolean {
+    const { grants, members, authority, record: current } = this.board;
     const relations = relationsOf(this.board);
     const offers = relations.flatMap(({ ownOffers }) => ownOffers.map(({ terms }) => terms));
     const ended = relations.flatMap((one) => [...one.ownRevocations, ...one.partner.revocations]);
@@ -190,7 +218,7 @@ export class Agenda {
       return (
         !isRemoved(authority, subject) &&
         held < fromWallUs &&
-        (admissions.length > 1 || held < 0 || grants.size === 1)
+        (admissions.length > 1 || held < 0 || members.length === 1)
       );
     };
     if (admissions.length > 0) return admissions.some(isNew);
@@ -208,26 +236,29 @@ export class Agenda {
     );
   }
 
-  private draftRenewal(): BatchTerms {
+  draftRenewal(): BatchTerms {
     const names = nodeNamesOf(this.board);
+    const { peerings, revocations } = this.inherited;
+    const extended = this.duePeerings.map((relation) => {
+      const { peering } = relation;
+      return dated(
+        peering!,
+        relation,
+        this.board.wallUs,
+        peering!.untilWallUs - peering!.fromWallUs - WALL_SKEW_BOUND_US,
+      );
+    });
     return this.draft({
       admissions: this.board.members
         .map(({ grant: { subject, trust, runBy } }) => ({ subject, name: names.get(subject)!, trust, runBy }))
         .slice(0, MAX_ADMITTED),
       record: this.recordWith([]),
-      peerings: this.duePeerings.map((relation) => {
-        const { peering } = relation;
-        return dated(
-          peering!,
-          relation,
-          this.board.wallUs,
-          peering!.untilWallUs - peering!.fromWallUs - WALL_SKEW_BOUND_US,
-        );
-      }),
+      peerings: [...peerings, ...extended].slice(0, MAX_PARTNERS),
+      revocations: revocations.slice(0, MAX_PEERINGS),
     });
   }
 
-  private get isRecordStale(): boolean {
+  get isRecordStale(): boolean {
     const { record } = this.board;
     const keysOf = ({ bridges }: ClusterTerms): string =>
       bridges
@@ -235,6 +266,10 @@ export class Agenda {
         .sort(compareTexts)
         .join();
     return record !== null && keysOf(record) !== keysOf(this.recordWith([]));
+  }
+
+  draftRecord(): BatchTerms {
+    return this.draft({ record: this.recordWith([]) });
   }
 
   /** Drafts the cluster record with the current bridges, and those among the given applicants. */
@@ -253,7 +288,7 @@ export class Agenda {
     };
   }
 
-  private draft(parts: Partial<BatchTerms>): BatchTerms {
+  draft(parts: Partial<BatchTerms>): BatchTerms {
     const { genesis, authority, complete } = this.board;
     // The start is backdated by the clock skew, but stays within the current term and after every earlier batch.
     const fromWallUs = Math.max(

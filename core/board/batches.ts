@@ -11,6 +11,7 @@ import {
   batchTermsShape,
   DAY_US,
   hashOf,
+  perDocument,
   type Admission,
   type Batch,
   type BatchTerms,
@@ -21,9 +22,9 @@ import {
 
 const MAX_ATTESTATION_US = 365 * DAY_US;
 
-export function batchHash(terms: BatchTerms, ids: Pure): string {
-  return hashOf('batch', batchTermsShape, terms, ids);
-}
+export const batchHash = perDocument((terms: BatchTerms, ids: Pure): string =>
+  hashOf('batch', batchTermsShape, terms, ids),
+);
 
 /** Returns the hashes that an operator signs: one for the batch, then one for each document in it. */
 function hashesOf(terms: BatchTerms, operator: Peer, ids: Pure): string[] {
@@ -71,7 +72,7 @@ export interface Grant extends Admission {
   readonly attestations: Attestation[];
 }
 
-export function grantsOf(batch: Batch): Grant[] {
+export const grantsOf = perDocument((batch: Batch): Grant[] => {
   const { terms } = batch;
   const { genesis, fromWallUs, untilWallUs, admissions } = terms;
   return admissions.map((admission, i) => {
@@ -85,7 +86,7 @@ export function grantsOf(batch: Batch): Grant[] {
         .map(({ operator, signature }) => ({ ...attestationTerms(terms, admission, operator), signature })),
     };
   });
-}
+});
 
 export function offersOf(batch: Batch): Offer[] {
   const first = 1 + 2 * batch.terms.admissions.length;

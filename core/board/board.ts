@@ -36,8 +36,12 @@ import {
 /** An expired admission can be renewed for this long. After that the node needs a new invitation. */
 const RENEWABLE_US = 365 * DAY_US;
 
+function cardHash(terms: CardTerms, ids: Pure): string {
+  return hashOf('card', cardTermsShape, terms, ids);
+}
+
 export function signCard(terms: CardTerms, { ids, sign }: Signer): Card {
-  return { ...terms, signature: sign(hashOf('card', cardTermsShape, terms, ids)) };
+  return { ...terms, signature: sign(cardHash(terms, ids)) };
 }
 
 /** The inputs that a driver provides to a board. */
@@ -45,6 +49,16 @@ export interface BoardContext {
   /** Returns the genesis record as amended by the decisions so far. */
   authority(): Genesis;
   wallUs(): number;
+}
+
+/** Values that are computed from a board on first use. They hold for one revision and one set of operators. */
+interface Derived {
+  readonly revision: number;
+  readonly authority: Genesis;
+  complete?: Batch[];
+  grants?: Map<Peer, Grant>;
+  contents?: BoardContents;
+  digest?: string;
 }
 
 export class Board<Ids extends Pure = Pure> {
@@ -59,6 +73,7 @@ export class Board<Ids extends Pure = Pure> {
   /** Incremented on every change. */
   revision = 0;
   private readonly context: BoardContext;
+  private cache: Derived | null = null;
 
   constructor(ids: Ids, context: BoardContext) {
     this.ids = ids;
@@ -100,13 +115,39 @@ export class Board<Ids extends Pure = Pure> {
   merge({ cards, batches, partners }: BoardContents): void {
     for (const batch of batches) this.mergeBatch(batch);
     for (const card of cards) this.mergeCard(card);
-    for (const { report } of partners) {
-      try {
-        this.mergeReport(report);
-      } catch (error) {
-        if (!(error instanceof ClusterError)) throw error;
-      }
+    for (const { report } of partners) this.tryReport(report);
+  }
+
+  /** Merges a report, and returns false if it is invalid. */
+  tryReport(report: Report): boolean {
+    try {
+      this.mergeReport(report);
+      return true;
+    } catch (error) {
+      if (error instanceof ClusterError) return false;
+      throw error;
     }
+  }
+
+  /**
+   * Merges the board that comes with a node's admission. Returns false if it was taken unverified: a new node has no
+   * decision log yet, so it relies on the sponsor that its invitation pins.
+   */
+  mergeFromSponsor(contents: BoardContents): boolean {
+    const hasHistory = this.complete.length > 0;
+    if (hasHistory) this.merge(contents);
+    else this.adopt(contents);
+    return hasHistory;
+  }
+
+  /** Signs a new card for this node, unless the board already has one with these contents. */
+  updateCard(own: Omit<CardTerms, 'genesis' | 'node' | 'issuedWallUs'>, signer: Signer): void {
+    const held = this.cards.get(signer.peer);
+    const terms = { ...own, genesis: this.genesis, node: signer.peer, issuedWallUs: held?.issuedWallUs ?? 0 };
+    if (held !== undefined && cardHash(held, this.ids) === cardHash(terms, this.ids)) return;
+    this.mergeCard(
+      signCard({ ...terms, issuedWallUs: Math.max(this.wallUs, terms.issuedWallUs + 1) }, signer),
+    );
   }
 
   /** Returns true if the card is now on the board. */
@@ -116,7 +157,7 @@ export class Board<Ids extends Pure = Pure> {
     if (held !== undefined && held.issuedWallUs >= issuedWallUs) return held.signature === card.signature;
     if (card.genesis !== this.genesis || issuedWallUs > this.wallUs + MAX_AHEAD_US) return false;
     if (held === undefined && (this.cards.size >= MAX_CARDS || this.isStale(card))) return false;
-    if (!this.ids.verify(node, hashOf('card', cardTermsShape, card, this.ids), card.signature)) return false;
+    if (!this.ids.verify(node, cardHash(card, this.ids), card.signature)) return false;
     this.cards.set(node, card);
     this.revision++;
     return true;
@@ -131,15 +172,21 @@ export class Board<Ids extends Pure = Pure> {
     if (terms.fromWallUs > this.wallUs + MAX_AHEAD_US) return 'it is dated in the future; check the clocks';
     if (terms.fromWallUs < presentSinceWallUs(authority))
       return held?.isComplete === true ? null : 'the operators have changed since it was drafted';
-    const all = [...(held?.endorsements ?? [])];
+    const wasComplete = held?.isComplete === true;
+    // An operator may have signed ahead of its removal, or at a node that did not know of the removal yet.
+    const kept = (held?.endorsements ?? []).filter(
+      (one) => wasComplete || authority.operators.includes(one.operator),
+    );
+    const all = [...kept];
     for (const one of endorsements) {
       const isNew = !all.some(({ operator }) => operator === one.operator);
       if (isNew && authority.operators.includes(one.operator) && isEndorsed(terms, one, ids)) all.push(one);
     }
     if (all.length === 0) return 'no operator in office has signed it';
-    if (all.length === held?.endorsements.length) return null;
+    const isComplete = wasComplete || all.length >= authority.threshold;
+    if (all.length === kept.length && isComplete === wasComplete) return null;
     all.sort((left, right) => (ids.idOf(left.operator) < ids.idOf(right.operator) ? -1 : 1));
-    const batch = { terms, endorsements: all, isComplete: all.length >= authority.threshold };
+    const batch = { terms, endorsements: all, isComplete };
     if (this.isObsolete(batch)) return 'it has expired';
     if (held === undefined && this.batches.size >= MAX_BATCHES) return 'the board is full';
     this.batches.set(hash, batch);
@@ -176,11 +223,18 @@ export class Board<Ids extends Pure = Pure> {
     return issuedWallUs < this.wallUs - PENDING_US && ![...this.batches.values()].some(isNamed);
   }
 
+  private get derived(): Derived {
+    const { revision, authority } = this;
+    if (this.cache?.revision !== revision || this.cache.authority !== authority)
+      this.cache = { revision, authority };
+    return this.cache;
+  }
+
   /** The complete batches, oldest first. */
-  get complete(): Batch[] {
-    return sortedByKey(this.batches)
+  get complete(): readonly Batch[] {
+    return (this.derived.complete ??= sortedByKey(this.batches)
       .filter(({ isComplete }) => isComplete)
-      .sort((left, right) => left.terms.fromWallUs - right.terms.fromWallUs);
+      .sort((left, right) => left.terms.fromWallUs - right.terms.fromWallUs));
   }
 
   /** The batches that wait for more signatures, oldest first. */
@@ -191,10 +245,14 @@ export class Board<Ids extends Pure = Pure> {
   }
 
   /** The latest admission of every node that has not been removed, in the order of their first admissions. */
-  get grants(): Map<Peer, Grant> {
+  get grants(): ReadonlyMap<Peer, Grant> {
     const { authority } = this;
-    const grants = this.complete.flatMap(grantsOf).filter(({ subject }) => !isRemoved(authority, subject));
-    return new Map(grants.map((grant) => [grant.subject, grant]));
+    return (this.derived.grants ??= new Map(
+      this.complete
+        .flatMap(grantsOf)
+        .filter(({ subject }) => !isRemoved(authority, subject))
+        .map((grant) => [grant.subject, grant]),
+    ));
   }
 
   /** The admitted nodes that have not left. Their admissions may have expired. */
@@ -220,23 +278,23 @@ export class Board<Ids extends Pure = Pure> {
   }
 
   get contents(): BoardContents {
-    const cards = new Map([...this.cards].map(([node, card]) => [this.ids.idOf(node), card]));
-    return {
-      cards: sortedByKey(cards),
+    return (this.derived.contents ??= {
+      cards: sortedByKey(new Map([...this.cards].map(([node, card]) => [this.ids.idOf(node), card]))),
       batches: sortedByKey(this.batches),
       partners: sortedByKey(this.partners),
-    };
+    });
   }
 
   /** A checksum for anti-entropy: it is equal on two nodes if they have nothing to exchange. */
   get digest(): string {
+    if (this.derived.digest !== undefined) return this.derived.digest;
     const { cards, batches, partners } = this.contents;
     const signatures = [
       ...cards.map(({ signature }) => signature),
       ...batches.flatMap(({ endorsements }) => endorsements.map((one) => one.signatures[0])),
       ...partners.map(({ report }) => report.signature),
     ];
-    return hashText(signatures.join('\n'), this.ids);
+    return (this.derived.digest = hashText(signatures.join('\n'), this.ids));
   }
 
   toJson(): unknown {

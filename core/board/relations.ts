@@ -3,7 +3,7 @@ import { peeringHash } from '../peering/peering.ts';
 import type { ClusterRecord, Peering, PeeringTerms, Revocation } from '../schema/border-documents.ts';
 import { offersOf, revocationsOf } from './batches.ts';
 import type { Board } from './board.ts';
-import { MAX_PEERINGS, type Offer, type Partner } from './shapes.ts';
+import { MAX_PEERINGS, perDocument, type Offer, type Partner } from './shapes.ts';
 
 /** The state of the relation with one partner. */
 export interface Relation {
@@ -25,11 +25,13 @@ export interface Relation {
   readonly open: { readonly terms: PeeringTerms; readonly isOurs: boolean } | null;
 }
 
+const termsHash = perDocument((terms: PeeringTerms, ids: Board['ids']): string => peeringHash(ids, terms));
+
 export function relationsOf(board: Board): Relation[] {
   const { ids, complete } = board;
   const offers = complete.flatMap(offersOf).sort((left, right) => left.terms.version - right.terms.version);
   const revocations = complete.flatMap(revocationsOf);
-  const hashOf = ({ terms }: Pick<Offer, 'terms'>): string => peeringHash(ids, terms);
+  const hashOf = ({ terms }: Pick<Offer, 'terms'>): string => termsHash(terms, ids);
   return [...board.partners].map(([genesis, partner]): Relation => {
     const ownOffers = offers
       .filter(({ terms }) => terms.left.genesis === genesis || terms.right.genesis === genesis)

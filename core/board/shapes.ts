@@ -167,6 +167,17 @@ export function hashText(value: string, ids: Pure): string {
   return ids.hash(writer.view().subarray(writer.length - measureText(value)));
 }
 
+/** Caches a function of a document. Documents are immutable, and each belongs to one table of ids. */
+export function perDocument<Document extends object, Rest extends unknown[], T>(
+  compute: (document: Document, ...rest: Rest) => T,
+): (document: Document, ...rest: Rest) => T {
+  const results = new WeakMap<Document, T>();
+  return (document, ...rest) => {
+    if (!results.has(document)) results.set(document, compute(document, ...rest));
+    return results.get(document)!;
+  };
+}
+
 /** The holder of a private key, which stays in the driver. */
 export interface Signer {
   readonly ids: Pure;

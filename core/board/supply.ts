@@ -1,11 +1,14 @@
 /** Derives from the board what a node needs: its documents, its seeds, and the names and models of the other nodes. */
 import { MAX_ADMITTED, MAX_KNOWN_MODELS, type SuppliedDocuments } from '../documents/documents.ts';
+import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
-import type { Seed } from '../schema/admission-documents.ts';
+import type { Certificate, Seed } from '../schema/admission-documents.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import type { Board } from './board.ts';
 import { relationsOf } from './relations.ts';
 import type { BoardContents, Card } from './shapes.ts';
+import { isStarted } from '../membership/members.ts';
+import { isRemoved, presentSinceWallUs } from '../trust/genesis.ts';
 
 const SEEDS = 3;
 
@@ -16,6 +19,22 @@ export function hasAddress({ address }: Pick<Card, 'address'>): boolean {
 /** The cards of the admitted nodes that have not left. */
 export function memberCardsOf(board: Board): Card[] {
   return board.members.flatMap(({ card }) => card ?? []);
+}
+
+export function isListedBridge({ record }: Board, node: Peer): boolean {
+  return record?.bridges.some(({ peer }) => peer === node) === true;
+}
+
+/** Returns the certificate with which a node may join now, or null. */
+export function validCertificateOf(board: Board, node: Peer | null): Certificate | null {
+  const certificate = board.members.find(({ grant }) => grant.subject === node)?.grant.certificate;
+  return certificate !== undefined && certificate.untilWallUs > board.wallUs ? certificate : null;
+}
+
+/** Returns a text that changes whenever a node needs its documents again. */
+export function supplyKeyOf({ revision, authority, cards }: Board, node: Node, hasLeft: boolean): string {
+  const removed = [...cards.keys()].filter((one) => isRemoved(authority, one));
+  return [revision, isStarted(node), hasLeft, presentSinceWallUs(authority), removed].join(' ');
 }
 
 export function departedOf({ cards }: BoardContents): Set<Peer> {

@@ -1,4 +1,5 @@
 /** A running node's copy of the board. It stores changes, passes documents to the core, and joins once admitted. */
+import { randomInt } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from 'pino';
 import { DOCUMENTS, type SuppliedDocuments } from '../../core/documents/documents.ts';
@@ -7,26 +8,23 @@ import { certificateOf, isDeparting } from '../../core/membership/affiliation.ts
 import { isStarted } from '../../core/membership/members.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import { JOIN, JOINED, LEAVE, LEFT, type Refused } from '../../core/schema/kinds.ts';
-import { isRemoved, presentSinceWallUs } from '../../core/trust/genesis.ts';
 import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { signCard } from '../../core/board/board.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
-import { ClusterError, type CardTerms } from '../../core/board/shapes.ts';
+import { ClusterError } from '../../core/board/shapes.ts';
 import { readState, writeState, type ClusterState } from './state-file.ts';
-import { departedOf, displayNamesOf, suppliedDocumentsOf } from '../../core/board/supply.ts';
+import { supplyKeyOf, departedOf, displayNamesOf, suppliedDocumentsOf } from '../../core/board/supply.ts';
 import { Sync } from './sync.ts';
 import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-board.ts';
 import { explainReceived } from '../../core/wording/released.ts';
+import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 
-const TICK_MS = 500;
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
 const RESUPPLY_MS = 600_000;
 /** Upper bound on a JOIN. The core gives up earlier, once it has tried all contacts. */
 const JOIN_MS = 300_000;
-const JOIN_RETRY_MS = 5_000;
 
 const replicas = new WeakMap<LiveNode, BoardReplica>();
 
@@ -41,6 +39,7 @@ export class BoardReplica {
   readonly board: LiveBoard;
   readonly partners: PartnerExchange;
   readonly sync: Sync;
+  readonly pick: (count: number) => number = randomInt;
   invitations: Issued[];
   hasLeft: boolean;
   /** Why the latest attempt to join failed, or null. */
@@ -80,7 +79,7 @@ export class BoardReplica {
 
   /** Call this once the core has booted. Before that, the node has not read which operators are in office. */
   start(): void {
-    this.timer = setInterval(() => this.tick(), TICK_MS).unref();
+    this.timer = setInterval(() => this.tick(), TICK_US / 1_000).unref();
     this.tick();
   }
 
@@ -133,7 +132,7 @@ export class BoardReplica {
     this.joinAtMs = Infinity;
     const order: Join = { application: null, certificate, seeds: this.sponsors };
     void this.console.order(JOIN, order, JOIN_MS).then((reply) => {
-      this.joinAtMs = performance.now() + JOIN_RETRY_MS;
+      this.joinAtMs = performance.now() + JOIN_RETRY_US / 1_000;
       const fault = reply?.kind === JOINED ? null : reasonOf(reply);
       if (fault === null) this.log.info({ cluster: this.board.authority.cluster }, 'joined the cluster');
       else if (fault !== this.joinFault)
@@ -145,12 +144,7 @@ export class BoardReplica {
   private tick(): void {
     try {
       const { node } = this.live.driver;
-      const { genesis } = node.config;
-      const inputs = [
-        ...[this.board.revision, this.isMember, this.hasLeft, presentSinceWallUs(genesis)],
-        [...this.board.cards.keys()].filter((one) => isRemoved(genesis, one)),
-        Math.floor(performance.now() / RESUPPLY_MS),
-      ].join(' ');
+      const inputs = `${supplyKeyOf(this.board, node, this.hasLeft)} ${Math.floor(performance.now() / RESUPPLY_MS)}`;
       if (inputs !== this.applied) this.apply();
       this.applied = inputs;
       this.followWish();
@@ -204,20 +198,10 @@ export class BoardReplica {
   private updateCard(): void {
     const { board, hasLeft, live } = this;
     const { manifest, address, models, installedModels } = live.driver.node.given;
-    const held = board.cards.get(manifest.id);
-    const terms: CardTerms = {
-      ...{
-        genesis: board.genesis,
-        node: manifest.id,
-        name: live.config.name.replace(`${manifest.cluster}/`, ''),
-        roles: manifest.types,
-      },
-      ...{ region: manifest.region, address, hasLeft, issuedWallUs: held?.issuedWallUs ?? 0 },
-      models: models.filter(({ name }) => installedModels.includes(name)),
-    };
-    if (isDeepStrictEqual({ ...terms, signature: held?.signature }, held)) return;
-    const issuedWallUs = Math.max(wallUs(), terms.issuedWallUs + 1);
-    board.mergeCard(signCard({ ...terms, issuedWallUs }, signerOf(live.identity, live.ids)));
+    const name = live.config.name.replace(`${manifest.cluster}/`, '');
+    const own = { name, roles: manifest.types, region: manifest.region, address, hasLeft };
+    const installed = models.filter((model) => installedModels.includes(model.name));
+    board.updateCard({ ...own, models: installed }, signerOf(live.identity, live.ids));
   }
 }
 

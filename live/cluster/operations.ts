@@ -16,7 +16,7 @@ import {
   jsonOf,
   MAX_BATCHES,
 } from '../../core/board/shapes.ts';
-import { hasAddress, memberCardsOf } from '../../core/board/supply.ts';
+import { validCertificateOf, hasAddress, memberCardsOf } from '../../core/board/supply.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -99,10 +99,14 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
 /** For an applicant node: returns its certificate and the board, but only once the operators have signed. */
 export function admission({ live, board }: BoardReplica, _body: Fields, id: string): object {
   const peer = live.ids.find(id);
-  const grant = board.members.find((one) => one.grant.subject === peer)?.grant;
-  if (grant !== undefined && grant.certificate.untilWallUs > Date.now() * 1_000)
-    return { certificate: jsonOf(certificateShape, grant.certificate, live.ids), board: board.toJson() };
-  if (grant !== undefined || board.applications.some(({ node }) => node === peer)) return {};
+  const certificate = validCertificateOf(board, peer);
+  if (certificate !== null)
+    return { certificate: jsonOf(certificateShape, certificate, live.ids), board: board.toJson() };
+  if (
+    board.members.some(({ grant }) => grant.subject === peer) ||
+    board.applications.some(({ node }) => node === peer)
+  )
+    return {};
   throw new ClusterError(
     'this node has no admission or open application; ask for an invitation and run `watershed node join`',
   );

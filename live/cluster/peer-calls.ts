@@ -4,8 +4,9 @@ import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import { readReply } from '../base/http-client.ts';
 import { peerRequest, WrongPeer, type Contact } from '../net/peer-tls.ts';
 import { ClusterError, MAX_BOARD_BYTES } from '../../core/board/shapes.ts';
+import { CALL_TIMEOUT_US } from '../../core/board/sync-plan.ts';
 
-const CALL_MS = 15_000;
+const CALL_MS = CALL_TIMEOUT_US / 1_000;
 
 /** The other node's route policy has refused this node's key. */
 export class KeyRefused extends ClusterError {}

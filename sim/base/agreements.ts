@@ -11,6 +11,8 @@ import type {
   ResolvedPeering,
   ResolvedScenario,
 } from '../scenario/resolved.ts';
+import type { World } from '../world/world.ts';
+import { WALL_EPOCH_US } from './clocks.ts';
 
 /** The part of a node's configuration that concerns other clusters. */
 export type PeeringConfig = Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>;
@@ -21,6 +23,14 @@ export interface Registrar {
   sign(operator: Peer, hash: string): string;
   /** Wall-clock time at the start of the scenario. */
   readonly startWallUs: number;
+}
+
+export function registrarOf({ identities, machines, operators }: World): Registrar {
+  const geneses = new Map<string, Genesis>();
+  for (const machine of machines)
+    if (!geneses.has(machine.spec.cluster)) geneses.set(machine.spec.cluster, operators.genesisOf(machine));
+  const sign = (operator: Peer, hash: string): string => identities.mint(operator, hash);
+  return { pure: identities, geneses, sign, startWallUs: WALL_EPOCH_US };
 }
 
 export interface BridgeRegistrar extends Registrar {

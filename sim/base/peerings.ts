@@ -63,6 +63,12 @@ export class Peerings {
     return last.untilUs === null || atUs < last.untilUs ? last : undefined;
   }
 
+  /** Returns the latest version of each of a cluster's peerings, by the other cluster's name. */
+  latestOf(cluster: string, atUs: number): Map<string, SignedPeering> {
+    const own = this.signed.filter(({ signedUs, between }) => signedUs <= atUs && between.includes(cluster));
+    return new Map(own.map((one) => [one.between.find((name) => name !== cluster)!, one]));
+  }
+
   allInForce(atUs: number): SignedPeering[] {
     return this.signed.filter((one) => this.inForce(one.between[0], one.between[1], atUs) === one);
   }

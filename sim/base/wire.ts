@@ -101,7 +101,7 @@ const agreedShape = list(
   Number.MAX_SAFE_INTEGER,
 );
 
-function renumber<V>(shape: Shape, value: V, own: (peer: Peer) => Peer): V {
+export function renumber<V>(shape: Shape, value: V, own: (peer: Peer) => Peer): V {
   return renumberValue(shape, value, own) as V;
 }
 

@@ -17,6 +17,8 @@ import {
 import { missingWithdrawals } from './unmet-withdrawals.ts';
 import type { World } from '../world/world.ts';
 import { outOfSyncAgents } from './unmet-agents.ts';
+import { unmetByBoards } from './unmet-boards.ts';
+import { PERIOD_US } from '../../core/board/sync-plan.ts';
 
 /** An unmet condition that must clear in time once the faults have ended. */
 export type Condition = Operation;
@@ -43,6 +45,8 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
   // Anti-entropy does not clear suspicions. A node that missed a refutation gets it only after warning the suspect.
   { find: FIND_UNMET['membership-agrees'], withinUs: (of) => Math.max(convergenceUs(of), 4 * SLACK_US) },
   { find: FIND_UNMET['directories-converge'], withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
+  // An offer and its acceptance each pass from a member to a bridge, to the partner and to its members.
+  { find: unmetByBoards, withinUs: (of) => convergenceUs(of) + 3 * PERIOD_US },
   { find: missingTestimony, withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
   { find: FIND_UNMET['sessions-up'], withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + SLACK_US },
   { find: missingExports, withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + 2 * SLACK_US },

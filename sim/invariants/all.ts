@@ -127,6 +127,7 @@ import { KeyRevocationCheck } from './requests/key-revocation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
 import { DemotionCheck } from './trust/demotions.ts';
+import { BoardSignaturesCheck } from './membership/board-signatures.ts';
 
 /** Every invariant, in the order in which they run. To add an invariant, add its class to this list. */
 const CLASSES = [
@@ -160,6 +161,7 @@ const CLASSES = [
   MessageConservationCheck,
   PartitionsCheck,
   MemberAdmissionCheck,
+  BoardSignaturesCheck,
   MonotonicClocksCheck,
   ExportedModelsCheck,
   SingleCrossingCheck,

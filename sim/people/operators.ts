@@ -1,6 +1,6 @@
 import type { Approve, Join, Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import type { Envelope } from '../../core/kernel/envelope.ts';
+import { Envelope } from '../../core/kernel/envelope.ts';
 import { APPROVE, JOIN, JOINED, LEAVE, PENDING } from '../../core/schema/kinds.ts';
 import type { Certificate, Genesis } from '../../core/schema/admission-documents.ts';
 import { presentSinceWallUs, termAt } from '../../core/trust/genesis.ts';
@@ -9,6 +9,7 @@ import type { Machine } from '../world/machine.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Population } from './population.ts';
 import type { World } from '../world/world.ts';
+import { measureEnvelope } from '../base/body-sizes.ts';
 
 const YEAR_US = 365 * 24 * 3_600 * 1_000_000;
 /** Retry interval for renewing or restoring an admission. */
@@ -132,7 +133,7 @@ export class Operators implements Population {
     const { operators } = this.world.scenario.clusters[machine.cluster];
     const heldUntilUs = this.heldUntilUs.get(machine.index);
     if (operators?.renewBeforeUs === undefined || machine.spec.isRenewed === false) return;
-    if (heldUntilUs === undefined) return;
+    if (heldUntilUs === undefined || this.world.boards !== null) return;
     const dueUs = heldUntilUs - operators.renewBeforeUs;
     const { nowUs } = this.world;
     this.plan(dueUs > nowUs ? dueUs : nowUs + RETRY_US, machine, TO_RENEW);
@@ -175,6 +176,7 @@ export class Operators implements Population {
   /** A wiped node has lost its renewed certificate, so schedule a new join order. */
   onReady(name: string): void {
     const machine = this.world.machines[this.world.identities.find(name) ?? -1];
+    if (this.world.boards !== null) return this.world.boards.replicas[machine.index].open();
     const isInForce = machine !== undefined && this.heldUntilUs.has(machine.index);
     if (isInForce && machine.spec.isRenewed !== false && machine.node.membership === null)
       this.plan(this.world.nowUs + RETRY_US, machine, TO_RESTORE);
@@ -191,9 +193,13 @@ export class Operators implements Population {
     this.heldUntilUs.set(index, Math.max(untilUs, this.heldUntilUs.get(index) ?? 0));
   }
 
-  /** Orders a node to join, with a certificate if it is admitted. Returns the reply key. */
+  /** Orders a node to join, with a certificate if it is admitted, and returns the reply key. With a board, it joins by itself. */
   join(machine: Machine, listener: Listener | null = null): string {
     if (this.dismissed.delete(machine.index)) this.called.add(machine.index);
+    if (this.world.boards !== null) {
+      this.world.boards.replicas[machine.index].wantedUs ??= this.world.nowUs;
+      return '';
+    }
     const isAdmitted = this.hasAdmitted(machine.index);
     const certificate = isAdmitted ? this.certificateFor(machine) : null;
     const body: Join = { application: null, certificate, seeds: [] };
@@ -203,6 +209,23 @@ export class Operators implements Population {
   /** Sends an order to a node from the operator who runs it. */
   order(machine: Machine, kind: number, body: unknown, listener: Listener | null): void {
     this.send(this.operatorOf(machine), machine, kind, body, listener);
+  }
+
+  /** Sends an order from the node's own process, so it has no latency and cannot overtake an earlier one. */
+  orderLocally(machine: Machine, kind: number, body: unknown): void {
+    const { world } = this;
+    const from = this.operatorOf(machine);
+    const envelope = Object.assign(new Envelope(), {
+      kind,
+      from,
+      origin: from,
+      to: machine.peer,
+      n: this.nextNumber(from),
+      body,
+    });
+    envelope.sizeBytes = measureEnvelope(envelope);
+    world.noteSent(envelope);
+    world.transport.accept(envelope, world.nowUs, from, world.nextCount(from));
   }
 
   orderBy(operator: Peer, machine: Machine, kind: number, body: unknown, listener: Listener): void {
@@ -216,6 +239,7 @@ export class Operators implements Population {
 
   leave(machine: Machine, listener: Listener | null = null): void {
     this.dismissed.add(machine.index);
+    if (this.world.boards !== null) this.world.boards.replicas[machine.index].wantedUs = null;
     this.send(this.operatorOf(machine), machine, LEAVE, {}, listener);
   }
 
@@ -255,7 +279,8 @@ export class Operators implements Population {
   /** An order to a stopped node is simply lost. */
   onConnectionRefused(): void {}
 
-  private admitUntil(machine: Machine, untilWallUs: number): void {
+  /** Records that enough operators have signed an admission. */
+  admitUntil(machine: Machine, untilWallUs: number): void {
     const { index } = machine;
     this.outside.delete(index);
     if (this.termUsOf(machine) === null) return;
@@ -292,10 +317,15 @@ export class Operators implements Population {
     return certify(identities, this.genesisOf(machine), terms, sign, signers);
   }
 
-  /** Returns the reply key. */
-  private send(operator: Peer, to: Machine, kind: number, body: unknown, listener: Listener | null): string {
+  private nextNumber(operator: Peer): number {
     const n = (this.counts.get(operator) ?? 0) + 1;
     this.counts.set(operator, n);
+    return n;
+  }
+
+  /** Returns the reply key. */
+  private send(operator: Peer, to: Machine, kind: number, body: unknown, listener: Listener | null): string {
+    const n = this.nextNumber(operator);
     const key = keyOf(operator, n);
     if (listener !== null) this.listeners.set(key, listener);
     this.world.client.sendTo(to, operator, kind, n, body);

@@ -1,11 +1,8 @@
-import type { Peer } from '../../core/kernel/peers.ts';
 import type { Agreement } from '../../core/peering/agreements.ts';
 import { DRAIN, POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../core/schema/kinds.ts';
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import { SET } from '../../core/settings/settings.ts';
-import type { Genesis } from '../../core/schema/admission-documents.ts';
-import type { Registrar } from '../base/agreements.ts';
-import { WALL_EPOCH_US } from '../base/clocks.ts';
+import { registrarOf } from '../base/agreements.ts';
 import type { Machine } from '../world/machine.ts';
 import { documentsOf, type SignedPeering } from '../base/peerings.ts';
 import type { ResolvedRollout } from '../scenario/resolved.ts';
@@ -81,6 +78,8 @@ export class Orders implements Actor {
         for (const machine of this.among(order.nodes, cluster)) operators.order(machine, DRAIN, {}, null);
         return;
       case 'supplyDocuments':
+        // A node with a board always has its documents.
+        if (world.boards !== null) return;
         for (const machine of this.among(order.nodes, cluster))
           if (isFirst || lacksDocuments(machine)) supplyDocuments(world, machine, registrarOf(world));
         this.schedule(slot, world.nowUs + BUSY_US);
@@ -100,6 +99,8 @@ export class Orders implements Actor {
         return;
       case 'peer':
       case 'unpeer':
+        // With boards, the operators sign these orders on their visits (boards/signers.ts).
+        if (world.boards !== null) return;
         this.updateBridges(order.between, cluster, world.nowUs === order.atUs + STALE_US);
         this.schedule(slot, world.nowUs + (isFirst ? STALE_US : POLL_US));
         return;
@@ -212,14 +213,6 @@ export class Orders implements Actor {
         supplyDocuments(world, machine, registrarOf(world));
     }
   }
-}
-
-function registrarOf({ identities, machines, operators }: World): Registrar {
-  const geneses = new Map<string, Genesis>();
-  for (const machine of machines)
-    if (!geneses.has(machine.spec.cluster)) geneses.set(machine.spec.cluster, operators.genesisOf(machine));
-  const sign = (operator: Peer, hash: string): string => identities.mint(operator, hash);
-  return { pure: identities, geneses, sign, startWallUs: WALL_EPOCH_US };
 }
 
 const NOTHING: ResolvedRollout = { atUs: 0, model: '', version: 0, withdrawUs: null, node: '', order: null };

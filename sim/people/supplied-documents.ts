@@ -10,11 +10,7 @@ import type { World } from '../world/world.ts';
 export function supplyDocuments(world: World, machine: Machine, registrar: Registrar): void {
   const { machines, nowUs, operators, peerings } = world;
   const { cluster } = machine.spec;
-  const latest = new Map(
-    peerings.signed
-      .filter(({ signedUs, between }) => signedUs <= nowUs && between.includes(cluster))
-      .map((one) => [one.between.find((name) => name !== cluster)!, one]),
-  );
+  const latest = peerings.latestOf(cluster, nowUs);
   const { attestations, record, seeds, models } = givenTo(machine);
   const body: SuppliedDocuments = {
     admitted: machines

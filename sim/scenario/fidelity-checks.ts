@@ -50,6 +50,7 @@ const IGNORED = [
   ...[
     'start',
     'startsWithin',
+    'boards',
     'network',
     'computers',
     'rollouts',

@@ -67,6 +67,7 @@ import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts'
 import { resolveUse } from './base/extension-use.ts';
 import { resolveObservers } from './resolve-observers.ts';
 import { describeDecimals } from './decimal-points.ts';
+import { MAX_ADMITTED } from '../../core/documents/documents.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
 
@@ -87,6 +88,7 @@ export function resolveSections(
   if (!problems.isAggregate) checkMessageLevel(reader.main, duration, problems);
   const start = reader.required('start', shape.start);
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
+  const hasBoards = reader.required('boards', shape.boards) === true;
   reader.required('include', shape.include);
   const { regions, roundTrips, models, demands, profiles, templates, insideUs } = readLibrary(reader);
   const clusters = reader.named(
@@ -116,6 +118,7 @@ export function resolveSections(
     problems,
   });
   checkClusters(reader.main, clusters, nodes, peerings, models, problems);
+  if (hasBoards) checkBoards(clusters, nodes, problems);
   // Treat an invalid duration as infinite, to avoid follow-on errors about times after the end.
   const durationUs = duration ?? Number.MAX_SAFE_INTEGER;
   const town = { durationUs, regions, models, demands, clusters, nodes, topology, problems };
@@ -173,6 +176,7 @@ export function resolveSections(
     nodes: [...nodes.values()].flatMap((ofCluster) => ofCluster!),
     ...(computers.length > 0 ? { computers } : {}),
     ...(startsWithinUs > 0 ? { startsWithinUs } : {}),
+    ...(hasBoards ? { hasBoards } : {}),
     peerings,
     ...(rollouts.length > 0 ? { rollouts } : {}),
     workloads,
@@ -265,6 +269,23 @@ function checkClusters(
     value.exports.forEach((model, i) => {
       if (!models.has(model)) problems.addUnknown(place.at('exports', i), 'model', model, models.keys());
     });
+  }
+}
+
+function checkBoards(
+  clusters: Items<Cluster>,
+  nodes: ReturnType<typeof resolveNodes>,
+  problems: Problems,
+): void {
+  for (const { name, place, value } of clusters.values()) {
+    if ((value?.detector ?? 'swim') !== 'swim')
+      problems.add(place.at('detector'), 'boards need a member list', 'swim, or "boards: false"');
+    if ((nodes.get(name)?.length ?? 0) > MAX_ADMITTED)
+      problems.addOfKey(
+        place.at('nodes'),
+        `a board admits at most ${MAX_ADMITTED} nodes`,
+        'fewer nodes, or "boards: false"',
+      );
   }
 }
 

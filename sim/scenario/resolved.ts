@@ -78,6 +78,8 @@ export interface ResolvedScenario {
   readonly computers?: readonly ResolvedComputer[];
   /** Node starts are spread over this duration. If absent, all nodes start at once. */
   readonly startsWithinUs?: number;
+  /** Set if admissions, renewals and peerings go through a board on every node, as in a pilot. */
+  readonly hasBoards?: true;
   /** One agreement per pair of peered clusters. */
   readonly peerings: readonly ResolvedPeering[];
   /** Sorted by time. */

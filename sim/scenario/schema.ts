@@ -361,6 +361,9 @@ export const scenarioSchema = mapField(
       'cold: nodes boot at time 0. settled: nodes have already run for 10 s. Default cold; `fuzz` uses both.',
       START_KINDS,
     ).optional(),
+    boards: flagField(
+      'Whether operators sign admissions, renewals and peerings on a board that the nodes replicate, as in a pilot. Default false: nodes receive them already signed.',
+    ).optional(),
     startsWithin: durationField(
       'Spreads node starts over this duration, in random order. Default 0s.',
       0,

@@ -38,6 +38,7 @@ function copyWorld(world: World, watcher: Watcher | null): World {
     const node = cloneNode(machine.node);
     node.archive = copier.copy(node.archive);
     copier.put(machine.node, node);
+    copier.share(machine.node.pure);
   }
   // Envelope bodies are immutable.
   for (const { want, answer, refused } of world.users.requests) {

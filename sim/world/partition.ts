@@ -122,12 +122,13 @@ function join(sums: readonly Sum[]): Digest {
 
 /** Throws a `RangeError` if the scenario cannot be divided in this way. */
 export function checkParts(
-  { clusters, faults, nodes, computers = [] }: ResolvedScenario,
+  { clusters, faults, nodes, computers = [], hasBoards }: ResolvedScenario,
   partOf: readonly number[],
 ): void {
   if (partOf.length !== clusters.length) throw new RangeError('partOf must have one entry for each cluster');
   if (faults.some(({ after }) => after !== undefined))
     throw new RangeError('a scenario with event-triggered faults cannot be partitioned');
+  if (hasBoards === true) throw new RangeError('a scenario with boards cannot be partitioned');
   const partOfCluster = new Map(clusters.map(({ name }, i) => [name, partOf[i]]));
   const partOfNode = new Map(nodes.map(({ name, cluster }) => [name, partOfCluster.get(cluster)]));
   if (computers.some((one) => new Set(one.nodes.map((name) => partOfNode.get(name))).size > 1))

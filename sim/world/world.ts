@@ -47,6 +47,7 @@ import { SealedContents } from '../base/sealed-contents.ts';
 import type { Fate, Watcher } from './watcher.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
+import { Boards } from '../people/boards/boards.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
@@ -109,6 +110,8 @@ export class World extends DeprecatedWorldMembers {
   readonly payers: Payers;
   /** The operators who make payments between clusters. */
   readonly creditors: Creditors;
+  /** The nodes' boards, or null unless the scenario has `boards: true`. */
+  readonly boards: Boards | null;
   /** Everything outside the nodes that schedules its own actions, in start order. */
   readonly actors: readonly Actor[];
   /** All peerings between clusters. */
@@ -187,7 +190,16 @@ export class World extends DeprecatedWorldMembers {
     this.payers = new Payers(this);
     this.treasurers = new Treasurers(this);
     this.creditors = new Creditors(this);
-    this.actors = [...this.populations, this.consentFlows, this.orders, this.treasurers, this.creditors];
+    this.boards = scenario.hasBoards === true ? new Boards(this) : null;
+    const ofBoards = this.boards === null ? [] : [this.boards, this.boards.calls, this.boards.signers];
+    this.actors = [
+      ...this.populations,
+      this.consentFlows,
+      this.orders,
+      this.treasurers,
+      this.creditors,
+      ...ofBoards,
+    ];
     this.faults = new Faults(this);
     this.adversaries = (scenario.malice ?? []).map((role) => {
       const machine = this.machines.find(({ spec }) => spec.name === role.node)!;

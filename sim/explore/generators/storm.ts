@@ -56,6 +56,7 @@ import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
 import { drawMaintenance } from './membership/maintenance.ts';
 import { drawTesters } from './membership/testers.ts';
 import { drawDemotions } from './membership/demotions.ts';
+import { withBoards } from './boards.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -73,6 +74,8 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
   /** All orders, both planned and random. If absent, the scenario's orders apply. */
   readonly orders?: readonly ResolvedOrder[];
   readonly trade?: Trade;
+  /** Runs the scenario with boards. */
+  readonly hasBoards?: true;
   /** Faults and orders may refer to these pods and hosts. */
   readonly morePods?: ExtraPods;
   readonly parameters?: Partial<Parameters>;
@@ -257,7 +260,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     [plots.malice ?? [], own.malice, storm.malice].find(({ length }) => length > 0) ?? [],
     seed,
   );
-  return {
+  return withBoards(deciders, swarmOf(begun), {
     ...storm,
     ...(traded.trade === undefined ? {} : { trade: traded.trade }),
     orders: [...orders, ...(plots.orders ?? []), ...releases.orders].toSorted(
@@ -290,7 +293,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
       ...traded.parameters,
       ...money.parameters,
     },
-  };
+  });
 }
 
 /** In half of the seeds, concentrates faults and orders on a few moments and a few nodes. */

@@ -48,6 +48,7 @@ function* withoutSections(written: RawScenario): Generator<RawScenario> {
     'parameters',
     'start',
     'startsWithin',
+    'boards',
     'calm',
     'computers',
     'governance',

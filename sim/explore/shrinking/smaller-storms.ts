@@ -12,6 +12,7 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
   if (durationUs > LEAST_US) yield { ...storm, durationUs: Math.max(LEAST_US, Math.floor(durationUs / 2)) };
   for (const field of [
     'start',
+    'hasBoards',
     'startsWithinUs',
     'computers',
     'costs',

@@ -42,6 +42,7 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
     ...(storm.deciding === undefined ? {} : withGovernance(written, storm.deciding)),
   };
   delete story['swarm'];
+  if (storm.hasBoards === true) story['boards'] = true;
   if (storm.variant !== undefined) Object.assign(story, writeVariant(story, storm.variant));
   if (duplicatePpm !== undefined)
     story['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };

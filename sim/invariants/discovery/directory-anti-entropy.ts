@@ -164,7 +164,11 @@ function areAlike(one: Directory, other: Directory): boolean {
       const there = other.slotOf(one.peerAt(slot));
       if (there < 0 || one.isQuarantinedAt(slot) !== other.isQuarantinedAt(there)) return false;
       const [ours, theirs] = [one.at(slot), other.at(there)];
-      return ours.signature === theirs.signature && ours.attestations.length === theirs.attestations.length;
+      return (
+        ours.signature === theirs.signature &&
+        ours.attestations.length === theirs.attestations.length &&
+        ours.attestations.every(({ signature }, i) => signature === theirs.attestations[i].signature)
+      );
     })
   );
 }

@@ -20,7 +20,31 @@ export function hasFixedTrust(world: World, peer: number): boolean {
         ]);
     spokenFor.set(world, spoken);
   }
-  return spoken !== null && !spoken.has(world.machines[peer].spec.name);
+  return (
+    spoken !== null &&
+    !spoken.has(world.machines[peer].spec.name) &&
+    !mayLackAttestations(world, world.machines[peer])
+  );
+}
+
+/** With boards, the operators attest. After the removal of one, a node's attestations may be void until their renewal. */
+function mayLackAttestations({ boards, scenario, nowUs }: World, { cluster }: Machine): boolean {
+  if (boards === null) return false;
+  const { proposals = [] } = scenario.clusters[cluster].governance ?? {};
+  return proposals.some(
+    ({ atUs, changes }) => atUs <= nowUs && changes.some(({ what }) => what === 'remove-operator'),
+  );
+}
+
+/** Returns true if the node holds an unexpired attestation by an attestor or by an operator in office. */
+function isAttested({ boards, stepper }: World, machine: Machine): boolean {
+  if (boards === null) return true;
+  const { attestations, attestors, genesis } = machine.node.config;
+  const { wallUs } = stepper.clockOf(machine);
+  return attestations.some(
+    ({ issuer, fromWallUs, untilWallUs }) =>
+      [...attestors, ...genesis.operators].includes(issuer) && wallUs >= fromWallUs && wallUs < untilWallUs,
+  );
 }
 
 /** Returns the lower of a node's claimed and attested trust levels (R4-4). */
@@ -32,14 +56,19 @@ export function trustOf({ machines }: World, peer: number): number {
 /** Returns the trust level that a node must assume for itself: a valid level from an index node, or else the attested level. */
 export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
-  if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) return trustOf(world, machine.peer);
+  if (world.stepper.clockOf(machine).monoUs >= toldUntilUs)
+    return isAttested(world, machine) ? trustOf(world, machine.peer) : 1;
   return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel);
 }
 
 /** Returns the node's latest due vouch for each subject, or none if its level is too low to vouch. */
 export function latestVouchesOf(world: World, machine: Machine): readonly Vouch[] {
   const { vouches } = machine.node.config;
-  if (vouches.length === 0 || Math.min(trustOf(world, machine.peer), ownLevelOf(world, machine)) < COMMUNITY)
+  if (
+    vouches.length === 0 ||
+    !isAttested(world, machine) ||
+    Math.min(trustOf(world, machine.peer), ownLevelOf(world, machine)) < COMMUNITY
+  )
     return [];
   const { wallUs } = world.stepper.clockOf(machine);
   const due = vouches.filter(({ fromWallUs }) => fromWallUs <= wallUs);

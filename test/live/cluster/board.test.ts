@@ -177,6 +177,16 @@ describe('a cluster’s board', () => {
     expect(kinds).to.deep.equal(['renewal', 'other', 'other', 'other']);
   });
 
+  it('lists a partly signed renewal of the only member that has not left', () => {
+    const town = new Town();
+    const key = ephemeralIdentity();
+    town.sign(town.apply('lyon', key));
+    town.board.updateCard({ ...town.board.cards.get(peerOf(key))!, hasLeft: true }, signerOf(key, ids));
+    pass(200);
+    town.sign(town.agenda.list(CHOICES)[0]!.terms, [town.keys[0]]);
+    expect(town.agenda.list(CHOICES)[0]!.signers).to.have.length(1);
+  });
+
   it('does not believe another node that a batch is complete', () => {
     const town = new Town();
     const terms = town.apply('lyon');
@@ -258,6 +268,22 @@ describe('a cluster’s board', () => {
       expect([exchange(), france.waiting]).to.deep.equal([[false, false], []]);
       brazil.tell(france, { revocations: [] });
       expect(relationsOf(france.board)[0]!.isPeered, 'a later report cannot undo it').to.equal(false);
+    });
+
+    it('repeats a peering and its end for a node that was down until the operators changed', () => {
+      const absent = france.emptyBoard().adopt(france.board.contents);
+      france.sign(france.offer(brazil));
+      exchange();
+      signWaiting(brazil);
+      exchange();
+      france.sign(france.agenda.draftEnding(relationsOf(france.board)[0]!));
+      pass(1);
+      france.removeFirstOperator();
+      expect(france.waiting).to.deep.equal(['renewal']);
+      france.sign(france.agenda.list(CHOICES)[0]!.terms, france.keys.slice(1));
+      absent.merge(france.board.contents);
+      expect(relationsOf(absent)[0]!.revocation).not.to.equal(null);
+      expect(france.waiting).to.deep.equal([]);
     });
 
     it('ignores an offer with too few signatures', () => {

@@ -40,6 +40,7 @@ export const STREAM_KEYS = {
   demotions: 851,
   maintenance: 852,
   submittedVouches: 853,
+  boards: 854,
   countings: 901,
   fullTellers: 902,
   moves: 903,

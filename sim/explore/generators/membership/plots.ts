@@ -51,7 +51,8 @@ export function drawPlots(
   let all = isPlain ? {} : drawSidePlot(scenario, { fromUs, untilUs, draw: randomStream(seed, 'sidePlots') });
   for (const [purpose, drawPlot] of isPlain ? PLOTS : []) {
     // With the heartbeat detector, nodes know only the index nodes and would miss the operators' ledger entries.
-    if (isPaid && purpose === 'heartbeats') continue;
+    // Boards need a member list too.
+    if ((isPaid || scenario.hasBoards === true) && purpose === 'heartbeats') continue;
     const chance = { fromUs, untilUs, draw: randomStream(seed, purpose) };
     all = mergePlots(all, drawPlot(withVariant(scenario, all.variant), chance));
   }

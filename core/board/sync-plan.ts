@@ -1,0 +1,117 @@
+/** Decides when a node exchanges its board, and with which nodes. The driver makes the calls. */
+import type { Node } from '../feature/node.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { SECOND_US } from '../kernel/time.ts';
+import { isStarted } from '../membership/members.ts';
+import type { Seed } from '../schema/admission-documents.ts';
+import { isRemoved } from '../trust/genesis.ts';
+import type { Board } from './board.ts';
+import { currentRecordOf } from './relations.ts';
+import { hasAddress, isListedBridge, memberCardsOf } from './supply.ts';
+
+/** The interval at which a driver calls `SyncPlan.start`. */
+export const TICK_US = SECOND_US / 2;
+export const CALL_TIMEOUT_US = 15 * SECOND_US;
+export const JOIN_RETRY_US = 5 * SECOND_US;
+export const PERIOD_US = 30 * SECOND_US;
+/** A node without an address cannot be told of changes, so it polls more often. */
+const OUTBOUND_PERIOD_US = 10 * SECOND_US;
+const MAX_POLL_US = 15 * SECOND_US;
+/** The number of members that a node contacts after a change. Each of them passes the change on. */
+const FANOUT = 3;
+
+interface Contact {
+  readonly peer: Peer;
+  readonly address: string;
+}
+
+/** A set of calls. `sync` calls all its contacts at once, and `report` tries them in turn until one answers. */
+export interface Round {
+  readonly route: 'sync' | 'admission' | 'report';
+  /** The partner's genesis hash, or '' within the cluster. */
+  readonly partner: string;
+  readonly contacts: readonly Contact[];
+  readonly periodUs: number;
+}
+
+/** The driver's copy of a board. */
+interface Replica {
+  readonly board: Board;
+  readonly hasLeft: boolean;
+  readonly sponsors: readonly Seed[];
+  /** Returns a random integer below `count`. */
+  pick(count: number): number;
+}
+
+/** Starts each round periodically and whenever its inputs change, but never twice at once. */
+export class SyncPlan {
+  /** By route and partner. `dueUs` is null while the round runs. */
+  private readonly timers = new Map<string, { inputs: string; dueUs: number | null; retryUs: number }>();
+
+  /** Returns the rounds that are due. The driver must `finish` each of them. */
+  start(replica: Replica, node: Node, monoUs: number): Round[] {
+    const { board } = replica;
+    const { config, bridge, self } = node;
+    const rounds: Round[] = [];
+    const plan = (
+      round: Omit<Round, 'contacts'>,
+      inputs: string,
+      choose: (isChanged: boolean) => Contact[],
+    ): void => {
+      const timer = this.timers.get(round.route + round.partner) ?? { inputs: '', dueUs: 0, retryUs: 0 };
+      const isChanged = inputs !== timer.inputs;
+      if (timer.dueUs === null || (!isChanged && monoUs < timer.dueUs)) return;
+      this.timers.set(round.route + round.partner, {
+        inputs,
+        dueUs: null,
+        retryUs: isChanged ? SECOND_US : timer.retryUs,
+      });
+      rounds.push({ ...round, contacts: choose(isChanged) });
+    };
+    if (!isStarted(node)) {
+      const seeds = [...replica.sponsors, ...config.seeds].filter((one): one is Contact => one.peer !== null);
+      if (!replica.hasLeft)
+        plan({ route: 'admission', partner: '', periodUs: MAX_POLL_US }, `${board.revision}`, () =>
+          isRemoved(config.genesis, self) ? [] : sample(replica, seeds, 1),
+        );
+      return rounds;
+    }
+    const periodUs = hasAddress(board.cards.get(self) ?? config) ? PERIOD_US : OUTBOUND_PERIOD_US;
+    const inputs = `${board.revision} ${node.membership?.table.liveCount} ${config.genesis.operators.join()}`;
+    plan({ route: 'sync', partner: '', periodUs }, inputs, (isChanged) =>
+      sample(replica, liveContactsOf(board, node), isChanged ? FANOUT : 1),
+    );
+    if (bridge === null) return rounds;
+    for (const [partner, held] of board.partners)
+      plan({ route: 'report', partner, periodUs: PERIOD_US }, `${inputs} ${bridge.sessions.ownVersion}`, () =>
+        isListedBridge(board, self) ? sample(replica, currentRecordOf(held).bridges, FANOUT) : [],
+      );
+    return rounds;
+  }
+
+  /** A failed round is retried with a growing delay. So is a poll for admission, until the node is a member. */
+  finish({ route, partner, periodUs }: Round, hasSucceeded: boolean, monoUs: number): void {
+    const timer = this.timers.get(route + partner)!;
+    const isDone = hasSucceeded && route !== 'admission';
+    timer.dueUs = monoUs + (isDone ? periodUs : timer.retryUs);
+    timer.retryUs = isDone ? SECOND_US : Math.min(periodUs, 1.5 * timer.retryUs);
+  }
+}
+
+/** Returns the other live members that accept connections. */
+export function liveContactsOf(board: Board, { membership, self }: Node): Contact[] {
+  return memberCardsOf(board).flatMap(({ node: peer, address }) => {
+    const row = membership?.table.find(peer) ?? -1;
+    return peer !== self && hasAddress({ address }) && row >= 0 && membership!.table.isLiveAt(row)
+      ? [{ peer, address }]
+      : [];
+  });
+}
+
+function sample(replica: Replica, contacts: readonly Contact[], count: number): Contact[] {
+  const rest = [...contacts];
+  return Array.from(
+    { length: Math.min(count, rest.length) },
+    () => rest.splice(replica.pick(rest.length), 1)[0],
+  );
+}

@@ -1,0 +1,87 @@
+import { certificateOf } from '../../core/membership/affiliation.ts';
+import { presentSinceWallUs } from '../../core/trust/genesis.ts';
+import type { Replica } from '../people/boards/replica.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+
+/** Checks that the boards of a cluster converge, and that the items that operators have signed take effect on the nodes. */
+export function unmetByBoards(world: World, machines: readonly Machine[]): string[] {
+  const { boards, settlements, nowUs } = world;
+  if (boards === null) return [];
+  const wanted = machines
+    .map(({ index }) => boards.replicas[index])
+    .filter(
+      ({ isRunning, hasLeft, machine }) => isRunning && !hasLeft && !settlements.wasRemoved(machine, nowUs),
+    );
+  const members = wanted.filter(({ machine }) => machine.node.membership !== null);
+  const bridged = new Set(
+    members.filter(({ machine }) => machine.node.bridge !== null).map(({ machine }) => machine.spec.cluster),
+  );
+  return wanted.flatMap((replica) => {
+    const { spec, cluster } = replica.machine;
+    const others = members.filter(({ machine }) => machine.cluster === cluster);
+    if (members.includes(replica))
+      return [...missingItems(replica, others), ...missingPeerings(world, replica.machine, bridged)];
+    const isDue =
+      spec.isAdmitted !== false &&
+      spec.isRenewed !== false &&
+      spec.isUnreachable !== true &&
+      nowUs >= replica.wantedUs! + (spec.approvedAfterUs ?? 0);
+    // A node joins through its seeds, so it needs one that is a member.
+    const hasSponsor = others.some(({ machine }) =>
+      replica.sponsors.some(({ address }) => address === machine.spec.name),
+    );
+    return isDue && hasSponsor
+      ? [`${spec.name} is not a member although its operators sign its admission`]
+      : [];
+  });
+}
+
+/** Batches of earlier operators are exempt: a node that has missed one gets its contents with the next renewal. */
+function missingItems({ board, machine: { node, spec } }: Replica, others: readonly Replica[]): string[] {
+  const lines = new Set<string>();
+  const sinceWallUs = presentSinceWallUs(node.config.genesis);
+  for (const other of others)
+    for (const [hash, { terms }] of other.board.batches)
+      if (
+        terms.fromWallUs >= sinceWallUs &&
+        countSignatures(board, hash) < countSignatures(other.board, hash)
+      )
+        lines.add(`${spec.name} lacks signatures of the batch dated ${terms.fromWallUs} µs`);
+  const untilWallUs = certificateOf(node)?.untilWallUs ?? 0;
+  for (const { terms, isComplete } of board.batches.values())
+    if (
+      isComplete &&
+      terms.untilWallUs > untilWallUs &&
+      terms.admissions.some(({ subject }) => subject === node.self)
+    )
+      lines.add(`${spec.name} has not replaced its admission that ends at ${untilWallUs} µs`);
+  return [...lines];
+}
+
+function countSignatures({ batches, authority }: Replica['board'], hash: string): number {
+  return (
+    batches.get(hash)?.endorsements.filter(({ operator }) => authority.operators.includes(operator)).length ??
+    0
+  );
+}
+
+function missingPeerings(
+  { peerings, nowUs }: World,
+  { node, spec }: Machine,
+  bridged: ReadonlySet<string>,
+): string[] {
+  const agreements = node.bridge === null ? node.config.peerings : [...node.bridge.agreements.held.values()];
+  return [...peerings.latestOf(spec.cluster, nowUs)].flatMap(([other, { version, withdrawnUs }]) => {
+    if (!bridged.has(spec.cluster) || !bridged.has(other)) return [];
+    const held = agreements.find(
+      ({ peering: { left, right }, revocation }) =>
+        revocation === null && [left.cluster, right.cluster].includes(other),
+    );
+    if (nowUs >= withdrawnUs)
+      return held === undefined ? [] : [`${spec.name} keeps the ended peering with ${other}`];
+    return held?.peering.version === version
+      ? []
+      : [`${spec.name} lacks version ${version} of the peering with ${other}`];
+  });
+}

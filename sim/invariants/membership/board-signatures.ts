@@ -1,0 +1,134 @@
+import type { BatchTerms } from '../../../core/board/shapes.ts';
+import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
+import { kindOf } from '../../../core/schema/kinds.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { SKEW_US } from '../support/constants.ts';
+import { Guarantee } from '../support/invariant.ts';
+import { worldPeerOf } from '../support/node-conditions.ts';
+
+const DOCUMENTS = kindOf('ANNOUNCE', 23);
+/** A busy node may apply a change of operators this much late. */
+const LATE_US = 1_000_000;
+
+type Term = NonNullable<ReturnType<World['settlements']['termAt']>>;
+
+/** Checks each node's board and documents against the simulator's record of the operators' signatures (R8.2-3). */
+export class BoardSignaturesCheck extends Guarantee {
+  readonly name = 'boards-signed';
+  readonly promise =
+    'an admission, a peering or its end takes effect on a node only if enough operators have signed it, not counting those whose removal the node knows';
+  readonly watches = { sent: [DOCUMENTS] };
+  /** The batches and offers that each node has accepted, and the batches that any node has. */
+  private readonly accepted = new Map<Machine, Set<string>>();
+  private readonly completed = new Set<string>();
+  /** The nodes whose boards are empty. They take the cluster's history from their sponsors. */
+  private readonly applicants = new Set<Machine>();
+
+  override onSent(world: World, { from, to, body }: Envelope): void {
+    if (world.boards === null || !world.operators.holds(from)) return;
+    const { board, machine } = world.boards.replicas[to];
+    const { batchSigners, offerSigners } = world.boards.signers;
+    const { name } = machine.spec;
+    const accepted = this.accepted.get(machine) ?? new Set<string>();
+    this.accepted.set(machine, accepted);
+    const complete = [...board.batches].filter(([, { isComplete }]) => isComplete);
+    for (const [hash, { terms }] of complete) {
+      if (accepted.has(hash)) continue;
+      accepted.add(hash);
+      this.checked++;
+      const isHistory = this.applicants.has(machine) && this.completed.has(hash);
+      const isSigned = (term: Term): boolean =>
+        terms.fromWallUs >= term.sinceWallUs && isQuorum(term, batchSigners.get(hash));
+      if (isHistory || currentTerms(world, machine).some(isSigned)) this.completed.add(hash);
+      else
+        this.violate(
+          world,
+          `${name} accepts a batch that too few operators have signed in their current term`,
+        );
+    }
+    if (complete.length === 0) this.applicants.add(machine);
+    else this.applicants.delete(machine);
+    for (const { offers, sinceWallUs, report } of board.partners.values())
+      for (const { terms } of offers) {
+        const key = keyOf(terms);
+        if (accepted.has(key)) continue;
+        accepted.add(key);
+        this.checked++;
+        const { cluster } = report.record.genesis;
+        const isSigned = (one: Machine): boolean =>
+          one.spec.cluster === cluster && isQuorum(termAt(world, one, sinceWallUs), offerSigners.get(key));
+        if (this.completed.has(cluster + key) || world.machines.some(isSigned))
+          this.completed.add(cluster + key);
+        else
+          this.violate(
+            world,
+            `${name} accepts a peering offer that too few current operators of ${cluster} have signed`,
+          );
+      }
+    this.checkDocuments(
+      world,
+      machine,
+      body as SuppliedDocuments,
+      complete.map(([, { terms }]) => terms),
+    );
+  }
+
+  /** Checks that the documents for the node come from the batches and offers that it has accepted. */
+  private checkDocuments(
+    world: World,
+    machine: Machine,
+    { admitted, overrides }: SuppliedDocuments,
+    batches: readonly BatchTerms[],
+  ): void {
+    const { name } = machine.spec;
+    for (const { subject, untilWallUs } of admitted) {
+      const admits = (terms: BatchTerms): boolean =>
+        terms.untilWallUs === untilWallUs &&
+        terms.admissions.some((one) => worldPeerOf(world, machine, one.subject) === subject);
+      if (!batches.some(admits)) this.violate(world, `${name} applies an admission that is not fully signed`);
+    }
+    for (const { peering } of overrides.peerings) {
+      const key = keyOf(peering);
+      const isOurs = batches.some(({ peerings }) => peerings.some((one) => keyOf(one) === key));
+      if (!isOurs || !this.accepted.get(machine)!.has(key))
+        this.violate(world, `${name} applies a peering that only one side has signed`);
+    }
+  }
+}
+
+function keyOf({ left, right, version }: PeeringTerms): string {
+  return `${left.cluster} ${right.cluster} ${version}`;
+}
+
+function isQuorum({ operators, threshold }: Term, signers: ReadonlySet<string> | undefined): boolean {
+  return operators.filter((id) => signers?.has(id)).length >= threshold;
+}
+
+/** Returns the terms that the node may regard as current. After a clock jump, it may be early or late by the skew. */
+function currentTerms(world: World, machine: Machine): Term[] {
+  const { wallUs } = world.stepper.clockOf(machine);
+  const skewUs = world.scenario.faults.some(
+    (one) => one.kind === 'clock' && one.nodes.includes(machine.spec.name),
+  )
+    ? SKEW_US
+    : 0;
+  const terms = [termAt(world, machine, wallUs + skewUs)];
+  while (terms[0].sinceWallUs > wallUs - skewUs - LATE_US)
+    terms.unshift(termAt(world, machine, terms[0].sinceWallUs - 1));
+  return terms;
+}
+
+function termAt({ settlements }: World, machine: Machine, wallUs: number): Term {
+  const { given, pure } = machine.node;
+  const { operators, threshold } = given.genesis;
+  return (
+    settlements.termAt(machine, wallUs) ?? {
+      operators: operators.map((one) => pure.idOf(one)),
+      threshold,
+      sinceWallUs: 0,
+    }
+  );
+}

@@ -1,0 +1,227 @@
+import { Agenda, type AdmissionChoices } from '../../../core/board/agenda.ts';
+import { batchHash, endorse } from '../../../core/board/batches.ts';
+import type { Board } from '../../../core/board/board.ts';
+import { relationsOf } from '../../../core/board/relations.ts';
+import { signReport } from '../../../core/board/report-writer.ts';
+import { reportShape, type Admission, type BatchTerms, type Report } from '../../../core/board/shapes.ts';
+import { isListedBridge } from '../../../core/board/supply.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { peer } from '../../../core/kernel/shape.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import { peeringHash } from '../../../core/peering/peering.ts';
+import type { Genesis } from '../../../core/schema/admission-documents.ts';
+import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
+import { presentSinceWallUs, termAt, termsOf } from '../../../core/trust/genesis.ts';
+import { mintPeering, registrarOf } from '../../base/agreements.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import type { Actor } from '../population.ts';
+import { signerOf, type Replica } from './replica.ts';
+
+/** One visit in this many also brings a batch that no node may complete. */
+const ROGUE_ODDS = 32;
+/** The version of the peering offers that lack a quorum. A scenario's own versions start at 1. */
+const ROGUE_VERSION = 0;
+
+export function admissionOf({ spec }: Machine): AdmissionChoices {
+  return { trust: spec.attestedTrust, runBy: spec.runBy ?? '' };
+}
+
+/**
+ * Simulates operators who run `watershed cluster sign`. Every second, one operator of each cluster visits a random node
+ * and signs the items that the scenario calls for. Minorities and removed operators also try to act on their own.
+ */
+export class Signers implements Actor {
+  /** The ids of the operators who have signed, by batch hash and by `offerKeyOf`. Invariants treat them as ground truth. */
+  readonly batchSigners = new Map<string, Set<string>>();
+  readonly offerSigners = new Map<string, Set<string>>();
+  private readonly world: World;
+
+  constructor(world: World) {
+    this.world = world;
+  }
+
+  start(): void {
+    this.world.schedulePlan(this, 0, this.world.operators.firstPeer, 0);
+  }
+
+  act(turn: number): void {
+    const { world } = this;
+    const open = world.boards!.replicas.filter(
+      (one) => one.isRunning && !one.hasLeft && one.board.batches.size > 0,
+    );
+    world.scenario.clusters.forEach((_, cluster) => {
+      const own = open.filter(({ machine }) => machine.cluster === cluster);
+      if (own.length > 0) this.visit(own[own[0].pick(own.length)], turn, open);
+    });
+    world.schedulePlan(this, world.nowUs + SECOND_US, world.operators.firstPeer, turn + 1);
+  }
+
+  sign(board: Board, terms: BatchTerms, operator: Peer): void {
+    const { ids } = board;
+    addTo(this.batchSigners, batchHash(terms, ids), ids.idOf(operator));
+    for (const one of terms.peerings) addTo(this.offerSigners, offerKeyOf(one), ids.idOf(operator));
+    board.mergeBatch(endorse(terms, signerOf(this.world, ids, operator)));
+  }
+
+  /** Adds an offer that lacks a quorum to about a quarter of a bridge's reports. */
+  withRogueOffer({ board: { ids, authority }, signer }: Replica, report: Report): Report {
+    if (report.offers.length === 0 || report.signature.charCodeAt(0) % 4 > 0) return report;
+    const terms = { ...report.offers[0].terms, version: ROGUE_VERSION };
+    const hash = peeringHash(ids, terms);
+    const rogues = roguesOf(authority);
+    for (const one of rogues) addTo(this.offerSigners, offerKeyOf(terms), ids.idOf(one));
+    const signatures = rogues.map((operator) => ({
+      operator,
+      signature: signerOf(this.world, ids, operator).sign(hash),
+    }));
+    return signReport({ ...report, offers: [...report.offers, { terms, signatures }] }, signer);
+  }
+
+  private visit(replica: Replica, turn: number, open: readonly Replica[]): void {
+    const { board, machine } = replica;
+    const { operators, threshold } = board.authority;
+    const operator = operators[turn % operators.length];
+    const agenda = new Agenda(board, machine.node.given.genesis, machine.node.config.parameters.admissionUs);
+    const isHonest = ({ admissions }: BatchTerms): boolean =>
+      admissions.every((one) => this.replicaOf(replica, one.subject) !== undefined);
+    const begun = board.pending
+      .map(({ terms }) => terms)
+      .filter((terms) => isHonest(terms) && agenda.hasEffect(terms));
+    const drafts = [
+      ...this.draftAdmissions(replica, agenda),
+      ...this.draftRenewal(replica, agenda),
+      ...this.draftPeerings(replica, agenda, open),
+      ...(agenda.isRecordStale ? [agenda.draftRecord()] : []),
+    ].filter((draft) => !begun.some((terms) => topicOf(terms) === topicOf(draft)));
+    for (const terms of [...begun, ...drafts]) {
+      this.sign(board, terms, operator);
+      if (this.batchSigners.get(batchHash(terms, board.ids))!.size < threshold) continue;
+      for (const { subject } of terms.admissions)
+        this.world.operators.admitUntil(this.replicaOf(replica, subject)!.machine, terms.untilWallUs);
+    }
+    if (replica.pick(ROGUE_ODDS) === 0) this.signAsRogues(replica, agenda);
+    replica.apply();
+  }
+
+  private replicaOf(at: Replica, node: Peer): Replica | undefined {
+    return this.world.boards!.replicas[at.translate(peer, node)];
+  }
+
+  private draftAdmissions(at: Replica, agenda: Agenda): BatchTerms[] {
+    return at.board.applications.flatMap((card) => {
+      const { machine, wantedUs } = this.replicaOf(at, card.node)!;
+      const waitUs = machine.spec.approvedAfterUs ?? (machine.spec.isAdmitted === false ? Infinity : 0);
+      return this.world.nowUs >= (wantedUs ?? Infinity) + waitUs
+        ? [agenda.draftAdmission(card, admissionOf(machine))]
+        : [];
+    });
+  }
+
+  /** Renews as the agenda does, but at the scenario's times, and without the nodes and peerings that should expire. */
+  private draftRenewal(at: Replica, agenda: Agenda): BatchTerms[] {
+    const { board, machine } = at;
+    const beforeUs = this.world.scenario.clusters[machine.cluster].operators?.renewBeforeUs ?? 0;
+    const isRenewed = ({ subject }: Admission): boolean => {
+      const spec = this.replicaOf(at, subject)?.machine.spec;
+      return spec !== undefined && spec.isRenewed !== false;
+    };
+    const { admissions, peerings, revocations } = agenda.inherited;
+    const due = board.members
+      .map(({ grant }) => grant)
+      .filter(({ certificate }) => certificate.untilWallUs - beforeUs <= board.wallUs);
+    if (![...due, ...admissions].some(isRenewed) && peerings.length + revocations.length === 0) return [];
+    const draft = agenda.draftRenewal();
+    return [
+      {
+        ...draft,
+        admissions: draft.admissions.filter(isRenewed),
+        peerings: draft.peerings.filter((one) => peerings.includes(one)),
+      },
+    ];
+  }
+
+  /** The first cluster of a peering offers it, and the second signs once the offer has arrived. */
+  private draftPeerings(at: Replica, agenda: Agenda, open: readonly Replica[]): BatchTerms[] {
+    const { world } = this;
+    const own = at.machine.spec.cluster;
+    const relations = relationsOf(at.board);
+    return [...world.peerings.latestOf(own, world.nowUs)].flatMap(([other, wanted]) => {
+      const relation = relations.find(({ name }) => name === other);
+      if (relation === undefined) {
+        introduce(at, other, open);
+        return [];
+      }
+      if (world.nowUs >= wanted.withdrawnUs) {
+        const isOn = relation.open !== null || (relation.peering !== null && relation.revocation === null);
+        return isOn && wanted.withdrawnBy === own ? [agenda.draftEnding(relation)] : [];
+      }
+      const [ours, theirs] = [relation.ownOffers, relation.partner.offers].map((offers) =>
+        offers.find(({ terms }) => terms.version === wanted.version),
+      );
+      if (ours !== undefined || (theirs === undefined && wanted.between[0] !== own)) return [];
+      return [
+        agenda.draft({
+          peerings: [theirs?.terms ?? mintPeering(wanted, registrarOf(world), wanted.version)],
+        }),
+      ];
+    });
+  }
+
+  /** Tries to admit a key that runs no node: with too few signatures, with forged ones, or dated in the previous term. */
+  private signAsRogues(at: Replica, agenda: Agenda): void {
+    const { board } = at;
+    const { authority, ids } = board;
+    const [subject] = at.machine.node.given.attestors;
+    const terms = agenda.draft({ admissions: [{ subject, name: 'rogue', trust: 0, runBy: '' }] });
+    for (const operator of roguesOf(authority)) this.sign(board, terms, operator);
+    const [{ signatures }] = endorse(terms, signerOf(this.world, ids, subject)).endorsements;
+    board.mergeBatch({
+      terms,
+      endorsements: authority.operators.map((operator) => ({ operator, signatures })),
+      isComplete: true,
+    });
+    const backdated = { ...terms, fromWallUs: presentSinceWallUs(authority) - 1 };
+    if (backdated.fromWallUs < 0) return;
+    for (const operator of termAt(authority, backdated.fromWallUs).operators)
+      this.sign(board, backdated, operator);
+  }
+}
+
+function addTo(sets: Map<string, Set<string>>, key: string, id: string): void {
+  sets.set(key, (sets.get(key) ?? new Set<string>()).add(id));
+}
+
+function offerKeyOf({ left, right, version }: PeeringTerms): string {
+  return `${left.cluster} ${right.cluster} ${version}`;
+}
+
+/** Returns all former operators, and one fewer of the current operators than the threshold. */
+function roguesOf(authority: Genesis): Peer[] {
+  const former = termsOf(authority).flatMap(({ operators }) =>
+    operators.filter((one) => !authority.operators.includes(one)),
+  );
+  return [...new Set(former), ...authority.operators.slice(0, authority.threshold - 1)];
+}
+
+/** Returns a key that is equal for two drafts of the same item. */
+function topicOf({ admissions, peerings, revocations }: BatchTerms): string {
+  return [admissions.map(({ name }) => name), peerings.map(offerKeyOf), revocations].join(' ');
+}
+
+/** Exchanges the first reports between a bridge of each cluster, as an invitation to peer does. */
+function introduce(at: Replica, other: string, open: readonly Replica[]): void {
+  const pair = [at.machine.spec.cluster, other].flatMap((name) => {
+    const bridges = open.filter(
+      ({ board, machine }) => machine.spec.cluster === name && isListedBridge(board, machine.node.self),
+    );
+    return bridges.length === 0 ? [] : [bridges[at.pick(bridges.length)]];
+  });
+  if (pair.length < 2) return;
+  for (const [from, to] of [pair, pair.toReversed()]) {
+    to.board.tryReport(
+      to.translate(reportShape, from.translate(reportShape, from.reportFor(to.board.genesis))),
+    );
+    to.apply();
+  }
+}
