@@ -227,7 +227,7 @@ describe('operators of a live cluster', function () {
     await decide(6);
     const before = await leftOf();
     await federation.renew(366 * 24 * 3_600_000);
-    expect(await leftOf()).to.be.above(before);
+    expect(await until(async () => (await leftOf()) > before, 10_000)).to.equal(true);
   });
 
   it('R8.2-5: of two decisions after one neither stands until operators have chosen', async () => {

@@ -63,7 +63,7 @@ describe('live nodes that join a cluster and leave it', function () {
   });
 
   async function call(node: RunningNode, as: Identity): Promise<Caller> {
-    const caller = await Caller.open(node.url, openIdentity(node.folder).id, as, ids);
+    const caller = await Caller.open(node.url, as, ids);
     callers.push(caller);
     return caller;
   }

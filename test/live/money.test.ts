@@ -7,7 +7,7 @@ import { LEDGER_QUERY, LEDGER_PAGE } from '../../core/economy/ledger.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { LiveIds, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
-import { Caller } from '../../live/client/caller.ts';
+import { Caller } from './voice.ts';
 import { GatewayCalls, GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { readLedger } from '../../live/client/ledger-client.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';

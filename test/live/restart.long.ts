@@ -8,6 +8,7 @@ import { PodOwner } from '../../live/client/pod-owner.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { expectReplays, makeFolder, metricsWhen, removeFolder } from './pilot.ts';
 import { AT_HOME } from '../pods.ts';
+import { readSettings } from '../../live/folder/settings.ts';
 
 describe('a live federation that is started again in the same folder', function () {
   this.timeout(120_000);
@@ -63,9 +64,10 @@ describe('a live federation that is started again in the same folder', function 
     await Promise.all(federation.nodes.map(({ name }) => federation.kill(name)));
     await federation.stop();
     // Somebody else listens there now: nobody is where the nodes remember one another.
-    const others = federation.nodes.map(({ url }) =>
-      createServer().listen(Number(new URL(url).port), '127.0.0.1'),
-    );
+    const others = federation.nodes
+      .map((node) => readSettings(node.folder))
+      .flatMap(({ users, address }) => [users!, address!])
+      .map(({ port }) => createServer((socket) => socket.destroy()).listen(port, '127.0.0.1'));
     await start();
     for (const other of others) other.close();
     expect(await read()).to.deep.equal(['By the sea.']);

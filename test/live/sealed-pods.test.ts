@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { ANSWER, ASK, type Answer } from '../../core/schema/kinds.ts';
 import { COMPUTE_USE } from '../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
-import { Caller } from '../../live/client/caller.ts';
+import { Caller } from './voice.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { hashBytes, openIdentity, signHash, type LiveIds } from '../../live/base/identity.ts';
 import { PodOwner, GatewayRefused } from '../../live/client/pod-owner.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { LEAVE, REFUSED } from '../../core/schema/kinds.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
+import { openIdentity, readIdentity } from '../../live/base/identity.ts';
 import { Caller } from './voice.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { viewStandings } from '../../viz/data/standings.ts';
@@ -141,13 +141,8 @@ describe('trust in a live cluster', function () {
   });
 
   it('takes orders from operators in office only', async () => {
-    const { url, folder: own } = federation.nodes[2]!;
-    const caller = await Caller.open(
-      url,
-      readIdentity(own).id,
-      readIdentity(join(folder, 'operators/france/1')),
-      new LiveIds([]),
-    );
+    const { url } = federation.nodes[2]!;
+    const caller = await Caller.open(url, readIdentity(join(folder, 'operators/france/1')));
     const reply = await caller.hear(caller.say(LEAVE, {}), REFUSED).finally(() => caller.close());
     expect(reply?.body).to.include({ code: NOT_ADMITTED });
     await expectAnswer(undefined);

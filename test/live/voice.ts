@@ -2,10 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { io, type Socket } from 'socket.io-client';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { REFUSED } from '../../core/schema/kinds.ts';
+import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { joinContents, type FrameContent } from '../../live/base/frames.ts';
-import { signFrame, type Identity, type LiveIds } from '../../live/base/identity.ts';
+import { signFrame, type Identity, LiveIds } from '../../live/base/identity.ts';
 import { until } from './pilot.ts';
+import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import { explainReceived } from '../../core/wording/released.ts';
+import { readCard } from '../../live/client/caller.ts';
 
 /** A WebSocket to an anonymous user port, as clients of releases up to 0.2.0 open it. */
 export interface Voice {
@@ -49,13 +52,13 @@ export interface Heard {
 export class Caller {
   readonly identity: Identity;
   private readonly voice: Voice;
-  private readonly ids: LiveIds;
+  readonly ids: LiveIds;
   private readonly to: string;
   private readonly heard: Heard[] = [];
   private nextN = 1;
 
-  static async open(url: string, to: string, identity: Identity, ids: LiveIds): Promise<Caller> {
-    return new Caller(await openVoice(url), to, identity, ids);
+  static async open(url: string, identity: Identity, ids = new LiveIds([])): Promise<Caller> {
+    return new Caller(await openVoice(url), (await readCard(url)).id, identity, ids);
   }
 
   private constructor(voice: Voice, to: string, identity: Identity, ids: LiveIds) {
@@ -70,7 +73,7 @@ export class Caller {
   }
 
   /** Says it, and returns the number by which the answers go. */
-  say(kind: number, body: unknown): number {
+  say(kind: number, body: unknown, contents: FrameContent[] = []): number {
     const envelope = new Envelope();
     const n = this.nextN++;
     envelope.kind = kind;
@@ -79,7 +82,7 @@ export class Caller {
     envelope.n = n;
     envelope.body = body;
     const bytes = new Encoder(this.ids).envelope(envelope);
-    this.voice.socket.emit('envelope', ...signed(this.voice, bytes, this.identity));
+    this.voice.socket.emit('envelope', ...signed(this.voice, bytes, this.identity, contents));
     return n;
   }
 
@@ -88,6 +91,21 @@ export class Caller {
     const isIt = (one: Heard): boolean => one.n === n && (one.kind === kind || one.kind === REFUSED);
     await until(() => this.heard.some(isIt), withinMs);
     return this.heard.find(isIt) ?? null;
+  }
+
+  /** Resolves to the body of the reply. Rejects on a refusal or a timeout. */
+  async ask<T>(
+    kind: number,
+    body: unknown,
+    wanted: number,
+    contents?: FrameContent[],
+    withinMs?: number,
+  ): Promise<T> {
+    const reply = await this.hear(this.say(kind, body, contents), wanted, withinMs);
+    if (reply === null) throw new Error('the node did not reply');
+    if (reply.kind === wanted) return reply.body as T;
+    const { code, detail } = reply.body as Refused;
+    throw new Error(`${ERROR_CODES[code]}: ${explainReceived(detail)}`);
   }
 
   close(): void {

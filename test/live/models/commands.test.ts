@@ -12,6 +12,7 @@ import { runLine } from '../terminal.ts';
 import { failureOf, graphBytes } from './graph-bytes.ts';
 import { readFiles, ScriptedHub } from './scripted-hub.ts';
 import { askInGermany, startTwoClusters } from './two-clusters.ts';
+import { readSettings } from '../../../live/folder/settings.ts';
 
 const pathOf = (relative: string): string => fileURLToPath(new URL(`../../../${relative}`, import.meta.url));
 const TINY_CHAT = pathOf('test/tiny-models/tiny-chat');
@@ -170,10 +171,7 @@ describe('commands that take models', function () {
         const { body } = await askUntil(gateway!, question, (reply) => reply.status === 200, 60_000);
         expect(body, JSON.stringify(body)).to.include({ cluster: 'germany' });
         expect(body['answer'].text).to.be.a('string').and.not.equal('');
-        const config = JSON.parse(
-          readFileSync(join(folder, 'live/nodes/germany.compute-1/config.json'), 'utf8'),
-        );
-        expect(config.cpuThreads).to.equal(2);
+        expect(readSettings(join(folder, 'live/nodes/germany.compute-1')).compute?.threads).to.equal(2);
       } finally {
         live.child.kill('SIGINT');
         await live.closed;

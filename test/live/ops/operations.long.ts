@@ -118,7 +118,7 @@ describe('operating a cluster on separate hosts', function () {
     };
     const grant = (key: string, holder: Host, ms = 60_000) =>
       signGrant(readIdentity(key), holder.id, Date.now() + ms);
-    for (const path of ['activity', 'measurements']) {
+    for (const path of ['activity', 'measurements', 'money']) {
       expect(await statusOf(path, lyon, grant(ann, lyon))).to.equal(200);
       const forged = grant(ann, nice).replace(nice.id, lyon.id);
       const wrong = [
