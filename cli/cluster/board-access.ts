@@ -14,6 +14,7 @@ import { readDocuments } from '../../live/folder/documents.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { readKey } from './operator-keys.ts';
 import { type LiveBoard, liveBoard } from '../../live/cluster/live-board.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const CALL_MS = 45_000;
 
@@ -69,9 +70,9 @@ function callFounder(folder: string, body?: object): Fields | null {
   const { genesis, parameters } = documents;
   const board = liveBoard(ids, () => genesis).adopt(state.board);
   const { batches = [] } = (body ?? {}) as Fields;
-  const faults = fromJson(batchesShape, batches, ids, 'batches').flatMap(
-    (one) => board.mergeBatch(one) ?? [],
-  );
+  const faults = fromJson(batchesShape, batches, ids, 'batches')
+    .flatMap((one) => board.mergeBatch(one) ?? [])
+    .map(explain);
   if (body !== undefined) writeState(folder, { ...state, board: board.contents }, ids);
   const log = { genesis: jsonOf(genesisShape, genesis, ids), names: {}, documents: [] };
   const decisions = { format: 1, node: folder, wallMs: Date.now(), ...log };

@@ -12,6 +12,7 @@ import { accessOf, BoardView, submitBatches, type AccessOptions, type Call } fro
 import { dateOf, printItem } from './item-text.ts';
 import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 export interface SignOptions extends AccessOptions {
   readonly approve?: readonly string[];
@@ -88,7 +89,7 @@ export async function signItems(
   const batches = items.map(({ terms }) => endorse(terms, signerOf(key, ids)));
   const { view: after, faults } =
     call === null
-      ? { view, faults: batches.flatMap((batch) => view.board.mergeBatch(batch) ?? []) }
+      ? { view, faults: batches.flatMap((batch) => view.board.mergeBatch(batch) ?? []).map(explain) }
       : await submitBatches(call, batches, ids);
   if (faults.length > 0) throw new ClusterError(`a signature was refused, because ${faults[0]}`);
   for (const { code, terms } of items) {

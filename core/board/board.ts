@@ -32,6 +32,7 @@ import {
   type Report,
   type Signer,
 } from './shapes.ts';
+import { because, type Reason } from '../wording/reason.ts';
 
 /** An expired admission can be renewed for this long. After that the node needs a new invitation. */
 const RENEWABLE_US = 365 * DAY_US;
@@ -164,14 +165,14 @@ export class Board<Ids extends Pure = Pure> {
   }
 
   /** Returns null if the batch is now on the board, and otherwise the reason. */
-  mergeBatch({ terms, endorsements }: Batch): string | null {
+  mergeBatch({ terms, endorsements }: Batch): Reason | null {
     const { ids, authority } = this;
     const hash = batchHash(terms, ids);
     const held = this.batches.get(hash);
-    if (terms.genesis !== this.genesis) return 'it belongs to another cluster';
-    if (terms.fromWallUs > this.wallUs + MAX_AHEAD_US) return 'it is dated in the future; check the clocks';
+    if (terms.genesis !== this.genesis) return because('batch-other-cluster');
+    if (terms.fromWallUs > this.wallUs + MAX_AHEAD_US) return because('dated-in-future');
     if (terms.fromWallUs < presentSinceWallUs(authority))
-      return held?.isComplete === true ? null : 'the operators have changed since it was drafted';
+      return held?.isComplete === true ? null : because('batch-outdated');
     const wasComplete = held?.isComplete === true;
     // An operator may have signed ahead of its removal, or at a node that did not know of the removal yet.
     const kept = (held?.endorsements ?? []).filter(
@@ -182,13 +183,13 @@ export class Board<Ids extends Pure = Pure> {
       const isNew = !all.some(({ operator }) => operator === one.operator);
       if (isNew && authority.operators.includes(one.operator) && isEndorsed(terms, one, ids)) all.push(one);
     }
-    if (all.length === 0) return 'no operator in office has signed it';
+    if (all.length === 0) return because('batch-unsigned');
     const isComplete = wasComplete || all.length >= authority.threshold;
     if (all.length === kept.length && isComplete === wasComplete) return null;
     all.sort((left, right) => (ids.idOf(left.operator) < ids.idOf(right.operator) ? -1 : 1));
     const batch = { terms, endorsements: all, isComplete };
-    if (this.isObsolete(batch)) return 'it has expired';
-    if (held === undefined && this.batches.size >= MAX_BATCHES) return 'the board is full';
+    if (this.isObsolete(batch)) return because('batch-expired');
+    if (held === undefined && this.batches.size >= MAX_BATCHES) return because('board-full');
     this.batches.set(hash, batch);
     this.revision++;
     return null;

@@ -19,7 +19,7 @@ import {
   type Report,
 } from './shapes.ts';
 import { readDocument, verifyLog } from '../governance/log/exported-log.ts';
-import { explain, type Reason } from '../wording/reason.ts';
+import { because, explain, type Reason } from '../wording/reason.ts';
 
 /** The cluster that receives a report. */
 interface Receiver {
@@ -44,23 +44,22 @@ export function mergeReport(receiver: Receiver, report: Report): Partner {
   const fault = findAddressingFault(receiver, report, held === undefined);
   if (fault !== null) refuse(fault);
   if (!ids.verify(bridge, hashOf('report', reportTermsShape, report, ids), report.signature))
-    refuse('its signature is invalid');
-  const authority = authorityOf(report, receiver) ?? refuse('its decision log is invalid');
+    refuse(because('invalid-signature'));
+  const authority = authorityOf(report, receiver) ?? refuse(because('report-log-invalid'));
   const sinceWallUs = presentSinceWallUs(authority);
   // A later operator term wins over any version number, because former operators could have inflated the version.
   if (isOld && sinceWallUs <= held.sinceWallUs) return held;
-  if (sinceWallUs < (held?.sinceWallUs ?? 0)) refuse('it omits a change of operators');
+  if (sinceWallUs < (held?.sinceWallUs ?? 0)) refuse(because('report-outdated'));
   const isSigned = (hash: string, signatures: readonly OperatorSignature[]): boolean =>
     countSigners(ids, authority, hash, signatures) >= authority.threshold;
   const recordHash = clusterRecordHash(ids, record);
   const isKnown = held !== undefined && recordHash === clusterRecordHash(ids, held.report.record);
-  if (!isKnown && !isSigned(recordHash, record.signatures))
-    refuse('its operators in office have not signed its record; they must run `watershed cluster sign`');
+  if (!isKnown && !isSigned(recordHash, record.signatures)) refuse(because('report-record-unsigned'));
   const removed = record.bridges.map(({ peer }) => peer).filter((peer) => isRemoved(authority, peer));
   // A removed bridge could omit the decision that removed it.
   const isBanned = removed.includes(bridge) || (isKnown && held.removed.includes(bridge));
   if (!record.bridges.some(({ peer }) => peer === bridge) || isBanned)
-    refuse('it does not come from one of its bridges');
+    refuse(because('report-not-from-bridge'));
 
   const offers = new Map((held?.offers ?? []).map((offer) => [peeringHash(ids, offer.terms), offer]));
   for (const offer of report.offers) {
@@ -91,14 +90,13 @@ function isNewer(report: Report, held: Report): boolean {
 
 function findAddressingFault(receiver: Receiver, report: Report, isNew: boolean): Reason | null {
   const { genesis } = report.record;
-  if (report.to !== receiver.genesis) return 'it is meant for another cluster';
-  if (report.issuedWallUs > receiver.wallUs + MAX_AHEAD_US)
-    return 'it is dated in the future; check the clocks';
+  if (report.to !== receiver.genesis) return because('report-other-cluster');
+  if (report.issuedWallUs > receiver.wallUs + MAX_AHEAD_US) return because('dated-in-future');
   if (!isNew) return null;
-  if (receiver.partners.size >= MAX_PARTNERS) return `a cluster can have ${MAX_PARTNERS} partners at most`;
+  if (receiver.partners.size >= MAX_PARTNERS) return because('partner-limit', MAX_PARTNERS);
   const others = [...receiver.partners.values()].map((one) => one.report.record.genesis);
   if ([receiver.authority, ...others].some(({ cluster }) => cluster === genesis.cluster))
-    return 'another cluster with that name is already known here';
+    return because('cluster-name-taken');
   return findGenesisFault(genesis);
 }
 

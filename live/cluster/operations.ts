@@ -17,6 +17,7 @@ import {
   MAX_BATCHES,
 } from '../../core/board/shapes.ts';
 import { validCertificateOf, hasAddress, memberCardsOf } from '../../core/board/supply.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -34,7 +35,7 @@ export function view({ live, board }: BoardReplica): object {
 /** For an operator or the node's owner: stores signed batches, and returns the new view. */
 export function submit(replica: BoardReplica, body: Fields): object {
   const batches = fromJson(list(batchShape, MAX_BATCHES), body['batches'], replica.live.ids, 'batches');
-  const faults = batches.flatMap((batch) => replica.board.mergeBatch(batch) ?? []);
+  const faults = batches.flatMap((batch) => replica.board.mergeBatch(batch) ?? []).map(explain);
   replica.store();
   return { ...view(replica), faults };
 }

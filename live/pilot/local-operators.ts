@@ -16,6 +16,7 @@ import { hasIdentity, LiveIds, readIdentity } from '../base/identity.ts';
 import { liveBoard, signerOf, wallUs, type LiveBoard } from '../cluster/live-board.ts';
 import { callAdmin } from '../folder/admin-socket.ts';
 import { readAuthority, readStoredNode, type StoredNode } from './stored-node.ts';
+import { explain } from '../../core/wording/reason.ts';
 
 const ADMISSION_US = 365 * DAY_US;
 /** A document is renewed when it has less than this time left. */
@@ -86,7 +87,7 @@ export function signBatch(federation: string, board: LiveBoard, contents: Partia
   const endorsements = signers.flatMap((signer) => endorse(terms, signer).endorsements);
   const batch = { terms, endorsements, isComplete: true };
   const fault = board.mergeBatch(batch);
-  if (fault !== null) throw new Error(`the board of ${cluster} refuses a new batch: ${fault}`);
+  if (fault !== null) throw new Error(`the board of ${cluster} refuses a new batch: ${explain(fault)}`);
   return batch;
 }
 

@@ -20,6 +20,7 @@ import {
 } from '../../../core/board/shapes.ts';
 import { nodeNamesOf } from '../../../core/board/supply.ts';
 import { liveBoard, signerOf, wallUs } from '../../../live/cluster/live-board.ts';
+import { inEnglish } from '../../reasons.ts';
 
 const CHOICES = { trust: 3, runBy: '' };
 const ids = new LiveIds([]);
@@ -59,7 +60,7 @@ class Town {
   }
 
   sign(terms: BatchTerms, keys: Identity[] = this.keys.slice(0, 2)): (string | null)[] {
-    return keys.map((key) => this.board.mergeBatch(endorse(terms, signerOf(key, ids))));
+    return keys.map((key) => inEnglish(this.board.mergeBatch(endorse(terms, signerOf(key, ids)))));
   }
 
   removeFirstOperator(): void {
