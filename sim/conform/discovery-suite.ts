@@ -69,7 +69,8 @@ const listsClusters: Check = {
         return untested('no bridge in its cluster lists any clusters');
       if (own === undefined || own.cluster !== node.cluster)
         return failed(`its own cluster is missing from the ${clusters.length} listed`);
-      node.region = own.region;
+      // The cluster's region is only a fallback, because a node may be in a subregion.
+      node.region = exam.manifest?.region ?? own.region;
       return passed(
         `${clusters.length} listed, ${clusters.filter(({ isPeered }) => isPeered).length} peered`,
       );

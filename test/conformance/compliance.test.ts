@@ -121,6 +121,19 @@ describe('R9-1: five suites run against any node, simulated', function () {
       expect(report.verdict, formatReport(report).join('\n')).to.equal('conforms');
     });
 
+  it('R9-1: a node conforms in a subregion of its cluster', async () => {
+    const text = TOWN.replace(
+      'roundTrips: {}',
+      '  eu/fr/lyon: { label: Lyon, latitude: 45.8, longitude: 4.8 }\nroundTrips: { eu/fr: { eu/fr/lyon: 20ms } }',
+    ).replace('{ all: 3 }', '{ all: { count: 3, region: eu/fr/lyon } }');
+    // With frequent heartbeats, the node's manifest arrives before the list of clusters.
+    const { report } = await testNode(undefined, `${text}parameters: { heartbeat: 200ms }\n`);
+    expect([report.verdict, report.node.region], formatReport(report).join('\n')).to.deep.equal([
+      'conforms',
+      'eu/fr/lyon',
+    ]);
+  });
+
   it('R9-1: a malicious role of a scenario is found out, too', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
     const { report } = await testNode(undefined, TOWN + malice);
