@@ -284,7 +284,7 @@ export class Agenda {
       region: this.founding.region,
       bridges: bridges.map(({ node, region, address }) => ({ peer: node, region, address })),
       exports: ['*'],
-      version: { epoch: 1, version },
+      version: { epoch: this.board.record?.version.epoch ?? 1, version },
     };
   }
 

@@ -38,7 +38,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'replaying-bridge.yaml': { digest: '583376f23bab391d', verdict: 'pass' },
   'rolling-restart.yaml': { digest: '56bf9b6e894b1e7f', verdict: 'pass' },
   'seat-recalled.yaml': { digest: '8a0ccfa57359e6ec', verdict: 'pass' },
-  'signed-boards.yaml': { digest: 'ea89466e70750b1a', verdict: 'pass' },
+  'signed-boards.yaml': { digest: '2dfad8687571dac3', verdict: 'pass' },
   'slow-bridge.yaml': { digest: '9d6975526936091a', verdict: 'pass' },
   'small-world.yaml': { digest: 'b16f1c2a03a4f862', verdict: 'pass' },
   'streaming.yaml': { digest: 'a1d0e78d49ce57aa', verdict: 'pass' },

@@ -36,7 +36,12 @@ export function withBoards(
       value: null,
       operator: 1 + chance.draw(operators!.count - 1),
     } as const;
-    deciding[name] = withProposals(deciding[name], [{ atUs, name: 'signer-removed', change }], untilUs);
+    const wantedBy = Array.from({ length: operators!.count }, (_, i) => i + 1);
+    deciding[name] = withProposals(
+      deciding[name],
+      [{ atUs, name: 'signer-removed', change, wantedBy }],
+      untilUs,
+    );
     if (atUs < untilUs) plot = mergePlots(plot, drawMissedPeering(scenario, name, atUs, chance));
   }
   return {

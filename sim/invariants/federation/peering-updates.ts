@@ -78,7 +78,9 @@ export class PeeringUpdatesCheck extends InternalCheck {
     from: number,
     { genesis, peeringVersion }: Session,
   ): void {
-    const { agreements, sessions } = machine.node.bridge!;
+    const { agreements, directory, sessions } = machine.node.bridge!;
+    // A bridge that its cluster has dropped from the record is owed nothing.
+    if (directory.entries.get(genesis)?.record.bridges.every(({ peer }) => peer !== from) === true) return;
     const held = agreements.held.get(genesis);
     if (held === undefined || (held.revocation === null && peeringVersion >= held.peering.version)) return;
     if (machine.adversary !== null || world.machines[from].adversary !== null || !held.isProven) return;

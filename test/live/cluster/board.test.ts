@@ -188,6 +188,13 @@ describe('a cluster’s board', () => {
     expect(town.agenda.list(CHOICES)[0]!.signers).to.have.length(1);
   });
 
+  it('adds a bridge to a record of any epoch', () => {
+    const town = new Town();
+    town.sign(town.agenda.draft({ record: { ...town.board.record!, version: { epoch: 9, version: 1 } } }));
+    town.sign(town.apply('back', ephemeralIdentity(), ['bridge']));
+    expect(town.board.record!.bridges).to.have.length(2);
+  });
+
   it('does not believe another node that a batch is complete', () => {
     const town = new Town();
     const terms = town.apply('lyon');

@@ -14,6 +14,8 @@ export interface TimedChange {
   readonly atUs: number;
   readonly name: string;
   readonly change: ResolvedChange;
+  /** The operators who are known to favour it. */
+  readonly wantedBy?: readonly number[];
 }
 
 /** In a third of the clusters that vote, appoints an attestor or publisher. In half, votes on released versions. */
@@ -71,11 +73,11 @@ export function withProposals(
   untilUs: number,
 ): ResolvedGovernance {
   const proposals = [...governance.proposals];
-  for (const { atUs, name, change } of changes) {
+  for (const { atUs, name, change, wantedBy = [] } of changes) {
     const track = trackFor(governance.tracks, change.what)?.name;
     // Proposals with equal times could be reordered when the scenario is written as YAML.
     if (track === undefined || atUs >= untilUs || proposals.some((other) => other.atUs === atUs)) continue;
-    const opinions = { appeal: DEFAULT_APPEAL, position: [0, 0] as const, wantedBy: [], unwantedBy: [] };
+    const opinions = { appeal: DEFAULT_APPEAL, position: [0, 0] as const, wantedBy, unwantedBy: [] };
     proposals.push({ atUs, by: 1, name, track, ...opinions, changes: [change] });
   }
   return { ...governance, proposals: proposals.sort((left, right) => left.atUs - right.atUs) };
