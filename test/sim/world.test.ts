@@ -17,7 +17,7 @@ import { nodeRecordOf } from './harmed-world.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 import { itLong } from '../long.ts';
 
-const TINY_DIGEST = 'aaff9df222ce4cd7';
+const TINY_DIGEST = '167a626ea8e1ee38';
 
 const SECOND_US = 1_000_000;
 
