@@ -115,6 +115,8 @@ const IDLE = [
   'protocol-agreed',
   'demotion-honoured',
   'api-key-revocation',
+  'boards-signed',
+  'tester-isolated',
 ];
 
 describe('the checker', () => {

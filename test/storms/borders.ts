@@ -141,7 +141,16 @@ class BorderStorm {
       count(this.refused, refusal);
       return false;
     }
-    expect(Buffer.compare(this.encoder.envelope(envelope), bytes), 'one meaning, one writing').to.equal(0);
+    const written = this.encoder.envelope(envelope);
+    if (Buffer.compare(written, bytes) !== 0) {
+      // Releases may word a reason differently, so the English before its code is the one part that is not canonical.
+      expect(JSON.stringify(envelope.body), 'a message without a reason has one encoding').to.include(
+        '"args":[',
+      );
+      const again = new Envelope();
+      expect(decodeEnvelope(written, cast, again)).to.equal(null);
+      expect(again.body).to.deep.equal(envelope.body);
+    }
     if (envelope.from >= 0 && envelope.origin >= 0) return true;
     count(this.refused, 'a device of another');
     return false;

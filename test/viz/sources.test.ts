@@ -15,7 +15,7 @@ import { recordRun } from './recorded-run.ts';
 /** A page with one run from the server and one from memory, on one clock. */
 const pageWith = (files: object): string => `
   import { Clock } from './clock.ts';
-  import { mountDashboard } from './dashboard.ts';
+  import { mountDashboard } from './app/dashboard.ts';
   import { memorySource } from './source/memory-source.ts';
   import { serverSource } from './source/server-source.ts';
   const clock = new Clock();
