@@ -135,7 +135,7 @@ const rollsBack: Check = {
       if (installed?.id === course.first.id)
         return passed(`in ${((wire.wallUs() - beganUs) / SECOND_US).toFixed(1)} s`);
       if (wire.wallUs() >= beganUs + ROLLBACK_US)
-        return failed(`after 30 s the node has ${describeVersion(last)}`);
+        return { ...failedBy(last), detail: `after 30 s the node has ${describeVersion(last)}` };
       await wire.pass(SECOND_US);
     }
   },

@@ -23,8 +23,8 @@ import { startHere } from './local-nodes.ts';
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const TYPES = ['gateway', 'index', 'bridge', 'compute', 'pod-host'];
 const MODEL = 'watershed/hashed-ngrams-v1';
-/** An update has proven itself soon, so that a test need not wait for more. */
-const TRIAL_US = 1_000_000;
+/** Short, but longer than a stall of this busy process: after the trial, even a node that ignores orders has updated. */
+const TRIAL_US = 8_000_000;
 
 type Disguise = (lair: Lair) => NetworkFilter;
 
