@@ -96,8 +96,6 @@ function admittedBy(all: readonly Act[], operators: readonly number[]): number[]
 }
 
 describe('merging boards', () => {
-  const OPTIONS = { seed: 57, numRuns: 100 };
-
   it('is commutative, associative and idempotent', () => {
     const join = (...parts: BoardContents[]): BoardContents => merged(parts).contents;
     fc.assert(
@@ -107,7 +105,7 @@ describe('merging boards', () => {
         expect(join(join(a, b), c)).to.deep.equal(join(a, join(b, c)));
         expect(merged([a, a]).revision).to.equal(merged([a]).revision);
       }),
-      OPTIONS,
+      { seed: 57, numRuns: 100 },
     );
   });
 
@@ -123,7 +121,7 @@ describe('merging boards', () => {
           );
         }
       }),
-      OPTIONS,
+      { seed: 57, numRuns: 100 },
     );
   });
 
@@ -142,7 +140,7 @@ describe('merging boards', () => {
         ]);
         expect([...board.grants.keys()]).to.have.members([...expected]);
       }),
-      OPTIONS,
+      { seed: 57, numRuns: 100 },
     );
   });
 

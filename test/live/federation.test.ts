@@ -209,6 +209,7 @@ describe('a live pilot of three clusters in nine processes', function () {
       node: 'us-east/coordinator-1',
       cluster: 'us-east',
       reason: 'region not allowed',
+      code: 'rejected-region',
     });
   });
 
@@ -216,7 +217,12 @@ describe('a live pilot of three clusters in nine processes', function () {
     const { status, body } = await ask(gateway, { ...far, minTrust: 'verified' });
     expect(status).to.equal(403);
     expect(body['code']).to.equal('TRUST_TOO_LOW');
-    const struck = { node: 'us-east/compute-1', cluster: 'us-east', reason: 'trust too low' };
+    const struck = {
+      node: 'us-east/compute-1',
+      cluster: 'us-east',
+      reason: 'trust too low',
+      code: 'rejected-trust',
+    };
     expect(body['struck']).to.deep.include(struck);
     expect((await ask(gateway, { ...far, minTrust: 'community' })).status).to.equal(200);
   });
