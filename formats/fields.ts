@@ -16,6 +16,8 @@ import {
 /** Builders for schema fields. Error messages describe the expected value. Fields with units parse text into integers. */
 
 export const ONE_NUMBER = 'an unambiguous number';
+/** Starts the expected value of every field that accepts fractions. */
+export const A_FRACTION = 'a number from';
 
 function quantityField(quantity: Quantity, parse: (text: string) => number | null) {
   return (about: string, least = 0, most = Number.MAX_SAFE_INTEGER, bounds = '') =>
@@ -65,7 +67,7 @@ export function countField(about: string, least: number, most: number) {
 }
 
 export function numberField(about: string, least: number, most: number) {
-  const expected = `a number from ${least} to ${most}`;
+  const expected = `${A_FRACTION} ${least} to ${most}`;
   // A latitude of 48.850 is unambiguous, because 48850 is out of range.
   const readFraction = (value: unknown): unknown =>
     typeof value === 'string' && isAmbiguous(value) && Number(value.replace(/[.,]/, '')) > most

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { suggestAmounts } from './amounts.ts';
-import { MODEL, ONE_NUMBER, oneOf } from './fields.ts';
+import { A_FRACTION, MODEL, ONE_NUMBER, oneOf } from './fields.ts';
 import { STRANGE_SPACE } from './yaml-pitfalls.ts';
 import { AN_AMOUNT, ONE_AMOUNT } from './money.ts';
 import { numbersOf } from './numbers.ts';
@@ -146,7 +146,7 @@ function suggestNumbers(expected: string, text: string): string[] {
     return numbersOf(text.slice(0, -unit.length)).map((number) => number + unit);
   }
   if (!/\bnumber\b/.test(expected)) return [];
-  return numbersOf(text).filter((number) => expected.startsWith('a number from') || !number.includes('.'));
+  return numbersOf(text).filter((number) => expected.startsWith(A_FRACTION) || !number.includes('.'));
 }
 
 function suggest(expected: string, found: unknown): string {
