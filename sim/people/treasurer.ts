@@ -98,11 +98,12 @@ export class Treasurer {
 
   /** The current operators, according to a running gateway. */
   private get operators(): readonly Peer[] {
-    const { client, operators } = this.world;
+    const { client, identities } = this.world;
     const [first] = this.founders;
     for (let i = 0; i < client.countGateways(this.cluster); i++) {
       const gateway = client.gatewayOf(first, this.cluster, i);
-      if (gateway.isUp) return operators.genesisOf(gateway).operators;
+      const { config, pure } = gateway.node;
+      if (gateway.isUp) return config.genesis.operators.map((one) => identities.peerOf(pure.idOf(one)));
     }
     return this.founders;
   }

@@ -172,10 +172,11 @@ export class BridgeSessionsCheck extends InternalCheck {
     )?.maxInFlight;
     if (most === undefined || (most === null && !isRefused)) return;
     this.checked++;
-    const bridges = scenario.nodes.filter(
-      (one) => one.cluster === spec.cluster && one.types.includes('bridge'),
-    );
-    const share = most === null ? Infinity : Math.max(1, Math.floor(most / bridges.length));
+    // With boards, the operators sign a new cluster record whenever a bridge joins or leaves.
+    const bridges =
+      world.boards?.replicas[machine.index].board.record?.bridges ??
+      scenario.nodes.filter((one) => one.cluster === spec.cluster && one.types.includes('bridge'));
+    const share = most === null ? Infinity : Math.max(1, Math.floor(most / Math.max(1, bridges.length)));
     const searches = node.bridge!.inward.searches.entries();
     const count = searches.filter((search) => machines[search.asker]?.cluster === other.cluster).length;
     const works = `${spec.name} is processing ${count} requests of ${other.spec.cluster}`;

@@ -180,6 +180,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
     if (isHarmed || world.nowUs - term.sinceUs < NEWS_US) return;
     // Operators voted to remove the node. Allow for fast clocks.
     if ([0, SKEW_US].some((us) => world.settlements.isRemoved(about, world.nowUs + us))) return;
+    if (missedRenewal(world, by, about)) return;
     this.checked++;
     const wallUs = world.stepper.clockOf(by).wallUs;
     const hasNews = world.nowUs - term.sinceUs >= NEWS_US + by.node.config.parameters.syncUs;
@@ -225,4 +226,17 @@ function isOpen({ machines, nowUs }: World, { sponsor, life, untilUs }: Ticket):
 
 function isSigned({ machines, scenario }: World, { sponsor, signers }: Ticket): boolean {
   return signers.size >= (scenario.clusters[machines[sponsor].cluster].operators?.threshold ?? 1);
+}
+
+/** Returns true if former operators renewed a member, and a node's board lacks that batch. The node must assume backdating. */
+function missedRenewal({ boards, settlements, stepper }: World, by: Machine, about: Machine): boolean {
+  const certificate = about.node.affiliation?.certificate;
+  if (boards === null || !certificate) return false;
+  const sinceWallUs = settlements.termAt(by, stepper.clockOf(by).wallUs)?.sinceWallUs ?? 0;
+  return (
+    certificate.fromWallUs < sinceWallUs &&
+    !boards.replicas[by.index].board.complete.some(
+      ({ terms }) => terms.untilWallUs === certificate.untilWallUs,
+    )
+  );
 }
