@@ -148,7 +148,10 @@ describe('operating a cluster on separate hosts', function () {
       'API/frames',
       'socket.io/?EIO=4&transport=polling',
     ])
-      expect((await clientFetch(`${paris.url}/dashboard/${path}`, {})).status, path).to.equal(401);
+      expect(
+        (await clientFetch(`${paris.url}/dashboard/${path}`, { isThirdParty: true })).status,
+        path,
+      ).to.equal(401);
   });
 
   it('exports a scenario that runs, and that identifies no user or pod', async () => {
