@@ -130,7 +130,7 @@ describe('a live federation: a process a node, on this machine', function () {
       );
     try {
       expect(await messageOf({ basePort: port })).to.match(
-        new RegExp(`^france/gateway did not start: .*EADDRINUSE.*${port}`),
+        new RegExp(`^france/gateway did not start: .*${port}.*EADDRINUSE`),
       );
       expect(await messageOf({ modelFiles: { near: '/no/such.onnx' } })).to.equal(
         'model near: there is no file /no/such.onnx',

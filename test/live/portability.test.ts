@@ -133,7 +133,7 @@ describe('a pod that its owner carries from one federation to another', function
     there.say = () => Promise.reject(GatewayRefused.definitely('OVERLOADED', 'busy'));
     const refused = await importPod(there, archive, TO_JAPAN).catch((error: unknown) => error);
     expect(refused).to.include({ definite: false });
-    expect(String(refused)).to.include('your withdrawals of consent is not allowed in force');
+    expect(String(refused)).to.include('your withdrawals of consent may not be in force');
   });
 
   it('R6.2-3: is sealed there if it was sealed here, and the same when it is opened', async () => {

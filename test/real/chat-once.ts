@@ -1,4 +1,4 @@
-/** Starts a federation in the given folder, has it answer, and prints the URLs of its nodes. */
+/** Starts a federation in the given folder, has it answer, and prints the URLs of its nodes' user and peer ports. */
 import { startChatPilot } from '../live/chat-pilot.ts';
 import { sleep } from '../live/pilot.ts';
 
@@ -7,5 +7,10 @@ const LINGER_MS = 15_000;
 
 const federation = await startChatPilot(process.argv[2]!);
 await sleep(LINGER_MS);
+const urls = [];
+for (const { url } of federation.nodes) {
+  const { address } = (await (await fetch(`${url}/v1/node`)).json()) as { address: string };
+  urls.push(url, address);
+}
 await federation.stop();
-console.log(JSON.stringify(federation.nodes.map(({ url }) => url)));
+console.log(JSON.stringify(urls));
