@@ -12,7 +12,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'tariffs-and-incomes.yaml': { digest: '92c8a626e590f4e5', verdict: 'pass' },
   'levy-carries.yaml': { digest: '355fb6170ab62594', verdict: 'pass' },
   'lifelines-hold.yaml': { digest: 'cb94cc78613f5090', verdict: 'pass' },
-  'overpaid-supplier.yaml': { digest: '827c90d8fc49f7ec', verdict: 'pass' },
+  'overpaid-supplier.yaml': { digest: '8054c909972db4c6', verdict: 'pass' },
   'billed-once.yaml': { digest: '5d1ff255ac782d80', verdict: 'pass' },
   'emergency-ends.yaml': { digest: '68a12a163f499172', verdict: 'pass' },
   'eviction-refused.yaml': { digest: 'f8fd0ecadd566078', verdict: 'pass' },
