@@ -266,7 +266,11 @@ describe('operating a cluster on separate hosts', function () {
       const entries = page.locator('[data-test="entries"]');
       await page.click('[data-test="back"]');
       await page.click('[data-test="tab-trust"]');
-      // Selecting a request moved the playhead back to it.
+      // The selected request may be in the newest frame, so wait for another frame and step back from it.
+      await page.click('[data-test="newest"]');
+      const clock = page.locator('[data-test="clock"]');
+      await clock.filter({ hasNotText: (await clock.textContent())! }).waitFor();
+      await page.keyboard.press('ArrowLeft');
       await entries.getByText('Choose Now').waitFor();
       await page.click('[data-test="newest"]');
       await must('trust', 'revoke', 'nice', ...as(ann));
