@@ -28,7 +28,7 @@ import { JobExecutionCheck } from '../../../sim/invariants/requests/job-executio
 
 const SECOND_US = 1_000_000;
 
-/** A world with two agents, the first of which its owner was never asked about, and an account of their prompts. */
+/** Builds a world with two agents, one without its owner's consent, and the lineage of their prompts. */
 function setAgents() {
   const stage = setStage({
     agents: [
@@ -69,8 +69,8 @@ function setAgents() {
   return { world, lineage, asked, unasked, said, infer };
 }
 
-describe('the invariants of agents', () => {
-  it('agents-consented sees a step to which nobody has consented', () => {
+describe('agent invariants', () => {
+  it('agents-consented detects a step that runs without consent', () => {
     const { world, lineage, asked, unasked, infer } = setAgents();
     const invariant = new AgentConsentCheck(lineage);
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
@@ -80,7 +80,7 @@ describe('the invariants of agents', () => {
     expect(invariant.breaches[0].what).to.match(/^agent a\d+: france\/compute runs a step without the owner/);
   });
 
-  it('agents-stopped sees a step after a stop: in the same life, or after it was said', () => {
+  it('agents-stopped detects a step after a stop, in the same boot or once the stop was reported', () => {
     const { world, lineage, asked, said, infer } = setAgents();
     const invariant = new AgentStopCheck(lineage);
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
@@ -91,7 +91,7 @@ describe('the invariants of agents', () => {
     expect(invariant.violated).to.equal(1);
     world.machines[FRANCE_COMPUTE].lives++;
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
-    expect(invariant.violated, 'a crash before it was on disk').to.equal(1);
+    expect(invariant.violated, 'crashed before persisting the stop').to.equal(1);
     const state = { host: FRANCE_COMPUTE, state: 2 };
     invariant.onSent(
       world,
@@ -101,7 +101,7 @@ describe('the invariants of agents', () => {
     expect(invariant.violated).to.equal(2);
   });
 
-  it('agents-stopped sees a step that waits for its turn when its agent ends, and one that begins then', () => {
+  it('agents-stopped detects a step that stays queued or starts after its agent has ended', () => {
     const { world, lineage, asked, said, infer } = setAgents();
     const invariant = new AgentStopCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];
@@ -124,7 +124,7 @@ describe('the invariants of agents', () => {
     expect(invariant.violated).to.equal(2);
   });
 
-  it('agent-steps-once sees two results for one step, a second host, and one that is not of the task', () => {
+  it('agent-steps-once detects conflicting results, a second host and a result not derived from the task', () => {
     const { world, lineage, asked, said, infer } = setAgents();
     const invariant = new AgentStepResultsCheck(lineage);
     const make = (hash: string): void => {
@@ -141,14 +141,14 @@ describe('the invariants of agents', () => {
       return invariant.violated;
     };
     make('made');
-    expect([release('made'), release('made')], 'the same again is no second effect').to.deep.equal([0, 0]);
+    expect([release('made'), release('made')], 'a repeated result is allowed').to.deep.equal([0, 0]);
     make('made otherwise');
     expect(release('made otherwise')).to.equal(1);
     expect(release('made', US_COMPUTE)).to.equal(2);
     expect(release('made up')).to.equal(4);
   });
 
-  it('agent-plans-kept sees another step, one beyond its tokens or its time, a second host, and time that is given back', () => {
+  it('agent-plans-kept detects altered steps, exceeded budgets, wrong accounting and a second host', () => {
     const { world, lineage, asked, said } = setAgents();
     const { machines, identities } = world;
     const key = `agent/${identities.idOf(asked.owner)}/0/${asked.n}`;
@@ -218,7 +218,7 @@ describe('the invariants of agents', () => {
     expect(run()).to.match(/an agent that is not on its disk/);
   });
 
-  it('agents-told-true sees what no disk has kept, and an end without a cause', () => {
+  it('agents-told-true detects reports that differ from the disk, and a stop that was never requested', () => {
     const { world, lineage, asked, said } = setAgents();
     const key = `agent/${world.identities.idOf(asked.owner)}/0/${asked.n}`;
     const host = world.machines.find(({ platter }) => platter.records.has(key))!;
@@ -245,7 +245,7 @@ describe('the invariants of agents', () => {
     expect(tell(STEP_RESULT, { ...result, generatedTokens: 7 })).to.match(
       /result of step 1 before it is on disk/,
     );
-    // It starts again, with one result on its disk, and goes on with the next.
+    // The host restarts with one result on disk and continues with the next step.
     const next = { agent: { ...kept, results: [...kept.results, ...kept.results] } as never };
     const goOn = (isSaidAgain: boolean): string => {
       host.lives++;
@@ -273,7 +273,7 @@ describe('the invariants of agents', () => {
   });
 });
 
-describe('what a compute node takes on, and runs', () => {
+describe('agent admission and job execution invariants', () => {
   let stage: ReturnType<typeof setAgents>;
   before(() => {
     stage = setAgents();
@@ -281,14 +281,14 @@ describe('what a compute node takes on, and runs', () => {
   const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
     breaches.map(({ what }) => what).join('\n');
 
-  it('after a storm it is owed that an owner hears of the end of an agent', () => {
+  it('the recovery check reports an owner who was not notified that an agent ended', () => {
     const { world, asked } = stage;
     expect(outOfSyncAgents(world, world.machines)).to.deep.equal([]);
     asked.endedUs = 0;
     expect(outOfSyncAgents(world, world.machines).join()).to.match(/has ended, but its owner lacks/);
   });
 
-  it('agents-admitted sees an agent taken on without consent, and one refused for no cause', () => {
+  it('agents-admitted detects an agent admitted without consent or rejected without cause', () => {
     const { world, lineage, asked, unasked, said } = stage;
     const key = (agent: OwnedAgent): string => `agent/${world.identities.idOf(agent.owner)}/0/${agent.n}`;
     const answer = (agent: OwnedAgent, kind: number, body: object): string => {
@@ -310,7 +310,7 @@ describe('what a compute node takes on, and runs', () => {
     expect(answer(asked, REFUSED, { code: 3 })).to.match(/with error 3 without cause/);
   });
 
-  it('agents-admitted sees a host that has no time to look after an agent at work', () => {
+  it('agents-admitted detects a host without a timer for an active agent', () => {
     const { world, lineage, asked } = stage;
     const { agents } = world.machines[FRANCE_COMPUTE].node.agents!;
     const invariant = new AgentAdmissionCheck(lineage);
@@ -322,7 +322,7 @@ describe('what a compute node takes on, and runs', () => {
     expect(told(invariant)).to.match(/compute has no timer early enough/);
   });
 
-  it('jobs-run sees jobs out of turn, changed or too many, a slot left idle, and a false answer', () => {
+  it('jobs-run detects reordered, altered or excess jobs, an idle slot and a misreported answer', () => {
     const { world, lineage, asked, said } = stage;
     const { node, spec } = world.machines[FRANCE_COMPUTE];
     const [want] = asked.plan.plan.steps;

@@ -16,7 +16,7 @@ describe('exports-honoured', () => {
   const withTerms = (terms: Partial<ResolvedPeering>): Stage =>
     setStage({ peerings: [{ ...peeringOf('france', 'us-east'), ...terms }] });
 
-  /** The first request for `b` of France is brought to a compute node, at a time. */
+  /** Delivers France's first request for `b` to a compute node at `atUs`. */
   function run(stage: Stage, from: number, to: number, atUs = 30e6): Invariant {
     const invariant = new ExportedModelsCheck(stage.lineage);
     const { worldly, world } = stage;
@@ -26,14 +26,14 @@ describe('exports-honoured', () => {
     return invariant;
   }
 
-  it('asks nothing at home, and is content where a peering exports the model', () => {
+  it('skips local requests and accepts a model that the peering exports', () => {
     const stage = withTerms({});
     expect(run(stage, FRANCE_FRONT, FRANCE_COMPUTE)).to.include({ checked: 0, violated: 0 });
     expect(run(stage, US_FRONT, US_COMPUTE)).to.include({ checked: 1, violated: 0 });
     expect(run(withTerms({ exports: [[], ['b']] }), US_FRONT, US_COMPUTE)).to.include({ violated: 0 });
   });
 
-  it('sees a model computed that is not exported, or exported the other way only', () => {
+  it('detects a job for a model that is not exported in that direction', () => {
     for (const exports of [
       [['*'], ['a']],
       [['*'], []],
@@ -44,7 +44,7 @@ describe('exports-honoured', () => {
     expect(run(setStage({ peerings: [] }), US_FRONT, US_COMPUTE).violated).to.equal(1);
   });
 
-  it('sees one computed before a peering begins, and later than any request of it can live', () => {
+  it('detects a job before a peering starts or after all its requests must have expired', () => {
     const stage = withTerms({ fromUs: 10e6, untilUs: 20e6 });
     const at = (atUs: number): number => run(stage, US_FRONT, US_COMPUTE, atUs).violated;
     expect([at(9.9e6), at(10e6), at(79.9e6), at(80e6)]).to.deep.equal([1, 0, 0, 1]);
@@ -61,12 +61,12 @@ describe('one-crossing', () => {
     return invariant;
   }
 
-  it('is content with one border, and asks nothing inside a cluster', () => {
+  it('accepts one border crossing and skips messages within a cluster', () => {
     expect(cross(FRANCE_FRONT, US_FRONT, ['france'])).to.include({ checked: 1, violated: 0 });
     expect(cross(FRANCE_COMPUTE, FRANCE_FRONT, [])).to.include({ checked: 0 });
   });
 
-  it('sees a second border, a path that hides one, and who is no bridge', () => {
+  it('detects a second crossing, a wrong path and a sender that is not a bridge', () => {
     expect(told(cross(US_FRONT, FRANCE_FRONT, ['us-east']))[0]).to.match(
       /from us-east\/front to france\/front, crossing a second border/,
     );
@@ -84,13 +84,13 @@ describe('records-authentic', () => {
     invariant.onTick!(world);
     return invariant;
   };
-  /** What the bridge of France has heard of us-east. */
+  /** Returns the French bridge's directory entry for us-east. */
   function heard(world: World) {
     const { entries } = world.machines[FRANCE_FRONT].node.bridge!.directory;
     return [...entries.values()].find(({ record }) => record.genesis.cluster === 'us-east')!;
   }
 
-  it('is content with what operators have signed, and with clusters that anybody founds', () => {
+  it('accepts operator-signed records, including those of newly founded clusters', () => {
     const { world } = setStage();
     const own = heard(world);
     const operators = [world.machines[US_COMPUTE].peer];
@@ -102,7 +102,7 @@ describe('records-authentic', () => {
     expect(told(invariant)).to.deep.equal([]);
   });
 
-  it('sees a record with a bridge that is none, or that lies elsewhere', () => {
+  it('detects a record with a false bridge or the wrong region', () => {
     const bridge = { peer: US_COMPUTE, region: 'americas/us-east', address: '' };
     const changes = [
       [{ bridges: [bridge] }, /wrongly lists us-east\/compute as a bridge of us-east/],
@@ -116,7 +116,7 @@ describe('records-authentic', () => {
     }
   });
 
-  it('sees a bridge that has no session with one of a peered cluster', () => {
+  it('detects a missing session between bridges of peered clusters', () => {
     const { world, lineage } = setStage();
     const invariant = new ClusterRecordsCheck(lineage);
     const { bridge } = world.machines[FRANCE_FRONT].node;
@@ -134,7 +134,7 @@ describe('records-authentic', () => {
     );
   });
 
-  it('sees a session with whoever is no bridge of that cluster, and one without a peering', () => {
+  it('detects a session with a non-bridge node or without a peering', () => {
     const { world } = setStage();
     const [session] = world.machines[FRANCE_FRONT].node.bridge!.sessions.sessions;
     session.peer = US_COMPUTE;

@@ -33,7 +33,7 @@ const answer = (hash: string, servedBy = US_COMPUTE) => ({
   computedUs: 1,
 });
 
-/** A device of the node makes `made` from the prompt of a request. */
+/** Records that the node's accelerator computed `made` from the request's prompt. */
 function compute({ world, lineage }: Stage, node: number, { want }: UserRequest, made: string): void {
   const job = { originBoot: world.machines[node].bootCount, n: 77 };
   const [request] = world.users.requests;
@@ -45,8 +45,8 @@ function compute({ world, lineage }: Stage, node: number, { want }: UserRequest,
   lineage.onHandled(world, said(request, { kind: INFERRED, from: ACCELERATOR, to: node, ...job, body }));
 }
 
-describe('the account of contents', () => {
-  it('knows what derives from what, and whose prompt it was', () => {
+describe('content lineage', () => {
+  it('traces an answer to its prompt, request and node', () => {
     const stage = setStage();
     const { lineage, european, worldly } = stage;
     compute(stage, US_COMPUTE, worldly, 'made');
@@ -57,14 +57,14 @@ describe('the account of contents', () => {
     expect(lineage.isMinted('made up')).to.equal(false);
   });
 
-  it('makes nothing of what a peer says a device said', () => {
+  it('ignores an inference result that comes from a peer instead of the accelerator', () => {
     const { world, lineage, worldly } = setStage();
     const body = { answer: { hash: 'forged', sizeBytes: 1, keyId: 0 } };
     lineage.onHandled(world, said(worldly, { kind: INFERRED, from: FRANCE_FRONT, to: US_FRONT, body }));
     expect(lineage.isMinted('forged')).to.equal(false);
   });
 
-  it('knows where copies lie: memory goes with the life of a node', () => {
+  it('tracks in-memory copies and drops them when the node restarts', () => {
     const { world, lineage, worldly } = setStage();
     const { hash } = worldly.want.prompt;
     lineage.onHandled(
@@ -77,8 +77,8 @@ describe('the account of contents', () => {
   });
 });
 
-describe('the invariant', () => {
-  it('trust-earned sees who is given a pod, and who leads one, without being worth it', () => {
+describe('content invariants', () => {
+  it('trust-earned detects a replica host or primary whose trust level is too low', () => {
     const { world, lineage, worldly } = setStage();
     const invariant = new RequiredTrustCheck(lineage);
     const copyTo = (encryptionRequired: boolean): Envelope => {
@@ -102,7 +102,7 @@ describe('the invariant', () => {
     ]);
   });
 
-  it('trust-earned sees who works on, and who brings, what its level does not permit', () => {
+  it('trust-earned detects a node that runs or forwards a request above its trust level', () => {
     const stage = setStage();
     const { world, lineage, worldly } = stage;
     const invariant = new RequiredTrustCheck(lineage);
@@ -114,7 +114,7 @@ describe('the invariant', () => {
     for (const node of [US_FRONT, US_COMPUTE]) Object.assign(world.machines[node].spec, { attestedTrust: 1 });
     for (const envelope of [run, infer]) invariant.onSent(world, envelope);
     expect(invariant.violated).to.equal(2);
-    // A vouch counts if its voucher says it itself, may vouch, and has done so for long enough.
+    // A vouch counts only if an eligible voucher sent it directly and `risePeerUs` has elapsed.
     const vouch = { voucher: FRANCE_FRONT, subject: US_COMPUTE, version: 1, level: 2 };
     const dates = { fromWallUs: 0, untilWallUs: 2 ** 51, signature: '' };
     const testimony = {
@@ -136,7 +136,7 @@ describe('the invariant', () => {
     expect(invariant.violated).to.equal(4);
   });
 
-  it('trust-honoured sees a prompt brought to a node that claims more than was attested', () => {
+  it('trust-honoured detects a prompt sent to a node whose attested trust is too low', () => {
     const { world, lineage, worldly } = setStage();
     const invariant = new RequestedTrustCheck(lineage);
     const run = said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want });
@@ -144,7 +144,7 @@ describe('the invariant', () => {
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     Object.assign(worldly.want, { minTrust: 3 });
     Object.assign(world.machines[US_COMPUTE].spec, { claimedTrust: 4, attestedTrust: 2 });
-    // What the envelope says was asked for does not count: the user knows best.
+    // The check uses the user's original request, not the trust level in the envelope.
     invariant.onHandled(world, said(worldly, { ...run, body: { ...worldly.want, minTrust: 1 } }));
     expect(invariant.violated).to.equal(1);
     expect(invariant.breaches[0].what).to.match(
@@ -155,7 +155,7 @@ describe('the invariant', () => {
   describe('regions-honoured', () => {
     const cross = ({ want }: UserRequest) => ({ want, path: ['france'], waitUs: null });
 
-    it('sees a prompt cross, and be computed on, where it may not', () => {
+    it('detects a prompt that is sent to or processed in a forbidden region', () => {
       const { world, lineage, european, worldly } = setStage();
       const invariant = new PromptResidencyCheck(lineage);
       const bring = (request: UserRequest, kind: number, to: number, body: unknown) =>
@@ -169,7 +169,7 @@ describe('the invariant', () => {
       expect(invariant.violated).to.equal(2);
     });
 
-    it('sees that what was made of a prompt is where the prompt may not be, whoever’s request it travels with', () => {
+    it('detects derived content in a forbidden region, even under another request', () => {
       const stage = setStage();
       const { world, lineage, european, worldly } = stage;
       const invariant = new PromptResidencyCheck(lineage);
@@ -179,7 +179,7 @@ describe('the invariant', () => {
       expect(invariant.violated).to.equal(1);
     });
 
-    it('lets a prompt be at home, and computed on only where it is allowed', () => {
+    it('allows a prompt in its home cluster, but inference only in allowed regions', () => {
       const { world, lineage, european } = setStage();
       const invariant = new PromptResidencyCheck(lineage);
       Object.assign(european.want, { allowedRegions: ['americas'] });
@@ -193,7 +193,7 @@ describe('the invariant', () => {
   });
 
   describe('answers-derived', () => {
-    it('sees an answer to another’s question, one that nobody computed, and one that names another node', () => {
+    it('detects an answer that belongs to another prompt, was never computed or names the wrong node', () => {
       const stage = setStage();
       const { world, lineage, european, worldly } = stage;
       compute(stage, US_COMPUTE, worldly, 'made');
@@ -214,7 +214,7 @@ describe('the invariant', () => {
   });
 
   describe('contents-declared', () => {
-    it('sees a content that nobody has made, one in a field that is not declared, and one in a text', () => {
+    it('detects unknown content, and references in undeclared fields or strings', () => {
       const { world, lineage, worldly } = setStage();
       const invariant = new ContentReferencesCheck(lineage);
       const want = { ...worldly.want, priority: null };
@@ -230,7 +230,7 @@ describe('the invariant', () => {
       expect(invariant.violated).to.equal(4);
     });
 
-    it('sees one in the state of a node', () => {
+    it('detects a content hash inside a string in node state', () => {
       const { world, lineage, worldly } = setStage();
       const invariant = new ContentReferencesCheck(lineage);
       const { node } = world.machines[FRANCE_FRONT];

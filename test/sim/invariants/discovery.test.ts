@@ -39,7 +39,7 @@ const LOAD = {
 };
 
 describe('discovery-true', () => {
-  /** An index node hears a heartbeat, and a second later answers who offers `a`. */
+  /** An index node receives a heartbeat and answers a lookup for `a` one second later. */
   function answer(changes: Partial<Candidate> | null): string[] {
     const { world, lineage } = setStage();
     const invariant = new LookupResultsCheck(lineage);
@@ -60,7 +60,7 @@ describe('discovery-true', () => {
     return told(invariant);
   }
 
-  it('accepts what was told, and sees another load, age, region or trust, and one left out', () => {
+  it('accepts an accurate result, and detects a wrong load, age, region or trust, or an omitted node', () => {
     expect(answer({})).to.deep.equal([]);
     expect(answer({ load: { ...LOAD, room: 3 } })[0]).to.match(/with a load that differs from its heartbeat/);
     expect(answer({ ageUs: 0 })[0]).to.match(/as last heard 0 µs ago instead of 1000000 µs/);
@@ -70,8 +70,8 @@ describe('discovery-true', () => {
   });
 });
 
-describe('discovery-true of bridges', () => {
-  it('sees one named that is not worth it', () => {
+describe('discovery-true for bridges', () => {
+  it('detects a returned bridge whose trust level is too low', () => {
     const { world, lineage } = setStage();
     const invariant = new LookupResultsCheck(lineage);
     const name = (attestedTrust: number): string[] => {
@@ -88,8 +88,8 @@ describe('discovery-true of bridges', () => {
   });
 });
 
-describe('discovery-true of an index node that has just started', () => {
-  it('sees it say who there is before it can have heard', () => {
+describe('discovery-true after an index node starts', () => {
+  it('detects a lookup answered during warm-up', () => {
     const { world, lineage } = setStage();
     const invariant = new LookupResultsCheck(lineage);
     const find = { model: 'a', withBridges: false, minTrust: 4, allowedRegions: ['eu'] };
@@ -107,7 +107,7 @@ describe('discovery-true of an index node that has just started', () => {
     expect(answer()).to.equal(1);
   });
 
-  it('sees a bridge told too early what there is, or not all of it', () => {
+  it('detects a model list that is sent during warm-up or is inaccurate', () => {
     const { world, lineage } = setStage();
     const invariant = new LookupResultsCheck(lineage);
     const { version } = world.machines[FRANCE_FRONT].node.index!.directory.get(FRANCE_COMPUTE)!;
@@ -127,8 +127,8 @@ describe('discovery-true of an index node that has just started', () => {
   });
 });
 
-describe('discovery-true of who is struck off', () => {
-  it('sees that somebody is who was just heard, and not that somebody is who was silent', () => {
+describe('discovery-true for directory removals', () => {
+  it('detects a removal right after a heartbeat, and accepts one after a timeout', () => {
     const { world, lineage } = setStage();
     const invariant = new LookupResultsCheck(lineage);
     const { version } = world.machines[FRANCE_FRONT].node.index!.directory.get(FRANCE_COMPUTE)!;
@@ -147,7 +147,7 @@ describe('discovery-true of who is struck off', () => {
 });
 
 describe('choices-better', () => {
-  it('sees that requests go to the busier of two, and not that they go to either', () => {
+  it('detects routing that favours the busier of two nodes, but allows choosing it sometimes', () => {
     const choose = (peers: number[], hasLeft = true): number => {
       const { world, lineage, worldly } = setStage({
         parameters: { ...DEFAULT_PARAMETERS, leaveAfterUs: 1_000_000 },
@@ -170,7 +170,7 @@ describe('choices-better', () => {
     const either = Array.from({ length: 100 }, (_, i) => (i % 4 === 0 ? US_COMPUTE : US_FRONT));
     expect(choose(either)).to.equal(0);
     expect(choose(either.map((peer) => (peer === US_FRONT ? US_COMPUTE : US_FRONT)))).to.be.above(0);
-    // Nor to a long queue at home before other clusters were asked.
+    // Choosing a long local queue before trying other clusters is also a violation.
     expect([choose([US_FRONT], false), choose([US_COMPUTE], false)]).to.deep.equal([0, 1]);
   });
 });
@@ -190,7 +190,7 @@ describe('refusals-true', () => {
   const struck = (...reasons: number[]) =>
     reasons.map((reason) => ({ peer: FRANCE_COMPUTE, cluster: 'france', reason }));
 
-  it('sees an error that is not what its reasons come to, a reason that is not so, and no word of when', () => {
+  it('detects a code that contradicts its reasons, a false reason and a missing retry delay', () => {
     expect(refuse({ struck: struck(4, 5) })).to.deep.equal([]);
     expect(refuse({ code: 2, retryAfterUs: 0, struck: struck(4, 5) })[0]).to.match(/code 2, .* imply code 3/);
     expect(refuse({ code: 6, retryAfterUs: 0, struck: struck(3) })[0]).to.match(
@@ -199,7 +199,7 @@ describe('refusals-true', () => {
     expect(refuse({ retryAfterUs: 0 })[0]).to.match(/with code 3 and an inconsistent retry delay of 0 µs/);
   });
 
-  it('sees a node refuse to compute for a reason that is not so', () => {
+  it('detects a compute node that rejects a request for a false reason', () => {
     const { world, lineage, worldly } = setStage();
     const invariant = new RejectionCodesCheck(lineage);
     const way = { from: US_FRONT, to: US_COMPUTE };
@@ -209,7 +209,7 @@ describe('refusals-true', () => {
     expect(told(invariant)[0]).to.match(/us-east\/compute rejects it as overloaded, although it has room/);
     invariant.onSent(world, said(worldly, { ...back, body: { code: 4, struck: [] } }));
     expect(told(invariant)[1]).to.match(/us-east\/compute rejects it as too late, although there is time/);
-    // The time of another that waited there is up at the same moment.
+    // Another queued request may expire at the same moment.
     const other = world.users.requests.find(({ user, n }) => user !== worldly.user || n !== worldly.n)!;
     invariant.onSent(world, said(other, { ...back, body: { code: 4, struck: [] } }));
     expect(invariant.violated).to.equal(2);
@@ -217,7 +217,7 @@ describe('refusals-true', () => {
 });
 
 describe('refused-for-cause', () => {
-  it('sees a request that is taken abroad though a node at home could serve it', () => {
+  it('detects a request sent to another cluster although a local node could serve it', () => {
     const { world, lineage, worldly } = setStage();
     const invariant = new RejectionCauseCheck(lineage);
     const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
@@ -235,11 +235,11 @@ describe('refused-for-cause', () => {
       invariant.onSent(world, said(worldly, { kind: REFUSED, from: US_FRONT, to, body: refused }));
       return told(invariant)[1];
     };
-    expect(refuse(US_FRONT), 'as a bridge it tells itself as a gateway').to.equal(undefined);
+    expect(refuse(US_FRONT), 'the bridge replies to its own gateway role').to.equal(undefined);
     expect(refuse(worldly.user)).to.match(/us-east\/front rejected it without trying .* us-east\/compute/);
   });
 
-  it('sees a request given up on the word of one bridge that speaks for itself only', () => {
+  it('detects a request that fails after a bridge-specific error without trying the other bridge', () => {
     const giveUp = (code: number): string[] => {
       const { world, lineage, worldly } = setStage();
       const invariant = new RejectionCauseCheck(lineage);
@@ -262,10 +262,10 @@ describe('refused-for-cause', () => {
     const [UNREACHABLE, NOT_READY, NOT_CAPABLE] = [5, 10, 1];
     for (const code of [UNREACHABLE, NOT_READY])
       expect(giveUp(code)[0]).to.match(/us-east\/front fails the request without trying us-east\/front/);
-    expect(giveUp(NOT_CAPABLE), 'others would say the same').to.deep.equal([]);
+    expect(giveUp(NOT_CAPABLE), 'other bridges would return the same error').to.deep.equal([]);
   });
 
-  it('accepts that a bridge refuses to be brought again what it works on, once the peering has ended', () => {
+  it('allows a bridge to reject a duplicate of an active request after the peering ends', () => {
     const { world, lineage, worldly } = setStage({
       orders: [{ kind: 'unpeer', atUs: 50e6, between: ['france', 'us-east'] }],
     });
@@ -295,7 +295,7 @@ describe('refused-for-cause', () => {
 });
 
 describe('borders-told', () => {
-  it('sees news that have grown younger or nearer on their way, and that have come too far', () => {
+  it('detects gossip that understates its age or hop count, or exceeds the hop limit', () => {
     const { world, lineage } = setStage();
     const invariant = new BridgeSessionsCheck(lineage);
     const record = { genesis: { cluster: 'far', operators: [9] }, version: { epoch: 1, version: 1 } };
@@ -317,8 +317,8 @@ describe('borders-told', () => {
   });
 });
 
-describe('borders-told, of requests', () => {
-  it('sees one sent to a bridge of another cluster that has gone silent', () => {
+describe('borders-told for requests', () => {
+  it('detects a request sent to a remote bridge that has timed out', () => {
     const { world, lineage } = setStage();
     const invariant = new BridgeSessionsCheck(lineage);
     const cross = (path: string[]): number => {
@@ -333,8 +333,8 @@ describe('borders-told, of requests', () => {
   });
 });
 
-describe('borders-told, of peerings', () => {
-  it('sees more requests let in than the last one allows', () => {
+describe('borders-told for peerings', () => {
+  it('detects more requests in flight than the latest peering allows', () => {
     const { world, lineage } = setStage();
     const invariant = new BridgeSessionsCheck(lineage);
     const { inward } = world.machines[FRANCE_FRONT].node.bridge!;
@@ -354,7 +354,7 @@ describe('borders-told, of peerings', () => {
     expect(told(invariant)[0]).to.match(/is processing 2 requests of us-east, but its share is 1/);
   });
 
-  it('sees one refused as too many where there is room', () => {
+  it('detects an overload rejection below the limit', () => {
     const { world, lineage } = setStage();
     const invariant = new BridgeSessionsCheck(lineage);
     Object.assign(world.peerings.signed[0], { maxInFlight: 1 });
@@ -380,7 +380,7 @@ describe('borders-told, of peerings', () => {
 });
 
 describe('levels-earned', () => {
-  it('sees an index node go by a vouch that was taken back', () => {
+  it('detects an index node that relies on a withdrawn vouch', () => {
     const stage = setStage();
     const { lineage } = stage;
     const { world } = stage;
@@ -412,7 +412,7 @@ describe('levels-earned', () => {
     expect(told(invariant)[1]).to.match(/level 2, but its evidence justifies only 1/);
   });
 
-  it('sees a node that does not say that it has taken a vouch back', () => {
+  it('detects a node that does not announce a withdrawn vouch', () => {
     const { world, lineage } = setStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
@@ -433,7 +433,7 @@ describe('levels-earned', () => {
     expect(told(invariant)).to.deep.equal(['france/front does not announce a change in its vouches']);
   });
 
-  it('sees an index node count time in another way than it passes, and who is away as there', () => {
+  it('detects an index node that miscounts observed time or counts downtime as uptime', () => {
     const { world, lineage } = setStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
@@ -456,7 +456,7 @@ describe('levels-earned', () => {
     expect(told(invariant)[1]).to.equal(`${name}: it does not list the node but counts the opposite`);
   });
 
-  it('sees an index node keep to itself that a node is worth something else', () => {
+  it('detects an index node that does not notify a node of its new trust level', () => {
     const { world, lineage } = setStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const note = (code: number): void =>

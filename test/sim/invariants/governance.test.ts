@@ -25,18 +25,18 @@ import type { World } from '../../../sim/world/world.ts';
 import { DECISIONS, PROTOCOL } from '../deciding.ts';
 import { load } from '../scenario-text.ts';
 
-/** A world in which France has decided, and what its nodes hold of that. */
+/** Returns a world in which France has made a decision, and each node's governance state. */
 function setDecided(): { readonly world: World; readonly held: readonly Governance[] } {
   const { world } = simulate(load(DECISIONS));
   return { world, held: world.machines.map((machine) => decisionsOf(machine)!) };
 }
 
-describe('promises of decisions', () => {
-  describe('in one world', () => {
+describe('governance invariants', () => {
+  describe('in a shared world', () => {
     let decided: ReturnType<typeof setDecided>;
     before(() => (decided = setDecided()));
 
-    it('rules-followed sees another electorate, other rules and other dates than follow from the entries', () => {
+    it('rules-followed detects an electorate, rules or dates that do not follow from the chain', () => {
       const { archive } = decided.held[0]!;
       const { chain } = archive;
       const look = (changes: Partial<typeof chain>): string => {
@@ -54,7 +54,7 @@ describe('promises of decisions', () => {
       expect(look({ effects })).to.include('wrong period of validity for the parameter of decision 1');
     });
 
-    it('decisions-told sees a node that does not give another what it lacks, or never compares', () => {
+    it('decisions-told detects a node that withholds missing documents or stops anti-entropy', () => {
       const { world, held } = decided;
       const { chain, decisions } = held[0]!.archive;
       const invariant = new DecisionGossipCheck(new Lineage());
@@ -76,7 +76,7 @@ describe('promises of decisions', () => {
     });
   });
 
-  it('one-decision sees two nodes with different ones in one place, unless that many have forgotten', () => {
+  it('one-decision detects conflicting decisions at one height, unless too many nodes lost their disks', () => {
     for (const losses of [0, 2]) {
       const { world, held } = setDecided();
       const invariant = new DecisionAgreementCheck(new Lineage());
@@ -91,7 +91,7 @@ describe('promises of decisions', () => {
     }
   });
 
-  it('ballots-counted sees a count that does not follow, and a ballot that nobody has cast', () => {
+  it('ballots-counted detects a wrong count and a ballot that was never cast', () => {
     const { world, held } = setDecided();
     const { decisions } = held[0]!.archive;
     const [{ entry, votes }] = decisions;
@@ -111,7 +111,7 @@ describe('promises of decisions', () => {
     expect(look({ proposal: later }, true)).to.deep.equal(['it']);
   });
 
-  it('ballots-counted sees lists that are too few, and an outcome that the rules do not give', () => {
+  it('ballots-counted detects too few ballot lists and an outcome that contradicts the rules', () => {
     const { world, held } = setDecided();
     const { decisions } = held[0]!.archive;
     const [{ entry, votes }] = decisions;
@@ -137,7 +137,8 @@ describe('promises of decisions', () => {
     expect(look({ ballots: entry.ballots.slice(1) })).to.include(
       '1 of the counted ballots are missing from the entry',
     );
-    // Two delegate to the first, and one of these votes itself: a delegate speaks for one other at most.
+    // The others delegate to the first operator, and one of them also votes directly. A delegate represents
+    // at most one other operator.
     const [first, second, ...others] = entry.ballots;
     const to = first!.operator;
     const delegations = [second!, ...others].map(({ operator }) => ({ operator, to, version: 1 }));
@@ -152,7 +153,7 @@ describe('promises of decisions', () => {
     expect(look({ ...all, count: { ...entry.count!, yes: 4, no: 0, abstained: 0 } })).to.have.length(1);
   });
 
-  it('tellers-true sees votes that are not on the disk, or break a lock, and lists that lack a ballot', () => {
+  it('tellers-true detects unpersisted votes, lock violations and incomplete ballot lists', () => {
     const { world, held } = setDecided();
     const [{ archive, signing }] = held as [Governance];
     const { chain } = archive;
@@ -211,7 +212,7 @@ describe('promises of decisions', () => {
     expect(sign({ poll: { ...whole, isEarly: true } })).to.equal('dates a list differently from its clock');
   });
 
-  it('tellers-prompt sees a node that does nothing for what a quorum has listed, or for who is to count', () => {
+  it('tellers-prompt detects a validator that does not vote on a pending count or appointment', () => {
     const { world, held } = setDecided();
     const [{ archive }] = held as [Governance];
     const [{ entry }] = archive.decisions;
@@ -240,7 +241,7 @@ describe('promises of decisions', () => {
     expect(look([{ appointment }])).to.deep.equal(['vote on a validator appointment']);
   });
 
-  it('documents-kept sees a ballot that a node was told of or had, and does not have', () => {
+  it('documents-kept detects a node that loses a ballot that it received or held', () => {
     const { world, held } = setDecided();
     const [{ archive }] = held as [Governance];
     const { proposal, ballots } = archive.decisions[0]!.entry;
@@ -267,7 +268,7 @@ describe('promises of decisions', () => {
     expect(look()).to.deep.equal(['had']);
   });
 
-  it('documents-kept sees a delegation that is lost to older ones, however many', () => {
+  it('documents-kept detects a delegation that is dropped in favour of older versions', () => {
     const { world, held } = setDecided();
     const { chain, open } = held[0]!.archive;
     const { operator } = chain.electorate[0]!;
@@ -286,7 +287,7 @@ describe('promises of decisions', () => {
     expect(isMissedBeside(4, 4)).to.equal(false);
   });
 
-  it('seats-filled sees a seat that is left empty, and somebody left out whom most want', () => {
+  it('seats-filled detects an unfilled seat and an unelected candidate with enough first preferences', () => {
     const { world, held } = setDecided();
     Object.assign(world.scopes[0]!, { name: 'region eu' });
     const { archive } = held[0]!;
@@ -299,7 +300,7 @@ describe('promises of decisions', () => {
       subject,
       teller: subject,
     }));
-    // Each puts itself first, but for the last, who wants the first.
+    // Each operator ranks itself first, except the last, which prefers operator 0.
     const ballots = operators.map((operator, i) => ({
       ...{ proposal: '', operator, signature: '', choice: i === 3 ? [0, 3] : [i] },
     }));
@@ -324,7 +325,7 @@ describe('promises of decisions', () => {
     expect(look(0, 1, 2)).to.deep.equal(['fills a seat with the wrong term']);
   });
 
-  it('decisions-act sees a node that goes by another number than was decided', () => {
+  it('decisions-act detects a node whose settings differ from the decided values', () => {
     const { world } = setDecided();
     const invariant = new EffectiveSettingsCheck(new Lineage());
     const look = (): number => {
@@ -342,7 +343,7 @@ describe('promises of decisions', () => {
     expect(invariant.breaches.at(-1)!.what).to.include('outdated admission rule of 4 of 4 operators');
   });
 
-  it('decisions-act sees a node that does not go by what its operator has told it', () => {
+  it('decisions-act detects a node that ignores a setting from its operator', () => {
     const { world } = setDecided();
     const invariant = new EffectiveSettingsCheck(new Lineage());
     const { node } = world.machines[1]!;
@@ -358,7 +359,7 @@ describe('promises of decisions', () => {
     expect(look(9)[0]).to.include(`uses gossipNodes = ${gossipNodes}, but its operator set 9`);
   });
 
-  it('protocol-agreed sees nodes that do something new too early, or not at all', () => {
+  it('protocol-agreed detects a capability that is enabled too early or not at all', () => {
     const { world } = simulate(load(PROTOCOL));
     const invariant = new ProtocolUpgradeCheck(new Lineage());
     const look = (): string[] => {
@@ -374,12 +375,12 @@ describe('promises of decisions', () => {
     const council = world.scopes.find(({ name }) => name === 'council')!;
     const { archive } = decisionsOf(world.machines[0]!, council)!;
     const { decisions, chain } = archive;
-    // As if all had been said at once, before anybody could object.
+    // Give all entries the same date, which leaves no time for objections.
     archive.decisions = decisions.map((one) => ({ ...one, entry: { ...one.entry, wallUs: 0 } }));
     archive.chain = { ...chain, head: 'at once' };
     expect(look().join()).to.include('counted as ready for overflow while objections are still possible');
     archive.decisions = decisions;
-    // As if nobody had written the second program.
+    // Remove the decision about the second implementation.
     const isOther = ({ entry }: Decision): boolean => entry.proposal?.title !== 'second';
     archive.decisions = archive.decisions.filter(isOther);
     archive.chain = { ...archive.chain, head: 'other' };

@@ -31,7 +31,10 @@ const S = 1_000_000;
 const french = (name: string, types: string[]) => tinyNode(`france/${name}`, 'france', 'eu/fr', types);
 const [FRONT, US_COMPUTE, SECOND, NEWCOMER, DOOR] = [0, 3, 4, 5, 6];
 
-/** A newcomer is let in, is vouched for and leaves; index nodes are down for a while, a peering is withdrawn, and a node is alone. */
+/**
+ * A newcomer joins, receives a vouch and leaves. Meanwhile the index nodes crash and restart, a peering is
+ * withdrawn and one node is isolated.
+ */
 const STORY = tinyScenario({
   durationUs: 32 * S,
   parameters: {
@@ -77,12 +80,12 @@ const STORY = tinyScenario({
   ],
 });
 
-/** What a judge is shown in the place of what is so. The run itself stays as it is. */
+/** Falsifies what an invariant observes, without affecting the run. */
 interface Lie {
-  /** Null: it is not shown at all. */
+  /** Return null to hide the message. */
   readonly sent?: (envelope: Envelope) => Envelope | null;
   readonly handled?: (envelope: Envelope) => Envelope | null;
-  /** Changes what a node holds while the judge looks, and returns how to put that back. */
+  /** Changes node state for the duration of a check, and returns an undo function. */
   readonly holds?: (world: World) => (() => void) | undefined;
 }
 
@@ -123,7 +126,7 @@ function saying<Body>(kind: number, change: (body: Body) => Partial<Body>): (env
     one.kind === kind ? { ...one, body: { ...(one.body as Body), ...change(one.body as Body) } } : one;
 }
 
-/** Some fields of a part of a node are others. */
+/** Overrides fields in one part of a node's state. */
 function holding<Part extends object>(
   place: number,
   partOf: (node: Machine['node']) => Part | null | undefined,
@@ -146,7 +149,7 @@ const later = ({ items }: { items: { incarnation: number }[] }) => ({
 const refusing = (one: Envelope): Envelope =>
   one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2 } } : one;
 
-/** Of the messages in which the newcomer says that it leaves, only so many are shown. */
+/** Hides all but the first `most` goodbye messages of the newcomer. */
 function goodbyes(most: number): Lie {
   const isGoodbye = ({ kind, from, body }: Envelope) =>
     (kind === kinds.GOSSIP || kind === kinds.ACK) &&
@@ -240,7 +243,7 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
   [TimeoutsCheck, { handled: () => null }, /keeps waiting for|times out .* after only/],
 ];
 
-describe('what nodes owe one another', () => {
+describe('liveness invariants', () => {
   const shown = CASES.map(([Judge]) => new Judge(new Lineage()));
   const truthful = [...new Set(CASES.map(([Judge]) => Judge))].map((Judge) => new Judge(new Lineage()));
   let world: World;
@@ -252,17 +255,17 @@ describe('what nodes owe one another', () => {
     ({ world } = simulate(STORY, { watchers }));
   });
 
-  it('is found to be given where all is as it should be', () => {
+  it('report no violations in a correct run', () => {
     expect(truthful.flatMap(({ breaches }) => breaches)).to.deep.equal([]);
   });
 
   CASES.forEach(([, , words], i) =>
-    it(`${shown[i].name} sees a node that: ${words.source}`, () => {
+    it(`${shown[i].name} reports: ${words.source}`, () => {
       expect(shown[i].breaches.map(({ what }) => what).join('\n')).to.match(words);
     }),
   );
 
-  it('an index node is to have heard each voucher, and all that its twin has', () => {
+  it('the recovery check reports an index node that lacks testimony held by a voucher or its peer', () => {
     expect(missingTestimony(world, world.machines)).to.deep.equal([]);
     world.machines[FRONT].node.index!.book = null;
     expect(missingTestimony(world, world.machines)).to.deep.equal([

@@ -17,7 +17,7 @@ describe('the invariants', () => {
     for (const { promise } of invariants) expect(promise).to.match(/^[a-z].*\w$/);
   });
 
-  it('tables-bounded sees a table beyond its bound', () => {
+  it('tables-bounded detects a table that exceeds its limit', () => {
     const { world, lineage } = setStage();
     const invariant = new TableBoundsCheck(lineage);
     invariant.onTick(world);
@@ -27,7 +27,7 @@ describe('the invariants', () => {
     for (let i = 0; i < 21; i++) compute!.jobs.push(Object.create(null));
     invariant.onTick(world);
     expect(invariant.breaches[0].what).to.equal('france/compute holds 21 jobs, at most 20 are allowed');
-    // A bound that is lowered takes nothing out of a table, which then takes nothing more in.
+    // After a limit is lowered, a table may keep its entries but must not grow.
     const { config, index } = world.machines[US_FRONT].node;
     const before = invariant.violated;
     const parameters = { ...config.parameters, maxDirectory: 1 };
@@ -41,7 +41,7 @@ describe('the invariants', () => {
     expect(holds(3)).to.equal('us-east/front holds 3 nodes in its directory, at most 1 are allowed');
   });
 
-  it('messages-conserved sees an envelope that vanished', () => {
+  it('messages-conserved detects a missing envelope', () => {
     const { world, lineage } = setStage();
     const invariant = new MessageConservationCheck(lineage);
     invariant.onTick(world);
@@ -52,7 +52,7 @@ describe('the invariants', () => {
     expect(invariant.breaches[0].what).to.equal('1 envelopes are missing from the counts');
   });
 
-  it('clocks-steady sees a clock that goes back, one that runs away, and none that is set anew by a boot', () => {
+  it('clocks-steady detects a clock that goes backwards or drifts too far, but allows a reset at boot', () => {
     const { world, lineage } = setStage();
     const invariant = new MonotonicClocksCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
@@ -70,7 +70,7 @@ describe('the invariants', () => {
     expect(step(1_000_000, 1_000_000)).to.deep.equal([4, 2]);
   });
 
-  it('cuts-respected sees what arrives later and was sent through a cut', () => {
+  it('cuts-respected detects a message sent during a partition and delivered after it', () => {
     const { world, lineage } = setStage(tinyScenario());
     const invariant = new PartitionsCheck(lineage);
     const [cut] = world.faults.counts;
@@ -90,13 +90,13 @@ describe('the invariants', () => {
     expect(invariant.breaches[0].what).to.equal(
       'HEARTBEAT/session from france/front to us-east/front came through “cut france ↔ us-east”',
     );
-    // A second time it was on; between the two nothing was cut.
+    // The partition starts again. The message was sent between the two partitions.
     cut.isOn = true;
     cut.fired++;
     expect(arrive(500, 450)).to.equal(1);
   });
 
-  it('cuts-respected sees a network that does not heed cuts', () => {
+  it('cuts-respected detects a network that ignores partitions', () => {
     const simulation = new Simulation(tinyScenario());
     simulation.world.network.isClear = () => true;
     while (!simulation.isDone) simulation.advance();

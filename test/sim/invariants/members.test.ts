@@ -29,8 +29,8 @@ function death(from: number, chosen: number): Envelope {
   return Object.assign(new Envelope(), { kind: NOTED, from, body: { note: NOTE_DEAD, chosen } });
 }
 
-describe('the invariants of membership', () => {
-  it('admission-honoured sees members speak to one whom nobody has admitted, and that one answer', () => {
+describe('membership invariants', () => {
+  it('admission-honoured detects messages to and answers from a node that was never admitted', () => {
     const stranger = tinyNode('france/newcomer', 'france', 'eu/fr', ['compute']);
     const nodes = [...tinyScenario().nodes, { ...stranger, isAdmitted: false as const }];
     const { world } = new Simulation(tinyScenario({ faults: [], nodes }));
@@ -46,7 +46,7 @@ describe('the invariants of membership', () => {
     );
   });
 
-  it('incarnation-own sees an incarnation that its subject never told', () => {
+  it('incarnation-own detects an incarnation that its node never announced', () => {
     const { world, lineage } = setStage();
     const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 7));
@@ -58,7 +58,7 @@ describe('the invariants of membership', () => {
     );
   });
 
-  it('incarnation-own sees a member begin below what it has told, and one that is doubted and does not say otherwise', () => {
+  it('incarnation-own detects a lower incarnation after a restart, and an unrefuted suspicion', () => {
     const { world, lineage } = setStage();
     const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 70_000));
@@ -78,7 +78,7 @@ describe('the invariants of membership', () => {
     expect([answer(8), answer(7)]).to.deep.equal([0, 1]);
   });
 
-  it('no-false-death sees a death out of nothing, and judges none that harm explains', () => {
+  it('no-false-death detects a healthy node declared dead, and ignores deaths explained by faults', () => {
     const { world, lineage } = setStage();
     const invariant = new FalseDeathCheck(lineage);
     invariant.onTick(world);
@@ -95,7 +95,7 @@ describe('the invariants of membership', () => {
     );
   });
 
-  it('membership-agrees is owed while one that is up is not known, or one that is down is thought alive', () => {
+  it('membership-agrees is unmet while a running node is unknown or a crashed node is listed as alive', () => {
     const { world } = setStage();
     const owed = (): string[] => FIND_UNMET['membership-agrees'](world, world.machines);
     expect(owed()).to.deep.equal([]);

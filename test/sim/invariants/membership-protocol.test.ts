@@ -29,14 +29,14 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_FRONT } from './stage.
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
-/** What a node notes of another, with those who accuse it. */
+/** Builds a note by `from` about `chosen`, listing its accusers. */
 function noted(note: number, from: number, chosen: number, accusers: number[]) {
   const struck = accusers.map((peer) => ({ peer, cluster: '', reason: 0 }));
   return envelopeOf(NOTED, from, -3, { note, chosen, struck });
 }
 
 describe('lost-sought', () => {
-  it('sees a member that asks others who is there, and none of those whom it has lost', () => {
+  it('detects a member that requests member lists but never contacts lost members', () => {
     const { world, lineage } = setStage();
     const { node } = world.machines[FRANCE_FRONT];
     const invariant = new ReconnectionCheck(lineage);
@@ -48,7 +48,7 @@ describe('lost-sought', () => {
       return invariant.violated - before;
     };
     expect(violatedBy(FRANCE_COMPUTE)).to.equal(0);
-    // It remembers somebody from an earlier life.
+    // The node remembers a member from a previous boot.
     node.known = [...node.known, { peer: US_FRONT, address: '' }];
     expect([violatedBy(FRANCE_COMPUTE), violatedBy(FRANCE_COMPUTE, US_FRONT)]).to.deep.equal([1, 0]);
     const { table } = node.membership!;
@@ -61,13 +61,13 @@ describe('lost-sought', () => {
 });
 
 describe('probes-kept', () => {
-  /** A node begins to probe another. */
+  /** Starts a probe from the French front node to its compute node. */
   function probe(invariant: ProbingCheck, world: World, n: number): void {
     world.machines[FRANCE_FRONT].node.membership!.probe.n = n;
     invariant.onSent(world, { ...envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }), n });
   }
 
-  it('sees a probe that is not answered at once, and a member that is not suspected though it was silent', () => {
+  it('detects a node that does not answer a probe or does not suspect an unresponsive member', () => {
     const { world, lineage } = setStage();
     const invariant = new ProbingCheck(lineage);
     invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }));
@@ -85,7 +85,7 @@ describe('probes-kept', () => {
     );
   });
 
-  it('expects no answer of a node whose admission ran out just then, though it has been let in again since', () => {
+  it('requires no reply from a node whose admission had just expired, even if it has rejoined', () => {
     const { world, lineage } = setStage();
     const { node } = world.machines[FRANCE_COMPUTE];
     const invariant = new ProbingCheck(lineage);
@@ -96,7 +96,7 @@ describe('probes-kept', () => {
     expect(told(invariant)).to.deep.equal([]);
   });
 
-  it('sees a node that has stopped probing, and none that had nobody to probe when that was due', () => {
+  it('detects a node that stops probing, unless it had no target when the probe was due', () => {
     const lateAfter = (aloneUs: number | null): number => {
       const { world, lineage } = setStage();
       const { membership } = world.machines[FRANCE_FRONT].node;
@@ -117,7 +117,7 @@ describe('probes-kept', () => {
     expect([lateAfter(null), lateAfter(990_000), lateAfter(0)]).to.deep.equal([1, 0, 1]);
   });
 
-  it('asks nobody to probe for another whose admission runs out just then', () => {
+  it('requires no indirect probe of a node whose admission has just expired', () => {
     const { world, lineage } = setStage();
     const { table } = world.machines[FRANCE_FRONT].node.membership!;
     const probed = (): string[] => {
@@ -135,7 +135,7 @@ describe('probes-kept', () => {
     expect(probed()).to.deep.equal([]);
   });
 
-  it('sees probes that come too soon, and none that come when they are due', () => {
+  it('detects early probes and accepts probes on schedule', () => {
     for (const [afterUs, violated] of [
       [999_000, 1],
       [1_000_000, 0],
@@ -154,7 +154,7 @@ describe('probes-kept', () => {
 });
 
 describe('suspicions-timed', () => {
-  it('sees a death too soon after the suspicion, and one of which nobody was told', () => {
+  it('detects a node declared dead too early or without time to refute', () => {
     const dieAfter = (passedUs: number, tellsUs: number): string[] => {
       const { world, lineage } = setStage();
       const invariant = new SuspicionTimeoutCheck(lineage);
@@ -172,7 +172,7 @@ describe('suspicions-timed', () => {
     expect(dieAfter(4_000_000, 3_900_000)[0]).to.match(/without giving it time to refute/);
   });
 
-  it('sees a death on the word of somebody who has said nothing, and counts each accuser once', () => {
+  it('detects a false accuser and counts each accuser once', () => {
     const members = Array.from({ length: 10 }, (_, i) =>
       tinyNode(`france/${i}`, 'france', 'eu/fr', ['compute'], ['a']),
     );
@@ -196,7 +196,7 @@ describe('suspicions-timed', () => {
 });
 
 describe('counts-true', () => {
-  it('sees a report that is not so, and a count that is not that of the entries', () => {
+  it('detects a wrong load report and counters that differ from their tables', () => {
     const { world, lineage } = setStage();
     const invariant = new CountersCheck(lineage);
     const { compute } = world.machines[FRANCE_COMPUTE].node;
@@ -252,7 +252,7 @@ describe('counts-true', () => {
     expect(told(invariant)[6]).to.match(/still lists a node that has timed out/);
   });
 
-  it('sees names that are left out of what members compare', () => {
+  it('detects documents that are missing from the anti-entropy checksums', () => {
     const { world, lineage } = setStage();
     const invariant = new CountersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
@@ -267,7 +267,7 @@ describe('counts-true', () => {
     expect(told(invariant)[0]).to.match(/do not cover all its documents/);
   });
 
-  it('sees a request that is to be given up before it is due', () => {
+  it('detects a request timeout that is scheduled too early', () => {
     const { world, lineage } = setStage();
     const invariant = new CountersCheck(lineage);
     const { searches } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
@@ -290,7 +290,7 @@ describe('counts-true', () => {
 });
 
 describe('alarms-kept', () => {
-  it('sees what is overdue at a node to which nothing happens', () => {
+  it('detects overdue work on an idle node', () => {
     const { world, lineage } = setStage();
     const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
@@ -312,7 +312,7 @@ describe('alarms-kept', () => {
     expect(told(invariant)[then]).to.equal('france/front is late to retry reading its disk');
   });
 
-  it('sees a node that would sleep over what is due, and over the silence of whom it asks', () => {
+  it('detects a late wake-up time and a call without a timeout', () => {
     const { world, lineage, worldly } = setStage();
     const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
@@ -334,7 +334,7 @@ describe('alarms-kept', () => {
     expect(told(invariant)[1]).to.match(/without setting a timeout/);
   });
 
-  it('sees a duty for which a node has set itself no time', () => {
+  it('detects a periodic task without a timer', () => {
     const { world, lineage } = setStage();
     const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];

@@ -2,7 +2,7 @@ import { Envelope } from '../../../core/kernel/envelope.ts';
 import { World } from '../../../sim/world/world.ts';
 import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
 
-/** Two nodes of France have version 1 of a model `m`, which France is promised to keep. */
+/** Builds a world in which two French nodes hold version 1 of model `m`, which must be kept in France. */
 export function setWorld(): World {
   const moves = {
     chunkBytes: 1_000,

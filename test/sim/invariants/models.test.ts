@@ -52,7 +52,7 @@ function inferOf(world: World, version: number, from = FIRST): Envelope {
 }
 
 describe('models-whole', () => {
-  it('is content with a version that is loaded from all its chunks, and runs', () => {
+  it('accepts a version that runs after loading all its chunks', () => {
     const world = setWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     invariant.onSent(world, loadOf(world, 1));
@@ -60,7 +60,7 @@ describe('models-whole', () => {
     expect(invariant).to.include({ checked: 2, violated: 0 });
   });
 
-  it('sees half a model loaded, false chunks, what nobody has published, and what was not loaded', () => {
+  it('detects missing chunks, wrong chunks, an unpublished version and inference before loading', () => {
     const world = setWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     invariant.onSent(world, loadOf(world, 2));
@@ -82,7 +82,7 @@ describe('models-whole', () => {
 });
 
 describe('models-remembered', () => {
-  it('sees a node that goes by what its disk does not know', () => {
+  it('detects model state that differs between memory and disk', () => {
     const world = setWorld();
     const invariant = new CatalogPersistenceCheck(new Lineage());
     const look = (seconds: number): void => {
@@ -111,8 +111,8 @@ describe('models-remembered', () => {
   });
 });
 
-describe('models-remembered, of what is told', () => {
-  it('sees a node go by an older pointer, and miss a version, a withdrawal and a bad verdict', () => {
+describe('models-remembered for gossip', () => {
+  it('detects a node that ignores a new channel pointer, version, withdrawal or verdict', () => {
     const world = setWorld();
     const invariant = new CatalogPersistenceCheck(new Lineage());
     const { registry } = world.machines[FIRST].node.models!;
@@ -138,8 +138,8 @@ describe('models-remembered, of what is told', () => {
   });
 });
 
-describe('contents-declared, of models', () => {
-  it('is content with chunks that are published, and with what an adversary says; sees others that somebody names', () => {
+describe('contents-declared for models', () => {
+  it('accepts published chunks, and detects unknown chunks unless an adversary sent them', () => {
     const world = setWorld();
     const invariant = new ContentReferencesCheck(new Lineage());
     const { id, entry, pages } = world.library!.versionOf('m', 2);
@@ -156,8 +156,8 @@ describe('contents-declared, of models', () => {
   });
 });
 
-describe('models-whole, of what is brought', () => {
-  it('sees a chunk kept that its publisher has not signed', () => {
+describe('models-whole for received chunks', () => {
+  it('detects a stored chunk that the publisher did not sign', () => {
     const world = setWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     const { id, pages } = world.library!.versionOf('m', 1);
@@ -174,8 +174,8 @@ describe('models-whole, of what is brought', () => {
   });
 });
 
-describe('models-whole, of what is handed out', () => {
-  it('sees another chunk, half a model offered, and a liar asked again', () => {
+describe('models-whole for served chunks', () => {
+  it('detects a wrong chunk, an offer of a partial model and a retry at a sender of invalid chunks', () => {
     const world = setWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     const say = (kind: number, body: object): string => {
@@ -207,7 +207,7 @@ describe('models-whole, of what is handed out', () => {
 });
 
 describe('memory-reserved', () => {
-  it('sees a model unloaded that is at work', () => {
+  it('detects a model that is unloaded while in use', () => {
     const world = setWorld();
     const { id } = world.library!.versionOf('m', 1);
     const invariant = new MemoryLimitCheck(new Lineage());
@@ -221,7 +221,7 @@ describe('memory-reserved', () => {
     expect(unload()).to.equal(1);
   });
 
-  it('sees a version stay loaded that nothing runs', () => {
+  it('detects an unused version that stays loaded', () => {
     const world = setWorld();
     const invariant = new MemoryLimitCheck(new Lineage());
     const { currents, loads } = world.machines[FIRST].node.models!;
@@ -238,7 +238,7 @@ describe('memory-reserved', () => {
     expect(told(invariant)[0]).to.equal('france/first keeps an unused version loaded');
   });
 
-  it('sees more loaded than there is memory, and is content when the first has left before', () => {
+  it('detects a load that exceeds memory, and accepts it after the previous version is unloaded', () => {
     const world = setWorld();
     const { id } = world.library!.versionOf('m', 1);
     for (const leaves of [false, true]) {
@@ -269,13 +269,13 @@ describe('copies-allowed', () => {
     return invariant;
   };
 
-  it('is content with what comes from a node of the same cluster', () => {
+  it('accepts a chunk from the same cluster', () => {
     const invariant = judge(FIRST, SECOND);
     expect(told(invariant)).to.deep.equal([]);
     expect(invariant.checked).to.equal(1);
   });
 
-  it('sees a chunk come where copies may not be, and over a border past the bridges', () => {
+  it('detects a chunk that enters a forbidden region or bypasses the bridges', () => {
     expect(told(judge(FIRST, 3))).to.deep.equal([
       'm came from france/first to us-east/compute but is not allowed in americas/us-east',
       'm came from france/first to us-east/compute across a border, which only bridges may cross',
@@ -287,7 +287,7 @@ describe('copies-allowed', () => {
 });
 
 describe('last-copy-kept', () => {
-  it('sees the last copy of a promised region go, and nothing in one that goes before, or in a wiped disk', () => {
+  it('detects removal of the last copy in a required region, but ignores other copies and wiped disks', () => {
     const world = setWorld();
     const { id } = world.library!.versionOf('m', 1);
     const invariant = new LastCopyCheck(new Lineage());
@@ -314,7 +314,7 @@ describe('last-copy-kept', () => {
 });
 
 describe('revoked-not-served', () => {
-  it('sees a version run after its bound by whoever has been told, and by nobody else', () => {
+  it('detects a withdrawn version that runs after the cutoff, only on nodes that were notified', () => {
     const world = setWorld();
     const published = world.library!.versionOf('m', 1);
     const withdrawal = world.library!.withdraw(published, 2 ** 40 + 10e6);
@@ -331,7 +331,8 @@ describe('revoked-not-served', () => {
     expect(invariant).to.include({ checked: 1, violated: 0 });
     invariant.onSent(world, inferOf(world, 1));
     expect(told(invariant)[0]).to.match(/france\/first runs a version of m that it knows is withdrawn/);
-    // Another version it may run, and that it does is no proof of nothing: it could have been this one.
+    // Running another version is allowed. It counts as a check, because the node could have run the withdrawn
+    // one.
     invariant.onSent(world, inferOf(world, 2));
     expect(invariant).to.include({ checked: 3, violated: 1 });
     const offer = (installedModels: string[]): number => {
@@ -343,6 +344,6 @@ describe('revoked-not-served', () => {
       /france\/first offers m although it knows that all its versions are withdrawn/,
     );
     world.machines[FIRST].node.models!.currents.get('m')!.previous = 'another';
-    expect(offer(['m']), 'what ran before may run').to.equal(2);
+    expect(offer(['m']), 'the previous version may still run').to.equal(2);
   });
 });

@@ -37,7 +37,7 @@ economy: { lifeline: 2, people: { never: 100% }, spending: [{ at: 1s, for: infra
 parameters: { lifelineRequests: 2, billingDay: 5s, billingMonth: 10s, arrearsNotice: 0s }
 `;
 
-/** What was said of money in that world. */
+/** Receipts and ledger submissions recorded during the run. */
 const heard: Envelope[] = [];
 
 function run(): World {
@@ -60,10 +60,10 @@ function expectToSee(invariant: Invariant, what: RegExp): void {
   expect(invariant.breaches.at(-1)?.what).to.match(what);
 }
 
-describe('what is promised about money', () => {
+describe('ledger invariants', () => {
   const receipt = heard.findLast(({ kind }) => kind === RECEIPT)!;
 
-  it('money-entered sees a document that a node should not take, refuses though it is good, or has on no disk', () => {
+  it('money-entered detects a document that is wrongly accepted, wrongly rejected or not persisted', () => {
     const documents = [...ledgerOf(first).documents.values()];
     const tariff = documents.find((one) => one.tariff !== null)!.tariff!;
     const nothing = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
@@ -109,7 +109,7 @@ describe('what is promised about money', () => {
     expect(spend({ purpose: 4 })).to.match(/only rebates, must name a subscriber/);
   });
 
-  it('ledger-shown sees a page with what is about others, and one that leaves something out', () => {
+  it('ledger-shown detects a page that exposes other subscribers’ documents or omits documents', () => {
     const request = world.users.requests[0]!;
     const { user } = request;
     const all = [...ledgerOf(first).documents.values()];
@@ -130,7 +130,7 @@ describe('what is promised about money', () => {
     expectToSee(show(speaker, own), /omits \d+ documents/);
   });
 
-  it('ledgers-compared sees a member that is silent though another has more, or names what it lacks', () => {
+  it('ledgers-compared detects a member that does not reply although its ledger differs', () => {
     const compare = (held: object, isAnswered: boolean): Invariant => {
       const invariant = new LedgerAntiEntropyCheck(new Lineage());
       const say = (from: Machine, to: Machine, body: object): Envelope =>
@@ -144,7 +144,7 @@ describe('what is promised about money', () => {
     };
     const ledger = ledgerOf(second);
     const all = [{ step: 0 }, { step: 1 }, { step: 2, names: [...ledger.documents.keys()] }];
-    for (const held of all) expect(compare(held, false).violated, 'they have the same').to.equal(0);
+    for (const held of all) expect(compare(held, false).violated, 'the ledgers are equal').to.equal(0);
     Object.assign(second.node.features, { ledger: null });
     const [silent, answering] = [false, true].map((isAnswered) =>
       all.map((held) => compare(held, isAnswered)),
@@ -155,7 +155,7 @@ describe('what is promised about money', () => {
     expect(answering!.map(({ violated }) => violated)).to.deep.equal([0, 0, 0]);
   });
 
-  it('money-stored sees what a node knows and has on no disk, and a disk that has something else', () => {
+  it('money-stored detects records that are missing from disk or change after a restart', () => {
     const judge = (invariant: Invariant = new LedgerPersistenceCheck(new Lineage())): Invariant => {
       for (let i = 0; i < 60; i++) invariant.onTick!({ ...world, nowUs: i * 1e6 } as World);
       return invariant;
@@ -192,7 +192,7 @@ describe('what is promised about money', () => {
     expectToSee(judge({ contextTokens: 1e6 }), /from an account's totals, but/);
   });
 
-  it('money-copied sees a use that lies on one disk, and that nobody brings to another', () => {
+  it('money-copied detects a usage record that is on one disk and is not being replicated', () => {
     const by = world.machines[receipt.from]!;
     const other = by === first ? second : first;
     const { id } = receipt.body as Use;
@@ -222,7 +222,7 @@ describe('what is promised about money', () => {
     by.node.features = features;
   });
 
-  it('priorities-true sees who is better or worse protected than the account says', () => {
+  it('priorities-true detects a priority that does not match the user’s account', () => {
     const dayOf = ({ wallUs }: Use): number => Math.floor(wallUs / 5e6);
     const isBeyond = ({ from, to, body }: Envelope): boolean => {
       const { day } = usageOf(world.machines[from]!).accounts.get(to)!;
@@ -259,7 +259,7 @@ describe('what is promised about money', () => {
     expectToSee(invariant, /quota for users without an account/);
   });
 
-  it('is owed that each member has all that operators have signed', () => {
+  it('the recovery check reports a member that lacks a signed ledger document', () => {
     expect(missingLedgerEntries(world, world.machines)).to.deep.equal([]);
     const { documents } = ledgerOf(second);
     const [[name, document]] = [...documents] as [[string, LedgerDocument]];

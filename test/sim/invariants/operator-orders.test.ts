@@ -32,8 +32,8 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_FRONT } from './stage.
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
-describe('the invariants of what operators have settled', () => {
-  it('rates-kept sees a peer that serves the public more often than it may, and one that serves it less', () => {
+describe('invariants for operator orders', () => {
+  it('rates-kept detects public requests served above the rate limit or rejected below it', () => {
     const nodes = tinyScenario().nodes.map((node) =>
       node.name === 'france/compute' ? { ...node, attestedTrust: 2 } : node,
     );
@@ -61,7 +61,7 @@ describe('the invariants of what operators have settled', () => {
     expect(told(invariant)[1]).to.match(/serves a public request 2000000 µs before its rate limit allows/);
   });
 
-  it('admissions-told sees a ticket that is forgotten, and a member dropped whose admission was renewed', () => {
+  it('admissions-told detects a forgotten ticket and a member expired despite renewal', () => {
     const clusters = tinyScenario().clusters.map((cluster) => ({
       ...cluster,
       operators: { count: 1, threshold: 1, termUs: 600_000_000 },
@@ -101,7 +101,7 @@ describe('the invariants of what operators have settled', () => {
     expect(told(invariant)[2]).to.match(/waits with a ticket that it has not shown to its operators/);
   });
 
-  it('peerings-kept sees requests let in by a peering that is over, and offers and exports that are not so', () => {
+  it('peerings-kept detects requests accepted under a withdrawn peering, and wrong offers or exports', () => {
     const { world, lineage, worldly } = setStage();
     const machine = world.machines[US_FRONT];
     const { agreements, sessions } = machine.node.bridge!;
@@ -144,7 +144,7 @@ describe('the invariants of what operators have settled', () => {
     ]);
   });
 
-  it('peerings-kept sees a bridge that goes back to what was signed before', () => {
+  it('peerings-kept detects a bridge that reverts to an earlier peering version', () => {
     const { world, lineage } = setStage();
     const machine = world.machines[US_FRONT];
     const [held] = machine.node.bridge!.agreements.held.values();
@@ -162,7 +162,7 @@ describe('the invariants of what operators have settled', () => {
     expect(told(invariant)[0]).to.equal('us-east/front reverts to an earlier peering with france');
   });
 
-  it('admission-honoured sees admissions that begin too late or lack signatures, and members taken for strangers', () => {
+  it('admission-honoured detects admissions that start late or lack signatures, and wrongly rejected members', () => {
     const { world, lineage } = setStage();
     const invariant = new MemberAdmissionCheck(lineage);
     const send = (kind: number, body: object): number => {
@@ -171,7 +171,7 @@ describe('the invariants of what operators have settled', () => {
     };
     const grant = (beforeUs: number, sponsor = FRANCE_FRONT): number =>
       send(PENDING, { sponsor, terms: { fromWallUs: WALL_EPOCH_US + world.nowUs - beforeUs } });
-    expect(grant(0, FRANCE_COMPUTE), 'an applicant shows what it was given').to.equal(0);
+    expect(grant(0, FRANCE_COMPUTE), 'an applicant forwards its ticket').to.equal(0);
     expect([grant(30_000_000), grant(0)]).to.deep.equal([0, 1]);
     Object.assign(world.scenario.clusters[0], { operators: { count: 2, threshold: 2 } });
     const signBy = (...operators: number[]): number => {
@@ -184,7 +184,7 @@ describe('the invariants of what operators have settled', () => {
       send(REFUSED, { code: 9 });
       return told(invariant).filter((what) => what.includes('before it has received a member list'));
     };
-    expect(turnAway(), 'it knows the other').to.have.length(0);
+    expect(turnAway(), 'the peer is in the member table').to.have.length(0);
     world.machines[FRANCE_FRONT].node.membership!.table.find = () => -1;
     expect(turnAway()).to.have.length(1);
     invariant.onHandled(world, envelopeOf(MEMBERS, FRANCE_COMPUTE, FRANCE_FRONT, {}));
@@ -197,7 +197,7 @@ describe('the invariants of what operators have settled', () => {
     expect(told(invariant).at(-1)).to.match(/has an expired admission but rejects/);
   });
 
-  it('leaving-done sees a node that goes before its time, with requests that it holds', () => {
+  it('leaving-done detects a node that leaves early with unfinished requests', () => {
     const { world, lineage } = setStage();
     const invariant = new GracefulLeaveCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];
@@ -214,7 +214,7 @@ describe('the invariants of what operators have settled', () => {
     expect(leaveWith(1, 1)).to.deep.equal(['france/compute leaves with 1 unfinished requests']);
   });
 
-  it('what others export is owed to a bridge after the storm', () => {
+  it('the recovery check reports a bridge that lacks a peer’s current exports', () => {
     const { world } = setStage();
     expect(missingExports(world, world.machines)).to.deep.equal([]);
     world.machines[US_FRONT].node.bridge!.sessions.ownVersion++;

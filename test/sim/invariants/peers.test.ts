@@ -26,11 +26,11 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, typ
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
-describe('the invariants of peers', () => {
+describe('peer tracking invariants', () => {
   let stage: Stage;
   before(() => (stage = setStage()));
 
-  it('breakers-true sees failures that eject nobody, one that is ejected for too short, and silence forgiven', () => {
+  it('breakers-true detects a missing ejection, a short ejection and an uncounted timeout', () => {
     const { world, lineage } = stage;
     const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
     const invariant = new BreakerTransitionsCheck(lineage);
@@ -74,14 +74,11 @@ describe('the invariants of peers', () => {
       0, 1, 0, 1,
     ]);
     expect(told(invariant)[4]).to.match(/wrongly counts a failure for france\/compute after error 3/);
-    expect(
-      [refuse(1, 1), refuse(0, 1, 2)],
-      'what a cluster has not got is no fault of its bridge',
-    ).to.deep.equal([0, 0]);
+    expect([refuse(1, 1), refuse(0, 1, 2)], 'a missing model is not a bridge failure').to.deep.equal([0, 0]);
     targets.clear();
   });
 
-  it('breakers-true sees one asked that is to be passed over, unless all others are known to be gone', () => {
+  it('breakers-true detects a call to an ejected node, unless all alternatives are known to be dead', () => {
     const { world, lineage, worldly } = setStage();
     const { gateway, membership } = world.machines[FRANCE_FRONT].node;
     const { searches, targets } = gateway!.searcher;
@@ -109,7 +106,7 @@ describe('the invariants of peers', () => {
     expect(invariant.violated).to.equal(1);
   });
 
-  it('directories-joined sees an index node that does not list what it was brought', () => {
+  it('directories-joined detects an index node that ignores an announcement', () => {
     const { world, lineage } = stage;
     const machine = world.machines[FRANCE_FRONT];
     const { manifest, version } = machine.node.index!.directory.get(FRANCE_COMPUTE)!;
@@ -125,7 +122,7 @@ describe('the invariants of peers', () => {
     expect(bring(1)[0]).to.match(/front received an announcement of france\/compute but does not list/);
   });
 
-  it('directories-joined sees one that is not asked who it is, and hearsay that makes somebody younger', () => {
+  it('directories-joined detects a missing manifest request, and stale gossip that refreshes an entry', () => {
     const { world, lineage } = stage;
     const machine = world.machines[FRANCE_FRONT];
     const { directory } = machine.node.index!;
@@ -148,7 +145,7 @@ describe('the invariants of peers', () => {
     expect(told(invariant)[1]).to.match(/advances the last-heard time of france\/compute/);
   });
 
-  it('directories-joined sees what is new kept from other index nodes', () => {
+  it('directories-joined detects an announcement that is not forwarded to other index nodes', () => {
     const { world, lineage } = setStage();
     const machine = world.machines[FRANCE_FRONT];
     const { directory, pending } = machine.node.index!;
@@ -171,7 +168,7 @@ describe('the invariants of peers', () => {
     ]);
   });
 
-  it('services-timed sees a job that is said to take longer than any has taken', () => {
+  it('services-timed detects a service time estimate above every measured duration', () => {
     const { world, lineage } = setStage();
     const invariant = new ServiceTimeEstimateCheck(lineage);
     const { compute } = world.machines[FRANCE_COMPUTE].node;

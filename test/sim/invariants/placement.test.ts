@@ -36,7 +36,7 @@ const DEAD = 2;
 const [SOON_US, MINUTE_US] = [500_000, 60_000_000];
 type Refusal = readonly [code: number, retryAfterUs: number];
 
-/** A world in which somebody has written, and may do so again. */
+/** Builds a world with one written pod, and helpers that replay the write. */
 function setPod() {
   const { world, checker } = simulate(podScenario({ people: 1 }));
   const [pod] = world.podOwners.pods;
@@ -45,7 +45,7 @@ function setPod() {
     const { person: origin, n } = write;
     return Object.assign(new Envelope(), { kind, from, to, body, origin, originBoot: 0, n, attempt });
   };
-  /** A gateway begins to look for a host. */
+  /** Starts a gateway's search for a host. */
   const ask = () => {
     const invariant = new OwnerErrorsCheck(new Lineage());
     let attempt = 0;
@@ -65,8 +65,8 @@ function setPod() {
 const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
   breaches.map(({ what }) => what).join('\n');
 
-describe('promises to owners while hosts are down or full', () => {
-  it('primaries-found sees hosts that refer to one another, or to one that is down', () => {
+describe('pod invariants while hosts are down or full', () => {
+  it('primaries-found detects hosts that redirect to each other or to a dead host', () => {
     const { world, say } = setPod();
     const refuse = (...hosts: number[]): string => {
       const invariant = new PrimaryRoutingCheck(new Lineage());
@@ -75,7 +75,7 @@ describe('promises to owners while hosts are down or full', () => {
       expect(invariant.checked).to.equal(hosts.length);
       return told(invariant);
     };
-    expect(refuse(1, 2), 'the third may take it').to.equal('');
+    expect(refuse(1, 2), 'the third host may accept the write').to.equal('');
     expect(refuse(1, 2, 3)).to.match(/redirects the write: france\/host-1, france\/host-2, france/);
     for (const host of [1, 2]) {
       const { membership, pure } = world.machines[host].node;
@@ -85,7 +85,7 @@ describe('promises to owners while hosts are down or full', () => {
     expect(refuse(1, 2)).to.match(/redirects the write: france\/host-1, france\/host-2$/);
   });
 
-  it('owners-advised sees a reason that says less than another, or that no host has given', () => {
+  it('owners-advised detects an error that hides a more specific one or that no host returned', () => {
     const { ask } = setPod();
     const end = (code: number, retryAfterUs: number, ...refusals: Refusal[]): string => {
       const { invariant, refuse, end } = ask();
@@ -107,7 +107,7 @@ describe('promises to owners while hosts are down or full', () => {
     expect(end(...full, full, referred)).to.match(/without trying france\/host-3/);
   });
 
-  it('owners-advised sees an owner wait for hosts that have no room in time, or are silent', () => {
+  it('owners-advised detects a gateway that keeps waiting for full or unresponsive hosts', () => {
     const { world, ask } = setPod();
     const askTwice = (retryAfterUs: number): string => {
       const { invariant, refuse } = ask();
@@ -122,7 +122,7 @@ describe('promises to owners while hosts are down or full', () => {
     later.refuse(1, [OVERLOADED, MINUTE_US]);
     world.events++;
     later.question(2);
-    expect(told(later.invariant), 'a host that has come since').to.equal('');
+    expect(told(later.invariant), 'a newly available host').to.equal('');
     const { invariant, question } = ask();
     question(1);
     for (let i = 0; i < 10; i++, world.nowUs += 1_000_000) invariant.onTick(world);
@@ -130,15 +130,15 @@ describe('promises to owners while hosts are down or full', () => {
   });
 });
 
-describe('promises to owners where nothing is amiss', () => {
+describe('pod invariants in a healthy cluster', () => {
   let stage: ReturnType<typeof setPod>;
   before(() => {
     stage = setPod();
   });
 
-  it('pods-served sees a read refused, unless the gateway was given too little time for it', () => {
+  it('pods-served detects a rejected read, unless its deadline was too short', () => {
     const { world, checker, pod, say } = stage;
-    // It has seen for how long all hosts have been there.
+    // Use the run's own instance, which has tracked the hosts' uptime.
     const invariant = checker.invariants.find(({ name }) => name === 'pods-served')!;
     const { body } = pod.requests.find(({ act }) => act === 'read')!;
     const end = (n: number, kind: number, changes: object = {}): string => {
@@ -155,7 +155,7 @@ describe('promises to owners where nothing is amiss', () => {
     );
   });
 
-  it('pods-served sees a read that has taken too long when its owner turns to another gateway', () => {
+  it('pods-served detects a slow read when the owner retries at another gateway', () => {
     const { world, checker, pod, say } = setPod();
     const invariant = checker.invariants.find(({ name }) => name === 'pods-served')!;
     const { body } = pod.requests.find(({ act }) => act === 'read')!;
@@ -163,7 +163,7 @@ describe('promises to owners where nothing is amiss', () => {
       invariant.onHandled!(world, Object.assign(say(POD_READ, pod.owner, FRONT, body as object), { n }), 0);
       world.nowUs += waitUs;
       invariant.onHandled!(world, Object.assign(say(POD_READ, pod.owner, 1, body as object, 2), { n }), 0);
-      // The leases of the hosts would be over.
+      // Rewind the clock, or the hosts' leases would have expired.
       world.nowUs -= waitUs;
       invariant.onTick!(world);
       return told(invariant);
@@ -172,7 +172,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(turnAfter(902, 6_000_000)).to.match(/front takes 6000000 µs for a read/);
   });
 
-  it('pods-guarded sees a write made twice or too late, and a copy taken where it may not lie', () => {
+  it('pods-guarded detects a duplicate or expired write, and a replica accepted in a forbidden region', () => {
     const { world, pod, say } = stage;
     const copy = copyOn(world.machines[1], pod.id)!;
     const [last] = copy.versions;
@@ -201,7 +201,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(offer(ABROAD)).to.match(/abroad accepts a replica that it knows is forbidden/);
   });
 
-  it('pods-guarded sees a copy brought to a host that is not trusted enough for it', () => {
+  it('pods-guarded detects a replica sent to a host whose trust level is too low', () => {
     const { world, pod, say } = stage;
     const bring = (attestedTrust: number): string => {
       const invariant = new PolicyEnforcementCheck(new Lineage());
@@ -216,7 +216,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(bring(4)).to.equal('');
   });
 
-  it('deletions-confirmed sees a certificate without the word of a host, or with that of its last life', () => {
+  it('deletions-confirmed detects a certificate with a confirmation that is missing or from a previous boot', () => {
     const { world, pod, say } = stage;
     const { node } = world.machines[1];
     const invariant = new DeletionProtocolCheck(new Lineage());
@@ -242,7 +242,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(certify()).to.equal(2);
   });
 
-  it('deletions-confirmed sees a pod host forgotten, and one that a gateway does not name', () => {
+  it('deletions-confirmed detects a pod host that another host forgets or a gateway omits', () => {
     const { world, pod, say } = stage;
     const judge = (hosts: number[]): string => {
       const invariant = new DeletionProtocolCheck(new Lineage());
@@ -260,7 +260,7 @@ describe('promises to owners where nothing is amiss', () => {
     );
   });
 
-  it('pods-told sees a gateway show what was not written', () => {
+  it('pods-told detects a gateway that returns altered contents', () => {
     const { world, pod, say } = stage;
     const [last] = copyOn(world.machines[1], pod.id)!.versions;
     const show = (hash: string): string => {
@@ -273,7 +273,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(show('another')).to.match(/front returns a pod with altered contents/);
   });
 
-  it('uses-private sees a stranger told that a pod is not there', () => {
+  it('uses-private detects an error that reveals a pod’s status to a reader without consent', () => {
     const { world, pod, say } = stage;
     const read = pod.requests.find(({ act }) => act === 'read')!;
     const refuse = (code: number, isConsented: boolean): string => {
@@ -286,7 +286,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
   });
 
-  it('after a storm it is owed that a copy goes from where it may not lie', () => {
+  it('the recovery check reports a replica that remains in a forbidden region', () => {
     const { world, pod } = stage;
     const key = `pod/${pod.id}`;
     const { records } = world.machines[ABROAD].platter;

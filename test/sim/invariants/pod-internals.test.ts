@@ -37,7 +37,7 @@ import { podScenario } from '../pod-scenario.ts';
 const FRONT = 0;
 const HOSTS = [1, 2, 3];
 
-/** A world in which a pod was written to, who has it, and what lies there of it. */
+/** Builds a world with one written pod, and returns its stored records and helpers to change them. */
 function setPod() {
   const { world } = simulate(podScenario({ people: 1 }));
   const [pod] = world.podOwners.pods;
@@ -57,8 +57,8 @@ function setPod() {
 const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
   breaches.map(({ what }) => what).join('\n');
 
-describe('local promises of pod hosts', () => {
-  it('pods-kept sees a write, a policy and the only copy go', () => {
+describe('local invariants of pod hosts', () => {
+  it('pods-kept detects the loss of a write, a policy or the last replica', () => {
     const { world, pod, key, copy, policies, recordsOf, store } = setPod();
     const judge = (writes: object[]): string => {
       const invariant = new RecordMergeCheck(new Lineage());
@@ -70,7 +70,7 @@ describe('local promises of pod hosts', () => {
       key,
       record: recordOf({ pod: { pod: pod.id, copy: { ...copy, ...changed } as never } }),
     });
-    expect(judge([keep({})]), 'the same again').to.equal('');
+    expect(judge([keep({})]), 'an unchanged replica').to.equal('');
     expect(judge([keep({ versions: [] })])).to.match(/host-1 loses the write pod-/);
     const [last] = copy.versions;
     expect(judge([keep({ versions: [{ ...last, n: last.n + 1 }] })])).to.match(
@@ -82,7 +82,7 @@ describe('local promises of pod hosts', () => {
     });
     expect(judge([rule({})])).to.equal('');
     expect(judge([rule({ policy: null })])).to.match(/loses metadata: the newest policy/);
-    expect(judge([{ key, record: null }]), 'others have it').to.equal('');
+    expect(judge([{ key, record: null }]), 'other hosts have replicas').to.equal('');
     const deletion = { owner: pod.owner, number: pod.number, signature: '' };
     expect(judge([rule({ policy: null, deletion }), keep({})])).to.match(/after the owner has deleted it/);
     recordsOf(2).delete(key);
@@ -92,7 +92,7 @@ describe('local promises of pod hosts', () => {
     expect(judge([rule({ policy: null, deletion }), { key, record: null }])).to.equal('');
   });
 
-  it('pods-kept sees a host let go of a pod and forget how far it has counted', () => {
+  it('pods-kept detects a host that forgets its counters when it drops a pod', () => {
     const { world, pod, key, copy, last, put, store } = setPod();
     const { epoch } = world.machines[1].node;
     const dot = { host: 1, epoch, n: 3 };
@@ -119,12 +119,12 @@ describe('local promises of pod hosts', () => {
     expect(part(['writes', 4], ['receipts', 3], ['a', 2])).to.match(/counts writes that it has not numbered/);
   });
 
-  it('pods-kept sees a write that nobody has said, one that was said otherwise, two under one number, and a gap', () => {
+  it('pods-kept detects unrequested or altered writes, and reused or skipped write numbers', () => {
     const { world, pod, key, copy, last, put, store } = setPod();
     const judge = (changed: object, before: object[] = []): string => {
       const invariant = new RecordMergeCheck(new Lineage());
       put(1, { versions: before as never });
-      // It lets go of what it had, and takes it again.
+      // The host drops its replica and then stores the pod again.
       if (before.length > 0) invariant.onSent(world, store(1, [{ key, record: null }]));
       put(1, { versions: [] });
       const versions = [{ ...last, dot: { ...last.dot, host: 1, n: 1 }, ...changed }];
@@ -144,7 +144,7 @@ describe('local promises of pod hosts', () => {
     expect(judge({ dot: { ...earlier.dot, n: 2 } }, [earlier])).not.to.match(/a gap/);
   });
 
-  it('pods-kept sees a write made after it was refused, unless it was asked for again', () => {
+  it('pods-kept detects a write applied after its rejection, unless it was retried', () => {
     const { world, pod, key, copy, last, put, say, store } = setPod();
     const invariant = new RecordMergeCheck(new Lineage());
     const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
@@ -164,7 +164,7 @@ describe('local promises of pod hosts', () => {
     expect(write()).to.equal(1);
   });
 
-  it('pods-kept sees what was written over go while a legal hold keeps it', () => {
+  it('pods-kept detects an overwritten version that is erased under legal hold', () => {
     const { world, pod, key, copy, policies, last, recordsOf, store } = setPod();
     const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
     const replace = (legalHold: boolean): string => {
@@ -185,12 +185,12 @@ describe('local promises of pod hosts', () => {
     expect(replace(false)).not.to.match(/legal hold/);
   });
 
-  it('pods-confirmed sees who says to keep, or to know, what is not on its disk', () => {
+  it('pods-confirmed detects a host that acknowledges a replica or policy that is not on its disk', () => {
     const { world, pod, copy, policies, put, recordsOf, say } = setPod();
     const invariant = new PodAcknowledgementsCheck(new Lineage());
     const keep = (kind: number): void => {
       const { revision } = world.machines[1].node.pods!.entries.get(pod.id)!;
-      // Who says to have the versions is sent the rest alone.
+      // A host that claims to have the versions receives the replica without them.
       const rest = { policy: policies.policy, copy: { ...copy, versions: [] }, revision };
       const body = kind === POD_COPY ? rest : { pod: pod.id };
       const offer = say(kind, 1, 2, body);
@@ -221,7 +221,7 @@ describe('local promises of pod hosts', () => {
     expect(invariant.violated).to.be.above(3);
   });
 
-  it('pods-confirmed sees a write said to be safe that lies on one disk, and a policy that few hosts know', () => {
+  it('pods-confirmed detects a write or policy that is confirmed while too few hosts store it', () => {
     const { world, pod, key, last, recordsOf, say, store } = setPod();
     const primary = last.dot.host;
     const invariant = new PodAcknowledgementsCheck(new Lineage());
@@ -255,7 +255,7 @@ describe('local promises of pod hosts', () => {
       invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, { pod: pod.id, book }, { origin: FRONT }));
       return invariant.violated - before;
     };
-    expect(consent([]), 'somebody has only asked').to.equal(0);
+    expect(consent([]), 'a query changes nothing').to.equal(0);
     expect(consent([{ target: 'everything', wallUs: 1 }])).to.equal(2);
     const fragile = (): number => {
       const before = invariant.violated;
@@ -264,13 +264,13 @@ describe('local promises of pod hosts', () => {
     };
     const heard = world.machines[primary].node.pods!.peerHosts;
     for (const host of heard.values()) host.trust = 1;
-    expect(fragile(), 'an honest host is worth what is attested').to.equal(1);
+    expect(fragile(), 'an honest host has its attested trust level').to.equal(1);
     for (const host of heard.keys())
       world.machines[host].adversary = { tickUs: 0, letsIn: () => true, letsOut: () => true, tick: () => {} };
-    expect(fragile(), 'who was found out is worth nothing').to.equal(0);
+    expect(fragile(), 'a detected adversary is not trusted').to.equal(0);
   });
 
-  it('pods-confirmed sees something said to be in force while a host that has not heard of it may have a lease', () => {
+  it('pods-confirmed detects a change confirmed while a host that lacks it may still hold a lease', () => {
     const { world, pod, policies, recordsOf, say } = setPod();
     const invariant = new PodAcknowledgementsCheck(new Lineage());
     const ask = (): void => invariant.onHandled(world, say(POD_RULE, FRONT, 1, policies));
@@ -283,16 +283,16 @@ describe('local promises of pod hosts', () => {
       return invariant.violated;
     };
     ask();
-    expect(answer(), 'all have it').to.equal(0);
+    expect(answer(), 'every host has the policy').to.equal(0);
     recordsOf(3).delete(`pod-law/${pod.id}`);
     expect(answer()).to.equal(1);
     expect(told(invariant)).to.match(/confirms a change after 0 µs, while france\/host-3 lacks it/);
     world.nowUs += world.scenario.parameters.podLeaseUs;
     ask();
-    expect(answer(), 'it was first said a lease ago').to.equal(1);
+    expect(answer(), 'a lease period has passed since the first request').to.equal(1);
   });
 
-  it('pods-told sees a host give out less than it has, or more, and keep uses and withdrawals from an owner', () => {
+  it('pods-told detects missing or extra versions in a read, and uses or withdrawals hidden from the owner', () => {
     const { world, pod, copy, policies, last, put, recordsOf, say } = setPod();
     const read = (changed: object, origin = pod.owner): string => {
       const invariant = new ReadResultsCheck(new Lineage());
@@ -325,13 +325,13 @@ describe('local promises of pod hosts', () => {
     expect(log({ receipts: [] })).to.match(/does not report every known use/);
     expect(log({ book: policies.book })).to.match(/does not tell the owner about a withdrawal/);
     pod.deletedUs = world.nowUs;
-    expect(log({ book: policies.book }), 'it has not heard of that').to.match(/a withdrawal/);
+    expect(log({ book: policies.book }), 'the host is unaware of the deletion').to.match(/a withdrawal/);
     const deletion = { owner: pod.owner, number: pod.number, signature: '' };
     Object.assign(world.machines[1].node.pods!.entries.get(pod.id)!, { law: { ...policies, deletion } });
     expect(log({ book: policies.book }), 'its disk has no room for the deletion').to.equal('');
   });
 
-  it('leases-held sees exports without a lease, after it, and under a policy that is replaced', () => {
+  it('leases-held detects data sent without a lease, beyond its end or under a superseded policy', () => {
     const { world, pod, policies, say } = setPod();
     const invariant = new PolicyLeaseCheck(new Lineage());
     const { policy } = policies;
@@ -345,7 +345,7 @@ describe('local promises of pod hosts', () => {
       invariant.onSent(world, say(LEASE, 1, other, { wantsLaws: true }));
       invariant.onHandled(world, say(LEASED, other, 1, { isComplete: true }, { origin: 1 }));
     }
-    expect(give(), 'of four hosts three are most').to.equal(1);
+    expect(give(), 'three of four hosts are a majority').to.equal(1);
     const lend = (leftUs: number): number => {
       invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy, leftUs }, { origin: pod.owner + 1 }));
       return invariant.violated;
@@ -368,7 +368,7 @@ describe('local promises of pod hosts', () => {
     expect(invariant.violated).to.equal(before + 1);
   });
 
-  it('leases-held sees a host that has lost its disk act before others have told it the policies', () => {
+  it('leases-held detects a host that grants a lease after a disk loss before recovering the policies', () => {
     const { world, say } = setPod();
     const invariant = new PolicyLeaseCheck(new Lineage());
     const grant = (): string => {
@@ -383,7 +383,7 @@ describe('local promises of pod hosts', () => {
     expect(invariant.violated).to.equal(1);
   });
 
-  it('leases-held sees one half of the pod hosts act as if it were most, and not the other', () => {
+  it('leases-held accepts half of the hosts as a quorum only if it includes the first-ranked host', () => {
     const { world, policies, say } = setPod();
     const { circle } = world.machines[1].node.pods!;
     const [first] = [...circle].sort(
@@ -401,7 +401,7 @@ describe('local promises of pod hosts', () => {
       }
   });
 
-  it('leases-held sees a lease that counts from its answer, and policies that were not told', () => {
+  it('leases-held detects a lease timed from the reply, and a grant that omits policies', () => {
     const { world, pod, say } = setPod();
     const invariant = new PolicyLeaseCheck(new Lineage());
     const { pods, bootCount } = world.machines[1].node;
@@ -425,7 +425,7 @@ describe('local promises of pod hosts', () => {
     const all = [...pods!.entries.keys()].map((id) => ({ pod: id }));
     expect([grant(all), grant([{ pod: 'other' }]), grant([])]).to.deep.equal([0, 1, 1]);
     expect(all).to.deep.include({ pod: pod.id });
-    // A question of an earlier boot that was never answered bears the number of one that asks for none.
+    // An unanswered request from a previous boot has the same number as a new one that asks for no policies.
     const before = invariant.violated;
     const body = { isComplete: true, seen: pods!.lawSeq, laws: [] };
     invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
@@ -434,7 +434,7 @@ describe('local promises of pod hosts', () => {
     expect(invariant.violated).to.equal(before);
   });
 
-  it('pods-known sees a host go by what is not on its disk, and count on another that has nothing', () => {
+  it('pods-known detects a host that is wrong about its own disk or another host’s replica', () => {
     const { world, pod, key, recordsOf } = setPod();
     const invariant = new PodHostStateCheck(new Lineage());
     invariant.onTick(world);
@@ -443,7 +443,7 @@ describe('local promises of pod hosts', () => {
     invariant.onTick(world);
     expect(told(invariant)).to.match(/host-1 wrongly believes that the replica is on its disk/);
     world.nowUs += 80_000_000;
-    // All still hear one another.
+    // Keep all hosts in contact with each other.
     for (const machine of world.machines)
       for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
         peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
@@ -454,7 +454,7 @@ describe('local promises of pod hosts', () => {
     expect(told(invariant)).to.match(/host-2 wrongly believes that the metadata is on its disk/);
   });
 
-  it('pods-known sees a host that does not list whom it hears, or store what it has learnt', () => {
+  it('pods-known detects a host that does not list a known peer or persist its state', () => {
     const { world, pod, recordsOf } = setPod();
     const invariant = new PodHostStateCheck(new Lineage());
     const pass = (seconds: number): string => {
@@ -467,7 +467,7 @@ describe('local promises of pod hosts', () => {
     expect(pass(30)).to.equal('');
     entry.storedLawSeq++;
     entry.lawSeq++;
-    expect(pass(30), 'it has stored what there was').to.equal('');
+    expect(pass(30), 'the earlier change was stored').to.equal('');
     expect(pass(5)).to.match(/host-1 does not write its state to disk/);
     entry.storedLawSeq = entry.lawSeq;
     recordsOf(1).delete('pods');
@@ -476,7 +476,7 @@ describe('local promises of pod hosts', () => {
     expect(pass(1)).to.match(/host-1 has heard from france\/host-2 but does not list it/);
   });
 
-  it('uses-awaited sees a host confirm that a pod is used no more while a model may still begin with it', () => {
+  it('uses-awaited detects a revocation confirmed while a job may still start with the pod', () => {
     const { world, pod, policies, say } = setPod();
     const invariant = new RevocationDelayCheck(new Lineage());
     const give = (use: number, n: number): void => {
@@ -489,7 +489,7 @@ describe('local promises of pod hosts', () => {
       return invariant.violated;
     };
     give(0, 1);
-    expect(confirm(0), 'what people read has no end').to.equal(0);
+    expect(confirm(0), 'reads by people are not awaited').to.equal(0);
     give(2, 2);
     expect([confirm(5_000_000), confirm(0)]).to.deep.equal([0, 1]);
     invariant.onSent(world, say(POD_RULED, 1, FRONT, { pod: pod.id, version: 1 }));
@@ -506,7 +506,7 @@ describe('local promises of pod hosts', () => {
     expect([confirm(0), take(4)]).to.deep.equal([3, 3]);
   });
 
-  it('uses-awaited sees a model begin with what has waited for too long', () => {
+  it('uses-awaited detects a job that starts with expired pod data', () => {
     const { world, policies, say } = setPod();
     const invariant = new RevocationDelayCheck(new Lineage());
     const front = world.machines[FRONT];
@@ -526,12 +526,12 @@ describe('local promises of pod hosts', () => {
     expect(begin()).to.equal(1);
     expect(told(invariant)).to.match(/starts a model on pod 1 of 2 after it should have fetched/);
     give(FRONT, 7);
-    expect(begin(), 'what a node says to itself makes nothing younger').to.equal(2);
+    expect(begin(), 'a message to itself does not refresh the data').to.equal(2);
     give(1, 7);
     expect(begin()).to.equal(2);
   });
 
-  it('refusals-definite sees a write that was refused for certain, and lies there', () => {
+  it('refusals-definite detects a write that is stored despite a definite rejection', () => {
     const { world, last } = setPod();
     const invariant = new RejectedWritesCheck(new Lineage());
     const request = world.podOwners.requestOf({
@@ -550,7 +550,7 @@ describe('local promises of pod hosts', () => {
     expect(told(invariant)).to.match(/a write was rejected with error 2 but is stored on france\/host-/);
   });
 
-  it('refusals-definite sees nothing said to be written while a host that was asked is silent', () => {
+  it('refusals-definite detects a definite rejection while a host has not replied', () => {
     const { world, last, say } = setPod();
     const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
     const refuse = (isAnswered: boolean, code: number): string => {

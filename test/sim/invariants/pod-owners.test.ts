@@ -31,7 +31,7 @@ import { AGREEABLE, podScenario } from '../pod-scenario.ts';
 const FRONT = 0;
 const HOST = 1;
 
-/** A world in which three people have used their pods. */
+/** Builds a world in which three people have used their pods. */
 function setPods() {
   const { world, checker } = simulate(podScenario({ people: 3 }));
   const [pod, other, third] = world.podOwners.pods;
@@ -40,8 +40,8 @@ function setPods() {
   return { world, lineage: checker.lineage, pod, other, third, say };
 }
 
-describe('promises to owners of pods', () => {
-  it('uses-private sees others told who has used a pod, and what somebody has proposed', () => {
+describe('invariants for pod owners', () => {
+  it('uses-private detects receipts or consent proposals disclosed to third parties', () => {
     const { world, pod, other, third, say } = setPods();
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 50 };
     const { rounds } = world.consentFlows.begin(pod, other.owner, AGREEABLE, wanted);
@@ -66,7 +66,7 @@ describe('promises to owners of pods', () => {
     expect([show(other.owner, { receipts }), show(other.owner, { spent: [{}] })]).to.deep.equal([1, 1]);
   });
 
-  it('uses-limited sees a pod given out more often, and longer, than its owner has authorised', () => {
+  it('uses-limited detects reads beyond a grant’s use count or expiry', () => {
     const { world, pod, other, say } = setPods();
     const consent = { ...AGREEABLE, uses: 2 };
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
@@ -78,7 +78,7 @@ describe('promises to owners of pods', () => {
       invariant.onSent(world, say(POD_FOUND, other.owner, {}, n));
       return invariant.violated;
     };
-    expect([give(1), give(1), give(2)], 'the same again is one use').to.deep.equal([0, 0, 0]);
+    expect([give(1), give(1), give(2)], 'a duplicate read counts once').to.deep.equal([0, 0, 0]);
     expect(give(3)).to.equal(1);
     expect(invariant.breaches[0].what).to.match(/host-1 serves use 3 of a grant of 2/);
     rounds[0].decided = { untilWallUs: 0 } as never;
@@ -86,7 +86,7 @@ describe('promises to owners of pods', () => {
     expect(invariant.breaches[1].what).to.match(/host-1 serves it after the consent has expired/);
   });
 
-  it('pods-fit sees a host keep more than it offers, of one pod and of all', () => {
+  it('pods-fit detects a host that exceeds its per-pod or total storage limit', () => {
     const { world } = setPods();
     const { spec } = world.machines[HOST];
     const offer = (availableBytes: number, maxPodBytes: number): string => {
@@ -108,9 +108,9 @@ describe('promises to owners of pods', () => {
     expect(offer(allBytes - 1, allBytes)).to.match(/host-1 stores \d+ bytes of pods, but its limit/);
   });
 
-  it('copies-sought sees a host tell too few of its copy, where others are there to have one', () => {
+  it('copies-sought detects a replica offered to too few of the available hosts', () => {
     const { world, pod, say } = setPods();
-    // Of one host and one pod only.
+    // Keep only one pod, on one host.
     for (const { index, platter } of world.machines)
       for (const { id } of world.podOwners.pods)
         if (index !== HOST || id !== pod.id) platter.records.delete(`pod/${id}`);
@@ -125,7 +125,7 @@ describe('promises to owners of pods', () => {
             Object.assign(say(POD_KEPT, HOST, { pod: pod.id, revision: 1, keeping }), { from: to, to: HOST }),
           );
         }
-        // Everybody is heard all the time.
+        // Keep all hosts in contact with each other.
         for (const machine of world.machines)
           for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
             peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
@@ -136,7 +136,7 @@ describe('promises to owners of pods', () => {
     expect(passTo(90, [HOST + 1, HOST + 2])).to.equal('');
     expect(invariant.checked).to.be.above(0);
     expect(passTo(90, [HOST + 1])).to.match(/has offered its replica to 1 of the 2 available hosts/);
-    // Two copies would do, but the one that is told takes nothing.
+    // Two replicas are enough, unless the host that receives the offer declines it.
     const { node } = world.machines[HOST];
     node.config = { ...node.config, parameters: { ...node.config.parameters, podCopies: 2 } };
     invariant = new ReplicaRepairCheck(new Lineage());
@@ -144,7 +144,7 @@ describe('promises to owners of pods', () => {
     expect(passTo(90, [HOST + 1], 1)).to.match(/has offered its replica to 0 of the 1 available hosts/);
   });
 
-  it('copies-sought sees a host bring its copy, and not a key that the other lacks', () => {
+  it('copies-sought detects a replica sent without a key that the receiver lacks', () => {
     const { world, pod, say } = setPods();
     const machine = world.machines[HOST];
     const entry = machine.node.pods!.entries.get(pod.id)!;
@@ -161,7 +161,7 @@ describe('promises to owners of pods', () => {
     expect(bring([1], 0)).to.match(/host-1 sends france\/host-2 a replica without a key that it lacks/);
   });
 
-  it('uses-limited sees more hosts give a pod out than uses are authorised, also under a later policy', () => {
+  it('uses-limited detects more serving hosts than authorised uses, even after a policy change', () => {
     const { world, pod, other, say } = setPods();
     pod.policies.push(pod.policies[0]);
     const invariant = new GrantLimitsCheck(new Lineage());
@@ -176,7 +176,7 @@ describe('promises to owners of pods', () => {
     expect(invariant.breaches[0].what).to.match(/host-2 is host number 2 to serve a grant of 1 uses/);
   });
 
-  it('pods-at-home sees a host that cannot move a copy, and does not report it', () => {
+  it('pods-at-home detects a host that neither moves nor reports a forbidden replica', () => {
     const { world, lineage, pod, say } = setPods();
     const { node } = world.machines[HOST];
     const [{ document }] = pod.policies;
@@ -197,7 +197,7 @@ describe('promises to owners of pods', () => {
     expect(silent.breaches[0].what).to.match(/host-1 does not report a forbidden replica/);
   });
 
-  it('pods-at-home excuses a copy under an old policy only where a lost disk has taken the majority for the new one', () => {
+  it('pods-at-home allows replication under an old policy only if disk loss broke the new one’s majority', () => {
     const breachesWith = ({ knowing, wiped }: { knowing: number; wiped: number }): number => {
       const { world, lineage, pod, say } = setPods();
       const [{ document }] = pod.policies;
@@ -220,7 +220,7 @@ describe('promises to owners of pods', () => {
     expect(breachesWith({ knowing: 3, wiped: 2 })).to.equal(0);
   });
 
-  it('retention-kept sees what was written over stay when no hold keeps it any more', () => {
+  it('retention-kept detects an overwritten version that is kept without a legal hold', () => {
     const { world, pod } = setPods();
     const hold = { maxDays: null, legalHold: true };
     const [{ document }] = pod.policies;
@@ -240,7 +240,7 @@ describe('promises to owners of pods', () => {
     );
   });
 
-  it('retention-kept sees a pod given out, and kept, after the days for which it was entrusted', () => {
+  it('retention-kept detects a pod that is served or stored after its retention period', () => {
     const { world, pod, say } = setPods();
     const { document } = pod.policies[0];
     const DAY_US = 86_400_000_000;
@@ -268,7 +268,7 @@ describe('promises to owners of pods', () => {
     expect(retain({ hasLease: false, seconds: 800 })).to.match(kept);
   });
 
-  it('writes-seen sees a writer told to have seen writes of others', () => {
+  it('writes-seen detects a returned version vector that covers writes the writer has not seen', () => {
     const { world, say } = setPods();
     const request = world.podOwners.requests.find(({ act, code }) => act === 'write' && code === 0)!;
     const dot = (n: number, epoch = 1): Dot => ({ host: HOST, epoch, n });
@@ -279,14 +279,14 @@ describe('promises to owners of pods', () => {
       expect(invariant.checked).to.equal(1);
       return invariant.violated;
     };
-    expect(answer([], [dot(1)]), 'its own').to.equal(0);
-    expect(answer([dot(3)], [dot(3)]), 'not even that').to.equal(0);
+    expect(answer([], [dot(1)]), 'only the new write').to.equal(0);
+    expect(answer([dot(3)], [dot(3)]), 'an unchanged context').to.equal(0);
     expect(answer([dot(3)], [dot(3), dot(1, 2)])).to.equal(0);
-    expect(answer([dot(3)], [dot(5)]), 'one between').to.equal(1);
+    expect(answer([dot(3)], [dot(5)]), 'an unseen write in between').to.equal(1);
     expect(answer([], [dot(1), dot(1, 2)])).to.equal(1);
   });
 
-  it('writes-seen sees a writer not told to have seen its own write, unless others came between', () => {
+  it('writes-seen detects a version vector that omits the new write, unless other writes intervened', () => {
     const { world, pod, say } = setPods();
     const key = `pod/${pod.id}`;
     const { records } = world.machines[HOST].platter;

@@ -38,7 +38,7 @@ const HOST_3 = 3;
 const ABROAD = 4;
 const US_FRONT = 5;
 
-/** A world in which people have used their pods, and an account of what they wrote. */
+/** Builds a world in which people have used their pods, and the lineage of their writes. */
 function setPods(pods: Partial<ResolvedPods> = {}) {
   const { world } = simulate(podScenario(pods));
   const lineage = new Lineage();
@@ -56,8 +56,8 @@ function setPods(pods: Partial<ResolvedPods> = {}) {
   return { world, lineage, say, requests, last, pod, copied: { policy, copy }, copy };
 }
 
-describe('the invariants of pods', () => {
-  it('pods-at-home sees a copy sent abroad, and one that lies there', () => {
+describe('pod invariants', () => {
+  it('pods-at-home detects a replica sent to or stored in a forbidden region', () => {
     const { world, lineage, say, last, copied } = setPods();
     const invariant = new DataResidencyCheck(lineage);
     const bring = (to: number) =>
@@ -74,7 +74,7 @@ describe('the invariants of pods', () => {
     expect(invariant.violated).to.equal(2);
   });
 
-  it('pods-at-home sees a copy sent under a policy that is no longer in force, and one that stays for long', () => {
+  it('pods-at-home detects a replica sent under a superseded policy or not moved in time', () => {
     const { world, lineage, say, last, copied, pod } = setPods();
     const invariant = new DataResidencyCheck(lineage);
     const there = { ...HOME, allowedRegions: ['americas', 'eu'], crossBorderAllowed: true };
@@ -87,7 +87,7 @@ describe('the invariants of pods', () => {
     expect(invariant.violated).to.equal(0);
     pod.policies.push({ document, askedUs: world.nowUs, inForceUs: Infinity });
     send();
-    expect(invariant.violated, 'nobody was told that it is in force').to.equal(0);
+    expect(invariant.violated, 'the new policy is not confirmed yet').to.equal(0);
     pod.policies[1].inForceUs = world.nowUs;
     send();
     expect(invariant.violated).to.equal(1);
@@ -99,7 +99,7 @@ describe('the invariants of pods', () => {
     expect(invariant.violated).to.equal(2);
   });
 
-  it('pods-in-reach sees somebody turned away who lies where the pod may be', () => {
+  it('pods-in-reach detects a reader rejected for its region although the policy allows it', () => {
     const { world, lineage, say, last, pod } = setPods();
     const invariant = new AllowedReadersCheck(lineage);
     const refuse = (to: number, code: number): number => {
@@ -112,7 +112,7 @@ describe('the invariants of pods', () => {
     expect(refuse(FRONT, NO_ELIGIBLE_NODE)).to.equal(1);
   });
 
-  it('writes-survive sees that what was acknowledged is on no disk', () => {
+  it('writes-survive detects an acknowledged write that is on no disk', () => {
     const { world, lineage, last } = setPods();
     const invariant = new WriteDurabilityCheck(lineage);
     invariant.onTick(world);
@@ -123,7 +123,7 @@ describe('the invariants of pods', () => {
     expect(invariant.violated).to.equal(1);
   });
 
-  it('writes-survive forgives a pod only where all that had it were lost before another had it again', () => {
+  it('writes-survive allows data loss only if every replica’s disk was lost before repair', () => {
     const judge = (lost: number): WriteDurabilityCheck => {
       const { world, lineage, last } = setPods();
       const invariant = new WriteDurabilityCheck(lineage);
@@ -143,7 +143,7 @@ describe('the invariants of pods', () => {
     ).to.match(/no disk has it any more/);
   });
 
-  it('writes-survive sees that what a lost disk had is not made good, when there was time for it', () => {
+  it('writes-survive detects a replica that is not repaired in time after a disk loss', () => {
     const { world, lineage, last } = setPods();
     const invariant = new WriteDurabilityCheck(lineage);
     const host = world.machines.find(({ platter }) => platter.contents.delete(last.content!.hash))!;
@@ -161,7 +161,7 @@ describe('the invariants of pods', () => {
     expect(invariant.breaches[0].what).to.match(/is on 2 disks instead of 3, long after a disk was lost/);
   });
 
-  it('writes-survive sees that what a legal hold keeps is gone though something was written after it', () => {
+  it('writes-survive detects the loss of an overwritten version under legal hold', () => {
     const held = { ...HOME, retention: { maxDays: null, legalHold: true } };
     const { world, lineage, last, pod } = setPods({ policies: [held] });
     const invariant = new WriteDurabilityCheck(lineage);
@@ -185,10 +185,10 @@ describe('the invariants of pods', () => {
     };
     expect(isSeenAfterDeletion(), 'by a host that knows of the hold').to.equal(true);
     world.machines[HOST_1].node.pods!.entries.delete(pod.id);
-    expect(isSeenAfterDeletion(), 'by one that has not heard of it').to.equal(false);
+    expect(isSeenAfterDeletion(), 'by a host that is unaware of the hold').to.equal(false);
   });
 
-  it('deletion-true sees a certificate that comes too early, one that nobody asked for, and what comes back', () => {
+  it('deletion-true detects a premature or unrequested certificate, and deleted data that reappears', () => {
     const { world, lineage, say, last, pod, copied } = setPods();
     const certify = (invariant: DeletionCertificatesCheck) =>
       invariant.onSent(
@@ -220,7 +220,7 @@ describe('the invariants of pods', () => {
     expect(invariant.violated).to.be.above(2);
   });
 
-  it('access-consented sees a pod given to somebody to whom nobody has consented', () => {
+  it('access-consented detects a pod served to a reader without consent', () => {
     const { world, lineage, say, requests, copied } = setPods();
     const invariant = new PodConsentRequiredCheck(lineage);
     const read = requests.find(({ act }) => act === 'read')!;
@@ -238,7 +238,7 @@ describe('the invariants of pods', () => {
     expect(invariant.breaches.at(-1)!.what).to.match(/to a reader without consent/);
   });
 
-  it('access-consented sees a use after it was withdrawn, on another ground, and by a model', () => {
+  it('access-consented detects a read under withdrawn or forged consent, and inference without consent', () => {
     const { world, lineage, say, requests, last, pod, copied } = setPods();
     const proposer = world.podOwners.pods.find(({ owner }) => owner !== pod.owner)!.owner;
     const flow = world.consentFlows.begin(pod, proposer, AGREEABLE, {
@@ -300,7 +300,7 @@ describe('the invariants of pods', () => {
     expect(invariant.breaches[0].what).to.match(/passed to a model without its owner’s consent/);
   });
 
-  it('receipts-true sees a use without a receipt, one that says otherwise or is gone, and one of nothing', () => {
+  it('receipts-true detects missing, mismatched, lost and spurious receipts', () => {
     const { world, lineage, say, requests, pod, last } = setPods();
     const reader = world.podOwners.pods.find(({ owner }) => owner !== pod.owner)!.owner;
     const read = { ...requests.find(({ act }) => act === 'read')!, person: reader };
@@ -326,24 +326,28 @@ describe('the invariants of pods', () => {
     keep({ ...whole, purpose: 'sale' });
     expect(give().breaches[0].what).to.match(/does not match the read/);
     keep({ ...whole, authorisation: 1 });
-    expect(give().breaches[0].what, 'on another ground').to.match(/does not match the read/);
+    expect(give().breaches[0].what, 'a different authorisation').to.match(/does not match the read/);
     keep();
     keepOn([HOST_1], whole);
     expect(give().breaches[0].what).to.match(/with the receipt on only one disk/);
     world.machines[HOST_2].isUp = false;
-    expect(give().breaches[0].what, 'a third host is there').to.match(/with the receipt on only one disk/);
+    expect(give().breaches[0].what, 'a third host is available').to.match(
+      /with the receipt on only one disk/,
+    );
     world.machines[HOST_3].isUp = false;
-    expect(give().breaches, 'it was the only one that there was').to.deep.equal([]);
+    expect(give().breaches, 'no other host is available').to.deep.equal([]);
     const told = (): PodReceiptsCheck => {
       const invariant = new PodReceiptsCheck(lineage);
       const offer = { kind: POD_OFFER, from: HOST_1, to: HOST_2, body: { pod: pod.id } };
       invariant.onSent(world, say(read, offer));
       return give(invariant);
     };
-    expect(told().breaches[0].what, 'it has just told another').to.match(/with the receipt on only one disk/);
+    expect(told().breaches[0].what, 'the host has just sent an offer').to.match(
+      /with the receipt on only one disk/,
+    );
     const other = world.machines[HOST_1].node.pods!.peerHosts.get(HOST_2)!;
     other.isLeaving = true;
-    expect(told().breaches, 'who leaves promises nothing').to.deep.equal([]);
+    expect(told().breaches, 'a leaving host does not count').to.deep.equal([]);
     other.isLeaving = false;
     for (const host of [HOST_2, HOST_3]) world.machines[host].isUp = true;
     keep(whole);
@@ -372,15 +376,15 @@ describe('the invariants of pods', () => {
       invariant.onSent(world, say(read, { kind: REFUSED, from: HOST_1, to: FRONT, body: refused }));
       return invariant;
     };
-    expect(refuse().breaches, 'who has left receipts there').to.deep.equal([]);
+    expect(refuse().breaches, 'the reader already has receipts there').to.deep.equal([]);
     const others = Array.from({ length: MAX_OPEN_RECEIPTS / 2 }, () => ({ ...whole, reader: pod.owner }));
     keep(...others.slice(1));
-    expect(refuse().breaches, 'there is room: it is full of something else').to.deep.equal([]);
+    expect(refuse().breaches, 'the receipt limit is not the cause').to.deep.equal([]);
     keep(...others);
     expect(refuse().breaches[0].what).to.match(/has no room for a reader who has no receipts there/);
   });
 
-  it('R6.2-1: others read on however often they have, since owners take over the log', () => {
+  it('R6.2-1: reads continue beyond the open receipt limit, because owners collect the log', () => {
     const often = { visitsPpm: 900_000, readsPpm: 50_000, meanGapUs: 60_000, people: 2 };
     const { world, checker } = simulate(podScenario(often));
     const { pods, requests } = world.podOwners;
@@ -391,7 +395,7 @@ describe('the invariants of pods', () => {
     expect(checker.counts()['receipts-true'].violated).to.equal(0);
   });
 
-  it('sealed-pods sees what is given away, stored or opened as it is, and keys where they may not be', () => {
+  it('sealed-pods detects plaintext that hosts send, store or decrypt, and keys on forbidden nodes', () => {
     const { world, lineage, say, last, copied, pod } = setPods({
       policies: [{ ...HOME, encryptionRequired: true }],
       readsPpm: 0,
@@ -447,7 +451,7 @@ describe('the invariants of pods', () => {
     );
   });
 
-  it('of what is sealed, writes-survive sees that the last key is gone, deletion-true that one is left', () => {
+  it('for encrypted pods, writes-survive detects the loss of all keys and deletion-true a leftover key', () => {
     const { world, lineage, say, last, pod } = setPods({ policies: [{ ...HOME, encryptionRequired: true }] });
     const survive = new WriteDurabilityCheck(lineage);
     survive.onTick(world);
@@ -475,7 +479,7 @@ describe('the invariants of pods', () => {
     expect(survive.violated).to.be.above(0);
   });
 
-  it('pods-replicated is owed where a copy is missing', () => {
+  it('pods-replicated is unmet while a replica is missing', () => {
     const { world, last } = setPods();
     expect(FIND_UNMET['pods-replicated'](world, world.machines)).to.deep.equal([]);
     world.machines.find(({ platter }) => platter.contents.has(last.content!.hash))!.platter.contents.clear();

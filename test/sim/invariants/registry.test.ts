@@ -7,7 +7,7 @@ import { FIND_UNMET } from '../../../sim/checks/unmet.ts';
 import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, type Stage } from './stage.ts';
 
-/** What the compute node of France has announced, and the same with another body under the same version. */
+/** Returns the French compute node's announcement and a conflicting one with the same version. */
 function facesOf({ world }: Stage): [Announcement, Announcement] {
   const { directory } = world.machines[FRANCE_FRONT].node.index!;
   const first = directory.at(directory.slotOf(FRANCE_COMPUTE));
@@ -17,8 +17,8 @@ function facesOf({ world }: Stage): [Announcement, Announcement] {
 const sent = (kind: number, from: number, to: number, body: unknown): Envelope =>
   Object.assign(new Envelope(), { kind, from, to, body });
 
-describe('invariants of the registry', () => {
-  it('manifests-authentic sees what is listed and was never announced by its subject', () => {
+describe('registry invariants', () => {
+  it('manifests-authentic detects a listed manifest that its node never announced', () => {
     const stage = setStage();
     const { world, lineage } = stage;
     const invariant = new ManifestAuthenticityCheck(lineage);
@@ -47,7 +47,7 @@ describe('invariants of the registry', () => {
     ['by evidence', ([first, second]) => [EVIDENCE, { evidence: { first, second } }]],
   ];
   for (const [what, tell] of ways) {
-    it(`quarantine-holds sees who is offered after it was proved guilty ${what}`, () => {
+    it(`quarantine-holds detects a node that is offered after its equivocation was revealed ${what}`, () => {
       const stage = setStage();
       const { world, lineage } = stage;
       const invariant = new EquivocationCheck(lineage);
@@ -59,7 +59,7 @@ describe('invariants of the registry', () => {
         return invariant.violated;
       };
       invariant.onHandled(world, sent(kind, FRANCE_FRONT, FRANCE_FRONT, body));
-      expect(offer(), 'who has not said it is not guilty of it').to.equal(0);
+      expect(offer(), 'the node has not sent both manifests').to.equal(0);
       for (const face of faces) invariant.onSent(world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, face));
       invariant.onHandled(world, sent(kind, FRANCE_FRONT, FRANCE_FRONT, body));
       expect(offer()).to.equal(1);
@@ -67,11 +67,11 @@ describe('invariants of the registry', () => {
         'france/front offers france/compute, which it has seen equivocate',
       );
       world.machines[FRANCE_FRONT].lives++;
-      expect(offer(), 'a crash forgets').to.equal(1);
+      expect(offer(), 'a crash clears the evidence').to.equal(1);
     });
   }
 
-  it('quarantine-holds sees a node listed like any other against which there is proof', () => {
+  it('quarantine-holds detects a node that is not quarantined despite evidence', () => {
     const { world, lineage } = setStage();
     const invariant = new EquivocationCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
@@ -90,7 +90,7 @@ describe('invariants of the registry', () => {
     expect([invariant.checked, invariant.violated]).to.deep.equal([2, 2]);
   });
 
-  it('manifests-authentic sees a node begin anew below what it has said before', () => {
+  it('manifests-authentic detects a manifest version that does not increase after a restart', () => {
     const stage = setStage();
     const { world, lineage } = stage;
     const invariant = new ManifestAuthenticityCheck(lineage);
@@ -102,13 +102,13 @@ describe('invariants of the registry', () => {
       return invariant.violated;
     };
     expect([say(9, 1), say(9, 2), say(9, 2), say(1, 3), say(10, 1)]).to.deep.equal([0, 0, 1, 2, 2]);
-    // Epochs are seconds, and of two losses within one nobody can tell.
+    // Epochs are in seconds, so two disk losses within one second are indistinguishable.
     expect(say(10, 1)).to.equal(2);
     world.nowUs += 1_000_000;
     expect(say(10, 1)).to.equal(3);
   });
 
-  it('manifests-authentic sees a node say something else of itself under the number of the last', () => {
+  it('manifests-authentic detects a changed manifest with an unchanged version', () => {
     const stage = setStage();
     const invariant = new ManifestAuthenticityCheck(stage.lineage);
     const [first, second] = facesOf(stage);
@@ -124,7 +124,7 @@ describe('invariants of the registry', () => {
     );
   });
 
-  it('directories-converge is owed where two index nodes list a node in two versions', () => {
+  it('directories-converge is unmet while two index nodes list different versions of a node', () => {
     const nodes = [...tinyScenario().nodes, tinyNode('france/index', 'france', 'eu/fr', ['index'])];
     const { world } = setStage({ nodes });
     const owed = (): string[] => FIND_UNMET['directories-converge'](world, world.machines);

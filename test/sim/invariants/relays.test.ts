@@ -4,7 +4,7 @@ import { ForwardingCheck } from '../../../sim/invariants/requests/forwarding.ts'
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT } from './stage.ts';
 
 describe('requests-relayed', () => {
-  /** A gateway is asked, and a moment later asks others. */
+  /** A gateway receives a request and forwards it to `asked` one second later. */
   function pass(changes: object, ...asked: number[]): string {
     const { world, lineage, worldly } = setStage();
     const invariant = new ForwardingCheck(lineage);
@@ -18,11 +18,11 @@ describe('requests-relayed', () => {
     return invariant.breaches.map(({ what }) => what.replace(/^.*: /, '')).join('; ');
   }
 
-  it('accepts the same request with the time that is left, at another node each time', () => {
+  it('accepts an unchanged request forwarded to distinct nodes with its remaining time', () => {
     expect(pass({}, FRANCE_COMPUTE, US_COMPUTE, US_FRONT)).to.equal('');
   });
 
-  it('sees one that has won time, asks for less trust, comes to a node twice, or to too many', () => {
+  it('detects an extended deadline, lowered trust, a repeated target and too many attempts', () => {
     expect(pass({ timeLeftUs: 30_000_000 }, FRANCE_COMPUTE)).to.match(
       /30000000 µs left instead of 29000000 µs/,
     );
@@ -31,7 +31,7 @@ describe('requests-relayed', () => {
     expect(pass({}, 0, 1, 2, 3)).to.match(/after 3 others, but the limit is 3 attempts/);
   });
 
-  it('sees one that nobody has brought, and one that is held beyond its deadline', () => {
+  it('detects a forwarded request that was never received, and one held past its deadline', () => {
     const { world, lineage, worldly } = setStage();
     const invariant = new ForwardingCheck(lineage);
     const { want, user } = worldly;

@@ -9,7 +9,7 @@ import { hasCopy } from '../../../sim/invariants/pods/support/stored-data.ts';
 import { envelopeOf } from '../../rig.ts';
 
 describe('deletions after a pod host was removed', () => {
-  it('deletion-true accepts the qualified certificates, and sees one that excepts too few or too many hosts', () => {
+  it('deletion-true accepts qualified certificates, and detects one that excludes too few or too many hosts', () => {
     const path = fileURLToPath(new URL('../../storms/host-removed.yaml', import.meta.url));
     const simulation = simulate(loadScenario(path), { isChecking: true });
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });

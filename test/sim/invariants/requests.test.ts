@@ -34,7 +34,7 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, typ
 const outcome = (code: number) => ({ note: NOTE_OUTCOME, code });
 const answer = (hash: string) => ({ answer: { hash, sizeBytes: 1, keyId: 0 }, servedBy: US_COMPUTE });
 
-describe('the invariant', () => {
+describe('request invariants', () => {
   let stage: Stage;
   before(() => (stage = setStage()));
 
@@ -43,7 +43,7 @@ describe('the invariant', () => {
   }
 
   describe('one-outcome', () => {
-    it('sees an answer released by two gateways, and by two lives of one', () => {
+    it('detects an answer released by two gateways, or by one gateway across a restart', () => {
       for (const second of [US_FRONT, FRANCE_FRONT]) {
         const { world, lineage, worldly } = setStage();
         const invariant = new SingleOutcomeCheck(lineage);
@@ -57,7 +57,7 @@ describe('the invariant', () => {
       }
     });
 
-    it('sees a gateway that answers what it has refused, and not one that repeats itself', () => {
+    it('detects an answer and a rejection for one request, but allows a repeated answer', () => {
       const { world, lineage, worldly } = stage;
       const invariant = new SingleOutcomeCheck(lineage);
       const tell = (kind: number, body: unknown) =>
@@ -69,7 +69,7 @@ describe('the invariant', () => {
       expect(invariant.violated).to.equal(1);
     });
 
-    it('sees a gateway that begins anew with what it has refused, while it remembers that', () => {
+    it('detects a gateway that reopens a request while it still remembers rejecting it', () => {
       const { world, lineage, worldly } = setStage();
       const invariant = new SingleOutcomeCheck(lineage);
       const open = (): number => {
@@ -104,7 +104,7 @@ describe('the invariant', () => {
     };
     const candidate = (changes: object = {}) => ({ ...eligible, load, ...changes }) as unknown as Candidate;
 
-    /** A gateway asks an index node, hears the list, asks somebody or not, and refuses. */
+    /** A gateway looks up candidates, calls one if `asks` is set, and then rejects the request. */
     function play(candidates: Candidate[], { asks = false, heardAttempt = 1, code = NO_CAPABLE_NODE } = {}) {
       const { world, lineage, worldly } = stage;
       const invariant = new RejectionCauseCheck(lineage);
@@ -121,12 +121,12 @@ describe('the invariant', () => {
       return [invariant.checked, invariant.violated];
     }
 
-    it('sees a refusal where the list named an eligible node that was not asked', () => {
+    it('detects a rejection although an eligible candidate was not tried', () => {
       expect(play([candidate()])).to.deep.equal([1, 1]);
       expect(play([candidate()], { code: OVERLOADED })).to.deep.equal([1, 1]);
     });
 
-    it('accepts one after asking, for each of the hard filters, and where the list came too late', () => {
+    it('accepts a rejection if the candidates were tried, are ineligible or arrived too late', () => {
       expect(play([candidate()], { asks: true })).to.deep.equal([2, 0]);
       expect(play([candidate()], { heardAttempt: 0 })).to.deep.equal([0, 0]);
       const ineligible = [
@@ -140,7 +140,7 @@ describe('the invariant', () => {
       expect(play(ineligible.map(candidate))).to.deep.equal([1, 0]);
     });
 
-    it('accepts one of a gateway that has asked itself, refused to itself, and looked for others in vain', () => {
+    it('accepts a rejection by a gateway that tried itself and found no other candidate', () => {
       const { world, lineage, worldly } = stage;
       const invariant = new RejectionCauseCheck(lineage);
       const say = (kind: number, to: number, body: object) =>
@@ -154,7 +154,7 @@ describe('the invariant', () => {
       expect([invariant.checked, invariant.violated]).to.deep.equal([2, 0]);
     });
 
-    it('sees a model called unknown that there is', () => {
+    it('detects UNKNOWN_MODEL for a model that exists', () => {
       expect(play([], { code: UNKNOWN_MODEL })).to.deep.equal([1, 1]);
     });
   });
@@ -171,7 +171,7 @@ describe('the invariant', () => {
         load,
       })) as unknown as Candidate[];
 
-    /** A gateway hears of so many nodes, passes over the first as failing, and asks the last. */
+    /** A gateway receives `candidates`, skips the first `ejected` of them and calls the last. */
     function play(candidates: Candidate[], ejected: number, priority?: number) {
       const { world, lineage, worldly } = stage;
       const invariant = new BreakerEjectionLimitCheck(lineage);
@@ -198,10 +198,10 @@ describe('the invariant', () => {
       [10, 10, 1],
       [1, 1, 1],
     ])
-      it(`${violated === 1 ? 'sees' : 'accepts'} ${ejected} of ${size} passed over`, () =>
+      it(`${violated === 1 ? 'detects' : 'accepts'} skipping ${ejected} of ${size} nodes`, () =>
         expect(play(nodes(size), ejected)).to.deep.equal([1, violated]));
 
-    it('R2-5: counts nodes in which a request that is protected may take the place of others', () => {
+    it('R2-5: counts full nodes on which a priority request can displace others', () => {
       const full = { room: 0, queued: 2, draining: false };
       const [free, ...others] = nodes(3);
       const candidates = [free!, ...others.map((one) => ({ ...one, load: full }) as unknown as Candidate)];
@@ -212,7 +212,7 @@ describe('the invariant', () => {
       ]);
     });
 
-    it('does not judge a choice by a list that came after it', () => {
+    it('ignores a candidate list that arrived after the choice', () => {
       const { world, lineage, worldly } = stage;
       const invariant = new BreakerEjectionLimitCheck(lineage);
       const by = { from: FRANCE_FRONT, to: FRANCE_FRONT };
@@ -228,7 +228,7 @@ describe('the invariant', () => {
       expect([invariant.checked, invariant.violated]).to.deep.equal([0, 0]);
     });
 
-    it('counts only those that could have been asked', () => {
+    it('counts only eligible candidates', () => {
       const some = nodes(4).map((node, i) => (i < 2 ? { ...node, trust: 0 } : node));
       expect(play(some, 3)).to.deep.equal([1, 0]);
       expect(play(some, 4)).to.deep.equal([1, 1]);
@@ -236,7 +236,7 @@ describe('the invariant', () => {
   });
 
   describe('work-once', () => {
-    /** A node is asked under these attempts, and runs so often; some of the runs fail. */
+    /** A node receives the given attempts and runs the job `runs` times. The first `failed` runs fail. */
     function play(attempts: number[], runs: number, failed = 0) {
       const { world, lineage, worldly } = stage;
       const invariant = new DuplicateExecutionCheck(lineage);
@@ -254,9 +254,9 @@ describe('the invariant', () => {
       return [invariant.checked, invariant.violated];
     }
 
-    it('sees that a duplicate was run', () => expect(play([1, 1], 2)).to.deep.equal([2, 1]));
+    it('detects a duplicate request that runs again', () => expect(play([1, 1], 2)).to.deep.equal([2, 1]));
 
-    it('sees what is begun when its time is up', () => {
+    it('detects a job that starts after its deadline', () => {
       const { world, lineage, worldly } = setStage();
       const invariant = new DuplicateExecutionCheck(lineage);
       const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want };
@@ -269,13 +269,13 @@ describe('the invariant', () => {
       expect([beginAfter(worldly.want.timeLeftUs), beginAfter(10_000)]).to.deep.equal([0, 1]);
     });
 
-    it('accepts one run for each asking, and another where one has failed', () => {
+    it('accepts one run per attempt, and a rerun after a failure', () => {
       expect(play([1, 2], 2)).to.deep.equal([2, 0]);
       expect(play([1, 1], 1)).to.deep.equal([1, 0]);
       expect(play([1], 2, 1)).to.deep.equal([2, 0]);
     });
 
-    it('begins anew with each life of the node: what it remembered is gone', () => {
+    it('accepts a run both before and after a restart', () => {
       const { world } = stage;
       expect(play([1], 1)).to.deep.equal([1, 0]);
       world.machines[US_COMPUTE].lives++;
@@ -284,7 +284,7 @@ describe('the invariant', () => {
   });
 
   describe('deadlines-kept', () => {
-    it('sees an answer released more than 30 s after the deadline, and none before', () => {
+    it('detects a late answer only when it is more than 30 s past the deadline', () => {
       const { world, lineage, worldly } = setStage();
       const invariant = new DeadlinesCheck(lineage);
       const release = () =>
@@ -297,7 +297,7 @@ describe('the invariant', () => {
       expect(breachesOf(invariant)[0]).to.match(/released an answer 30000001 µs after the deadline/);
     });
 
-    it('sees a node say too early that the time is up, unless it was told so by whom it has asked', () => {
+    it('detects a premature deadline error, unless it is relayed from the callee', () => {
       const TOO_LATE = 4;
       for (const [afterUs, isTold, violated] of [
         [1_000_000, false, 1],
@@ -321,7 +321,7 @@ describe('the invariant', () => {
       }
     });
 
-    it('sees one released when the gateway’s own time for it is up, whatever was asked again meanwhile', () => {
+    it('detects an answer released after the gateway’s own deadline, even if the request was resent', () => {
       for (const [lateUs, violated] of [
         [0, 0],
         [10_000, 1],
@@ -340,7 +340,7 @@ describe('the invariant', () => {
         take();
         tell(ANSWER);
         expect([invariant.checked, invariant.violated]).to.deep.equal([1, violated]);
-        // What is told again to who asks again has its own time; so has what was refused at first.
+        // A request that is resent after an answer or a rejection gets a new deadline.
         for (const first of [ANSWER, REFUSED]) {
           take();
           tell(first);

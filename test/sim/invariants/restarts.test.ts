@@ -29,7 +29,7 @@ import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, type Stage } from './stag
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
-/** The gateway in France holds a request, and waits for somebody. */
+/** Gives the French gateway a pending request that waits for `asked`. */
 function hold({ world, worldly }: Stage, asked: number, changes: Partial<Search> = {}): Search {
   const { searches } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
   const before = searches.get(worldly.user, 0, worldly.n);
@@ -44,8 +44,8 @@ function hold({ world, worldly }: Stage, asked: number, changes: Partial<Search>
   return search;
 }
 
-describe('the invariants of what nodes remember', () => {
-  it('recalled-true sees a choice by what is too old, or was never told, and somebody asked who has left', () => {
+describe('invariants for cached and persisted state', () => {
+  it('recalled-true detects routing from an expired or missing lookup, and calls to departed nodes', () => {
     const stage = setStage();
     const { world, lineage, worldly } = stage;
     const invariant = new LookupCacheCheck(lineage);
@@ -72,7 +72,7 @@ describe('the invariants of what nodes remember', () => {
     expect(choose()[0]).to.match(/from a result cached 601000000 µs ago/);
   });
 
-  it('recalled-true sees an index node asked again that was silent a moment ago', () => {
+  it('recalled-true detects a lookup sent to an index node that has just timed out', () => {
     for (const [afterUs, isUnreached, violated] of [
       [400_000, false, 0],
       [2_000_000, false, 1],
@@ -103,7 +103,7 @@ describe('the invariants of what nodes remember', () => {
     }
   });
 
-  it('refusals-true sees advice to wait longer than until the first has room', () => {
+  it('refusals-true detects a retry delay longer than the shortest one that a node returned', () => {
     const stage = setStage();
     const { world, lineage, worldly } = stage;
     const invariant = new RejectionCodesCheck(lineage);
@@ -125,7 +125,7 @@ describe('the invariants of what nodes remember', () => {
     expect(told(invariant)[0]).to.match(/delay of 9000000 µs, although a node has room in 4000000 µs/);
   });
 
-  it('round-trips-true sees a node taken to be further away than it ever was', () => {
+  it('round-trips-true detects an estimate above every measured round trip', () => {
     const { world, lineage, worldly } = setStage();
     const invariant = new RoundTripEstimateCheck(lineage);
     const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
@@ -155,7 +155,7 @@ describe('the invariants of what nodes remember', () => {
     );
   });
 
-  it('round-trips-true remembers a heartbeat that is under way for minutes, while many others are sent', () => {
+  it('round-trips-true tracks a long-delayed heartbeat while many others are sent', () => {
     const { world, lineage } = setStage();
     const invariant = new RoundTripEstimateCheck(lineage);
     const { sessions } = world.machines[FRANCE_FRONT].node.bridge!.sessions;
@@ -179,7 +179,7 @@ describe('the invariants of what nodes remember', () => {
     expect(told(invariant)[0]).to.match(/session round trip of 91000000 µs/);
   });
 
-  it('restarts-remembered sees a node that starts without what its disk has kept', () => {
+  it('restarts-remembered detects a node that restarts without restoring its stored state', () => {
     const { world, lineage } = setStage();
     const { node } = world.machines[FRANCE_FRONT];
     const invariant = new RestartRecoveryCheck(lineage);
@@ -203,7 +203,7 @@ describe('the invariants of what nodes remember', () => {
     expect(told(invariant)[1]).to.equal('france/front has not stored its proof against france/compute');
   });
 
-  it('restarts-remembered sees a boot with a number that another had', () => {
+  it('restarts-remembered detects a reused boot number', () => {
     const { world, lineage } = setStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
@@ -218,7 +218,7 @@ describe('the invariants of what nodes remember', () => {
     expect(boot(1)).to.deep.equal(['france/front reuses boot number 1']);
   });
 
-  it('restarts-remembered sees a member whose disk is told that it has left', () => {
+  it('restarts-remembered detects a member that is recorded on its disk as having left', () => {
     const { world, lineage } = setStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const store = (hasLeft: boolean): number => {
@@ -232,7 +232,7 @@ describe('the invariants of what nodes remember', () => {
     expect(told(invariant)[0]).to.equal('france/front is a member but wrote the opposite to its disk');
   });
 
-  it('restarts-remembered sees an old record that is to be written over a newer one', () => {
+  it('restarts-remembered detects a write retry that would overwrite a newer record', () => {
     const { world, lineage } = setStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
@@ -253,7 +253,7 @@ describe('the invariants of what nodes remember', () => {
     expect(told(invariant)[0]).to.match(/would overwrite settings\/changed with an older value/);
   });
 
-  it('restarts-remembered sees a node say that it is admitted before its disk knows', () => {
+  it('restarts-remembered detects an admission that is confirmed before it is persisted', () => {
     const { world, lineage } = setStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const { node, platter } = world.machines[FRANCE_FRONT];
@@ -270,7 +270,7 @@ describe('the invariants of what nodes remember', () => {
     expect(say(later)).to.equal(1);
   });
 
-  it('restarts-remembered sees a disk that a feature has asked in vain', () => {
+  it('restarts-remembered detects a feature’s write that never reaches the disk', () => {
     const { world, lineage } = setStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const key = 'settings/changed';

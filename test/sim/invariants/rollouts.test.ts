@@ -18,7 +18,10 @@ import { newsOf } from '../../publisher.ts';
 import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
 import { US_COMPUTE } from './stage.ts';
 
-/** A node that runs the first version, another that goes before it, and what a judge says of whatever the node is made to do. */
+/**
+ * Sets up a node that runs version 1 and a peer that ranks before it. The helpers act as that node and return
+ * the resulting violations.
+ */
 function setScene(invariant: Invariant) {
   const world = setWorld();
   const rankOf = (peer: number): number => world.identities.rank(peer);
@@ -50,8 +53,8 @@ function setScene(invariant: Invariant) {
   return { world, machine, models, other, one, two, say, hear, wait, pointAtSecond };
 }
 
-describe('promises of rollouts', () => {
-  it('models-told sees a node that keeps what it knows to itself, and one that never compares', () => {
+describe('rollout invariants', () => {
+  it('models-told detects a node that withholds its catalog or stops anti-entropy', () => {
     const { world, models, say, hear, wait } = setScene(new CatalogGossipCheck(new Lineage()));
     const { entries, channels } = models.registry;
     hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
@@ -66,7 +69,7 @@ describe('promises of rollouts', () => {
     expect(wait(10)).to.equal('has stopped anti-entropy for its model catalog');
   });
 
-  it('pulls-proceed sees a silent holder asked again, and a pull that stands still', () => {
+  it('pulls-proceed detects a retry at an unresponsive holder, and a stalled download', () => {
     const { world, machine, models, two, say, hear, wait } = setScene(
       new DownloadProgressCheck(new Lineage()),
     );
@@ -78,18 +81,18 @@ describe('promises of rollouts', () => {
     expect(wait(10)).to.equal('downloads version 2 of m but is late to try another holder');
   });
 
-  it('copies-handed sees a copy denied in the own cluster, and one offered to another', () => {
+  it('copies-handed detects a copy denied within the cluster or offered outside it', () => {
     const { one, say } = setScene(new ChunkServingCheck(new Lineage()));
     expect(say(kinds.HOLDER, { id: one, isWhole: true })).to.equal('');
     expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies having version 1 of m/);
     expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^wrongly offers/);
   });
 
-  it('versions-followed sees a node that hides what it runs, stays behind, or stays with what is bad', () => {
+  it('versions-followed detects a node that hides its model, fails to upgrade or keeps a bad version', () => {
     const { models, other, one, say, wait, pointAtSecond } = setScene(new VersionUpgradeCheck(new Lineage()));
     expect(wait(5) + say(kinds.BEAT, { load: { installedModels: ['m'] } })).to.equal('');
     const hide = (n: number): string => say(kinds.BEAT, { load: { installedModels: [] } }, other, n);
-    expect(hide(2), 'it may have taken the version up after it beat').to.equal('');
+    expect(hide(2), 'the heartbeat may predate the version change').to.equal('');
     expect(hide(3)).to.match(/but does not offer it$/);
     pointAtSecond();
     expect(wait(5)).to.equal('should run version 2 of m but makes no progress towards it');
@@ -97,7 +100,7 @@ describe('promises of rollouts', () => {
     expect(wait(5)).to.include('keeps running version 1 of m, which is bad or withdrawn');
   });
 
-  it('model-orders-kept sees orders refused or unanswered, and a promise of a copy that is to go', () => {
+  it('model-orders-kept detects rejected or unanswered orders, and a promise to keep a copy being removed', () => {
     const { one, say, hear, wait } = setScene(new ModelOperatorOrdersCheck(new Lineage()));
     const state = { installed: { id: one }, latest: { id: one } };
     const order = (which: number): void => hear(kinds.MODEL, { order: which, model: 'm' });
@@ -126,18 +129,18 @@ describe('versions-tried', () => {
       say(kinds.STORE, { writes: [{ record: recordWith(sort) }] }, DISK);
     const change = (changes: Partial<CurrentRecord>): string =>
       store({ current: { name: 'm', id: one, previous: '', isTrial: false, isWanted: true, ...changes } });
-    /** The judge sees that the first version runs, and then the node takes up the second. */
+    /** Lets the invariant observe version 1 running, then switches the node to version 2. */
     const takeUp = (isTrial: boolean): string => wait(1) + change({ id: two, previous: one, isTrial });
     pointAtSecond();
     return { ...scene, store, change, takeUp };
   }
 
-  it('sees who tries out of turn, takes up what was found bad, clears it, and removes what another counts on', () => {
+  it('detects a trial out of turn, adoption or approval of a bad version, and removal of a needed copy', () => {
     const { machine, models, other, one, two, say, hear, wait, store, change, takeUp } = setTrial();
     expect(takeUp(false)).to.match(/permanently although no node has tried it$/);
     expect(takeUp(true)).to.match(/without polling for another canary$/);
     say(kinds.FIND_CANARY, { model: 'm', id: two });
-    expect(wait(2) + takeUp(true), 'nobody else would try it').to.equal('');
+    expect(wait(2) + takeUp(true), 'no other node volunteers').to.equal('');
     hear(kinds.CANARY, { model: 'm', id: two, isWilling: true });
     expect(takeUp(true)).to.match(/another node should go first$/);
     say(kinds.HOLDER, { id: one, isWhole: true, keeps: true });
@@ -151,7 +154,7 @@ describe('versions-tried', () => {
     expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/as good that was found bad$/);
   });
 
-  it('sees who has others wait for it and runs nothing, and who denies that it would try', () => {
+  it('detects a node that misreports whether it is willing to be the canary', () => {
     const { models, two, say } = setTrial();
     const answer = (isWilling: boolean): string => say(kinds.CANARY, { model: 'm', id: two, isWilling });
     expect([answer(true), answer(false)]).to.deep.equal([
@@ -165,7 +168,7 @@ describe('versions-tried', () => {
     ]);
   });
 
-  it('sees a version found good that fails more often than the one before, or too early, and a sound one found bad', () => {
+  it('detects approval that is premature or ignores failures, and rejection of a healthy version', () => {
     const { world, machine, models, two, say, hear, takeUp } = setTrial();
     machine.node.compute = { jobs: [{ isStarted: true, number: 1, version: two, want: {} }] } as never;
     const judge = (isGood: boolean, jobs: number, failures: number, afterUs = 0): string => {
@@ -179,7 +182,7 @@ describe('versions-tried', () => {
     expect(judge(true, 1, 0)).to.equal('marks version 2 of m as good after only 1 jobs and 0 µs');
     expect(judge(true, 0, 0, world.scenario.parameters.trialUs)).to.equal('');
     expect(judge(true, 20, 3)).to.match(/good although 3 of 20 jobs failed/);
-    expect(judge(true, 20, 2), 'some more may').to.equal('');
+    expect(judge(true, 20, 2), 'a few extra failures are tolerated').to.equal('');
     expect(judge(false, 20, 2)).to.match(/bad although 2 of 20 jobs failed/);
   });
 });

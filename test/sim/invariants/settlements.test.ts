@@ -20,14 +20,14 @@ import { because } from '../../../core/wording/reason.ts';
 
 type Held = Settlement['accounts'] extends Map<string, infer T> ? T : never;
 
-describe('promises about money between clusters', () => {
+describe('settlement invariants', () => {
   let world: World;
   before(() => {
-    // Until one month is settled.
+    // Run until one month is settled.
     ({ world } = simulate(pricedRow({ durationUs: 45e6 })));
   });
 
-  it('debtors-warned sees a cluster that is refused something before it owes anything, too early, or a lifeline', () => {
+  it('debtors-warned detects a rejection for debt with nothing owed, before the due date or of a lifeline', () => {
     const invariant = new DebtNoticeCheck(new Lineage());
     const [request] = world.users.requests;
     const bridgeOf = (cluster: string) =>
@@ -41,7 +41,7 @@ describe('promises about money between clusters', () => {
     const refusal = { detail: because('unpaid-bills') };
     expect(say(REFUSED, brazil, refusal), 'nothing was served').to.equal(1);
     say(ANSWER, brazil, {});
-    expect(say(REFUSED, brazil, refusal), 'it has days to pay').to.equal(2);
+    expect(say(REFUSED, brazil, refusal), 'payment is not due yet').to.equal(2);
     const { node } = bridgeOf('brazil');
     const { config } = node;
     node.config = {
@@ -49,14 +49,14 @@ describe('promises about money between clusters', () => {
       parameters: { ...config.parameters, debtDueUs: 0, debtNoticeUs: 0 },
     };
     say(CROSS, france, { priority: PAID });
-    expect(say(REFUSED, brazil, refusal), 'it had time').to.equal(2);
+    expect(say(REFUSED, brazil, refusal), 'payment is overdue').to.equal(2);
     say(CROSS, france, { priority: LIFELINE });
     expect(say(REFUSED, brazil, refusal)).to.equal(3);
     expect(invariant.checked).to.equal(4);
     node.config = config;
   });
 
-  it('crossings-entered sees an answer that crosses a border and is not entered', () => {
+  it('crossings-entered detects an unrecorded cross-cluster answer', () => {
     const invariant = new CrossingRecordsCheck(new Lineage());
     const [france, brazil] = ['france', 'brazil'].map(
       (cluster) => world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!.peer,
@@ -70,10 +70,10 @@ describe('promises about money between clusters', () => {
     ]);
   });
 
-  it('settlements-true sees more settled than has crossed, and two statements about one period', () => {
+  it('settlements-true detects a settlement above the cost of the work, and conflicting statements', () => {
     const invariant = new StatementAgreementCheck(new Lineage());
     invariant.onTick(world);
-    expect(invariant.checked, 'it has seen nothing cross').to.equal(0);
+    expect(invariant.checked, 'no crossings were observed').to.equal(0);
     const { judged } = invariant as unknown as { judged: Map<string, number> };
     (invariant as unknown as { served: Map<string, number> }).served.set('france brazil EUR', 0);
     invariant.onTick(world);
@@ -91,7 +91,7 @@ describe('promises about money between clusters', () => {
     expect(contradictions).not.to.deep.equal([]);
   });
 
-  it('settlements-whole sees what is settled twice, at another price, or left out', () => {
+  it('settlements-whole detects duplicate, mispriced and omitted items', () => {
     const state = (place: number): Settlement =>
       world.machines[place]!.node.features['settlement'] as Settlement;
     const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
@@ -125,7 +125,7 @@ describe('promises about money between clusters', () => {
     held.settled.set(statement.number, pages);
   });
 
-  it('settlements-whole sees a bridge that tells as part of a period what came after it', () => {
+  it('settlements-whole detects a bridge that reports items from after the end of the period', () => {
     const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
     const [asker, teller] = [bridges[0]!, bridges.at(-1)!];
     const held = [
@@ -146,7 +146,7 @@ describe('promises about money between clusters', () => {
     expect(tellOf(items[0]!.wallUs).join()).to.match(/reports entries from after the end of the period$/);
   });
 
-  it('debts-true sees debts that nobody has, and those that nobody sees', () => {
+  it('debts-true detects arrears or limited service when nothing is owed', () => {
     const judge = (): string[] => {
       const invariant = new DebtEnforcementCheck(new Lineage());
       for (let s = 0; s < 32; s++) invariant.onTick({ ...world, nowUs: world.nowUs + s * 1e6 } as World);
@@ -165,7 +165,7 @@ describe('promises about money between clusters', () => {
     held!.isLimited = false;
   });
 
-  it('is owed that bridges know all statements, and settle what both sides have', () => {
+  it('the recovery checks report missing statements and unsettled months', () => {
     expect(unsettledMonths(world, world.machines).join()).not.to.include('lacks');
     const { accounts } = world.machines[1]!.node.features['settlement'] as Settlement;
     const [held] = accounts.values();

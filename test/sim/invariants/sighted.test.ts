@@ -6,7 +6,7 @@ import { Lineage } from '../../../sim/checks/lineage.ts';
 
 const OWN = 'sighted.test.ts';
 
-/** Invariants that have been shown a broken promise, and have said so. */
+/** Names of the invariants that have reported a violation in a test. */
 const sighted = new Set<string>();
 
 interface Saying {
@@ -14,20 +14,20 @@ interface Saying {
 }
 const saying = Invariant.prototype as unknown as Saying;
 const { violate } = saying;
-// Tests of other files run in the same process: for them it is as it was.
+// Other test files share this process, so the wrapper preserves the original behaviour.
 saying.violate = function (this: Invariant & Saying, ...said) {
   sighted.add(this.name);
   violate.apply(this, said);
 };
 
-// The tests beside this one show them; imported, they run before what follows, whichever files were asked for. The query
-// makes them anew: in a process that has run them already, an import alone would do nothing. `npm test` runs them only so.
+// Import the other invariant tests so that they run before the ones below, whichever files were selected. The
+// query string bypasses the module cache. `npm test` runs them only through this import.
 for (const file of readdirSync(new URL('.', import.meta.url)).sort())
   if (file.endsWith('.test.ts') && file !== OWN)
     await import(new URL(`${file}?sighted`, import.meta.url).href);
 
 describe('every invariant', () => {
-  it('that there is, is among those that runs are judged by', async () => {
+  it('is registered in createInvariants', async () => {
     const folder = new URL('../../../sim/invariants/', import.meta.url);
     const judging = new Set<unknown>(createInvariants(new Lineage(), true).map((each) => each.constructor));
     let classes = 0;
@@ -45,7 +45,7 @@ describe('every invariant', () => {
   });
 
   for (const name of INVARIANTS) {
-    it(`${name} is shown by a test to see that its promise is broken`, () => {
+    it(`${name} reports a violation in at least one test`, () => {
       expect(sighted.has(name)).to.equal(true);
     });
   }

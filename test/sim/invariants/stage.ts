@@ -7,19 +7,19 @@ import type { UserRequest } from '../../../sim/people/users.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../tiny-scenario.ts';
 
-/** By name in tinyScenario: their numbers are their places in the list of nodes. */
+/** Indices into the node list of tinyScenario. */
 export const FRANCE_FRONT = 0;
 export const FRANCE_COMPUTE = 1;
 export const US_FRONT = 2;
 export const US_COMPUTE = 3;
 
-/** A world in which something has happened, and an account of its contents in which all prompts are minted. */
+/** A finished run, with a lineage in which every prompt is registered. */
 export interface Stage {
   readonly world: World;
   readonly lineage: Lineage;
   /** The first request for `b`, allowed in Europe only. */
   readonly european: UserRequest;
-  /** The first for `b`, allowed on both sides. */
+  /** The first request for `b` that is allowed in both regions. */
   readonly worldly: UserRequest;
 }
 
@@ -38,7 +38,7 @@ export function setStage(changes: Partial<ResolvedScenario> = {}): Stage {
   };
 }
 
-/** An envelope on account of a request. */
+/** Builds an envelope that belongs to the given request. */
 export function said({ user, n }: UserRequest, fields: Partial<Envelope>): Envelope {
   return Object.assign(new Envelope(), { origin: user, originBoot: 0, n }, fields);
 }

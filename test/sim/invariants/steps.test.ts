@@ -15,8 +15,8 @@ agents:
   - { in: france, people: 1, rate: 30/min, steps: [lifeos/memory-retriever-v1], minTrust: community, time: 20s, until: 20s }
 `;
 
-describe('what agents do', () => {
-  it('is counted step by step, or steps-counted says so', () => {
+describe('steps-counted', () => {
+  it('accepts correct metering, and detects missing or extra charges for agent steps', () => {
     const breachesWith = (harm: (uses: Map<string, unknown>) => void): string[] => {
       const onStep = ({ nowUs }: World, { node }: Machine): void => {
         if (nowUs >= 40_000_000) for (const uses of archiveOf(node)?.uses.values() ?? []) harm(uses);

@@ -20,8 +20,8 @@ economy: { fixed: 1EUR, storage: 2EUR, people: { income: 1000EUR, late: 0% } }
 parameters: { billingDay: 36s, billingMonth: 36s }
 `;
 
-describe('what lies in pods', () => {
-  it('R2-1, R2-7: is counted in MiB-hours, once a day and not once a copy, and billed', () => {
+describe('pod storage metering', () => {
+  it('R2-1, R2-7: bills MiB-hours once a day, regardless of the number of replicas', () => {
     const simulation = simulate(load(STORY));
     const { world } = simulation;
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
@@ -39,14 +39,14 @@ describe('what lies in pods', () => {
     expect(account.payments.at(-1)!.micros).to.equal(1_000_000 + 2_000 * mibHours);
   });
 
-  it('is no answer, and so takes none of the lifelines that an account shows', () => {
+  it('does not consume lifeline requests', () => {
     const { world } = simulate(load(STORY));
     const [{ subscriber, wallUs }] = world.treasurers.list[0].billing.accounts[0].uses;
     const shown = world.machines.map(({ node }) => accountStatusOf(node, subscriber, wallUs).lifelinesLeft);
     expect([...new Set(shown)]).to.deep.equal([20]);
   });
 
-  it('is told to its owner, or storage-counted says so', () => {
+  it('violates storage-counted if a usage record is duplicated or has the wrong amount', () => {
     for (const [changed, told] of [
       [(use: Use): Use => ({ ...use, id: 'once more' }), /their pods used at most/],
       [(use: Use): Use => ({ ...use, mibHours: 1 }), /is metered 1 MiB-hours for a day/],

@@ -26,7 +26,7 @@ economy: { lifeline: 2 }
 parameters: { lifelineRequests: 2, billingDay: 5s, billingMonth: 10s }
 `;
 
-/** A world in which people have used something and got receipts, and one of them. */
+/** Runs a scenario with metered requests, and returns the world and its first receipt. */
 function setStage(): { world: World; receipt: Envelope; request: UserRequest; gateway: number } {
   const receipts: Envelope[] = [];
   const onSent = (_: World, envelope: Envelope): void => {
@@ -46,8 +46,8 @@ function expectToSee(invariant: Invariant, what: RegExp): void {
   expect(invariant.breaches.at(-1)?.what).to.match(what);
 }
 
-describe('what is promised about use', () => {
-  it('uses-counted sees an answer that nobody counts, or counts wrongly', () => {
+describe('usage invariants', () => {
+  it('uses-counted detects an unmetered or wrongly metered answer', () => {
     const invariant = new AnswerMeteringCheck(new Lineage());
     const answer = said(request, { kind: ANSWER, from: gateway, to: request.user, body: request.answer });
     const use = receipt.body as Use;
@@ -74,7 +74,7 @@ describe('what is promised about use', () => {
     expect(other.breaches[0]!.what).to.match(/tokens for an answer of/);
   });
 
-  it('uses-kept sees a use that is lost, or lies on one disk, and one of a request that was refused', () => {
+  it('uses-kept detects a usage record that is lost, unreplicated or for a rejected request', () => {
     const lateUs = world.nowUs + 1e9;
     const judge = (): Invariant => {
       const invariant = new UsageDurabilityCheck(new Lineage());
@@ -100,7 +100,7 @@ describe('what is promised about use', () => {
     for (const records of [first!, second!]) records.set(key, record);
   });
 
-  it('lifelines-first sees a lifeline that is served after others, or refused before them', () => {
+  it('lifelines-first detects a lifeline request that is served after paid ones or rejected before them', () => {
     const invariant = new PriorityOrderCheck(new Lineage());
     const machine = world.machines[gateway]!;
     const run = (priority: number, to = gateway): Envelope =>
@@ -122,7 +122,7 @@ describe('what is promised about use', () => {
     machine.node.compute = compute;
   });
 
-  it('bills-true sees who pays something else than what was used, and operators who are told too little', () => {
+  it('bills-true detects a wrong bill amount, and billed usage that differs from the receipts', () => {
     const judge = (told: Envelope): Invariant => {
       const invariant = new BillAmountsCheck(new Lineage());
       invariant.onSent({ ...world, nowUs: 0 } as World, told);
@@ -153,7 +153,7 @@ describe('what is promised about use', () => {
     );
   });
 
-  it('books-balanced sees what comes from nowhere, goes to owners, or leaves the region unsaid', () => {
+  it('books-balanced detects unbalanced transactions, payouts to owners and undeclared imports', () => {
     const [treasurer] = world.treasurers.list;
     const { books } = treasurer!;
     const judge = (...entries: readonly (readonly [account: string, micros: number])[]): Invariant => {
